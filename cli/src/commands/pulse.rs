@@ -2,7 +2,6 @@
 //! if the metadata log is readable.
 
 mod metrics;
-mod once;
 mod page;
 mod serve;
 
@@ -12,7 +11,7 @@ use kr_client::admin::TopicPartition;
 use kr_health::{Cause, CauseKind, Excused, FaultTolerance};
 use kr_monitor::explain;
 use kr_monitor::format::line;
-use kr_monitor::poller::PollOptions;
+use kr_monitor::poller::{PollOptions, once};
 use kr_monitor::snapshot::{Source, Time};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
@@ -170,7 +169,12 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
     if let Some(address) = &args.listen {
         return serve::run(address, PollOptions { adviser: context.adviser(), ..options }, context).await;
     }
-    let cluster = once::read(context, options).await?;
+
+    if context.global.timeout.is_some() {
+        // The poller would give up before a late broker has started.
+        context.client().await?;
+    }
+    let cluster = once::read(options, context.client()).await?;
     let report = Report::of(vec![Pulse {
         events: events(&cluster),
         worst: worst_partitions(&cluster),
@@ -257,7 +261,7 @@ fn voters(cluster: &ClusterState) -> Vec<Voter> {
     let Some(quorum) = cluster.known_quorum() else { return Vec::new() };
     let voter = |voter: &kr_monitor::snapshot::QuorumReplica| Voter {
         id: voter.id.0,
-        leader: quorum.leader == Some(voter.id),
+        leader: cluster.controller() == Some(voter.id),
         lag: lag(quorum, voter),
         current: is_current(cluster, quorum, voter),
     };
@@ -269,7 +273,7 @@ fn row_of(cluster: &ClusterState, id: NodeId, fenced: bool) -> Broker {
     Broker {
         id: id.0,
         fenced,
-        silent: !fenced && (cluster.is_silent(id) || cluster.is_misrouted(id)),
+        silent: cluster.broker_state(id).is_silent(),
         was_asked: cluster.pulses.contains_key(&id),
         leads: load.leads,
         replicas: load.replicas,

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use kr_client::admin::{ClusterNode, QuorumStatus, Reassignment, Reassignments, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::versions::Feature;
-use kr_kafka::profile::{ClusterProfile, MetadataStore};
+use kr_kafka::profile::ClusterProfile;
 use kr_kafka::throttle_keys::RATES;
 use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, PartitionId};
 
+use crate::broker::{BrokerEvidence, is_leader_lost};
 use crate::data::Data;
 use crate::fact::{Fact, Missing};
 use crate::group::GroupSummary;
@@ -267,24 +268,19 @@ impl Facts {
 
     /// Returns the state of a broker.
     pub fn broker_state(&self, id: NodeId) -> BrokerState {
-        match self.brokers.iter().find(|broker| broker.id == id) {
-            broker
-                if broker.is_none_or(|broker| broker.is_fenced == Some(true))
-                    && self.history.is_shut_down(id) =>
-            {
-                BrokerState::ShutDown
-            }
-            None if self.brokers.is_empty() => BrokerState::Unknown,
-            None => BrokerState::Missing,
-            // The screen keeps a broker that has left ZooKeeper in its list.
-            Some(broker)
-                if broker.is_fenced == Some(true) && self.profile.store == MetadataStore::ZooKeeper =>
-            {
-                BrokerState::Missing
-            }
-            Some(broker) if broker.is_fenced == Some(true) => BrokerState::Fenced,
-            Some(_) => self.unreachable.get(&id).cloned().map_or(BrokerState::Up, BrokerState::Silent),
-        }
+        let listed = self.brokers.iter().find(|broker| broker.id == id);
+        BrokerState::from_evidence(BrokerEvidence {
+            is_list_known: !self.brokers.is_empty(),
+            is_fenced: listed.map(|broker| broker.is_fenced == Some(true)),
+            is_shut_down: self.history.is_shut_down(id),
+            silence: self.unreachable.get(&id).cloned(),
+            store: self.profile.store,
+        })
+    }
+
+    /// Returns true if a partition with this reported leader is offline.
+    pub fn is_offline(&self, leader: Option<NodeId>) -> bool {
+        leader.is_none_or(|id| is_leader_lost(self.is_quorum_lost(), || self.broker_state(id)))
     }
 
     /// Returns the brokers that are not fenced.

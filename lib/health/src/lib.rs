@@ -8,6 +8,7 @@
 //! `problems` has one file for each kind of cause. [`partition`], `group`, `quorum` and `transaction` judge single objects.
 //! The crate does no I/O: `kr-collect` reads the facts.
 
+mod broker;
 mod cause;
 mod check_id;
 pub mod checks;
@@ -32,6 +33,7 @@ mod throttle_history;
 mod throttle_shortfall;
 mod transaction;
 
+pub use broker::{BrokerEvidence, is_leader_lost};
 pub use cause::{Cause, Effects, Scope, Subject};
 pub use check_id::CheckId;
 pub use data::{Data, Excused};
@@ -51,7 +53,7 @@ pub use kr_kafka::finding::Severity;
 pub use partition::{
     AddedReplicas, BrokerState, Confidence, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication,
 };
-pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER};
+pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER, VoterEvidence};
 pub use remedy::{Proposal, Remedy};
 pub use stop::StopEffect;
 pub use target::Target;

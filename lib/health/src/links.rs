@@ -68,7 +68,9 @@ impl JudgedPartition<'_> {
         }
 
         let replication = self.replication;
-        if let Some(leader) = replication.leader {
+        if let Some(leader) = replication.leader
+            && !facts.is_offline(replication.leader)
+        {
             let is_leader_silent =
                 cause.scope.nodes.contains(&leader) && facts.unreachable.contains_key(&leader);
             cause.effects.silent_leader += usize::from(is_leader_silent);

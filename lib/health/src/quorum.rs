@@ -75,6 +75,15 @@ impl ReplicaProgress {
     }
 }
 
+/// Observations about the voters that the quorum's last response does not contain.
+#[derive(Clone, Debug, Default)]
+pub struct VoterEvidence {
+    /// True if the leader was elected so recently that not every voter can have sent a fetch.
+    pub is_leader_new: bool,
+    /// Voters that are known to have failed.
+    pub failed: Vec<NodeId>,
+}
+
 /// Fault tolerance of a quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultTolerance {
@@ -87,11 +96,23 @@ pub struct FaultTolerance {
 impl FaultTolerance {
     /// Returns the fault tolerance of the quorum, with all voters or without one of them.
     pub fn of(quorum: &QuorumStatus, without: Option<NodeId>) -> Self {
-        let voters = || quorum.voters.iter().filter(|voter| Some(voter.id) != without);
-        let is_lost = |voter: &&QuorumReplica| {
-            Some(voter.id) != quorum.leader && !ReplicaProgress::of(quorum, voter).keeps_up()
-        };
-        Self { voters: voters().count(), lost: voters().filter(is_lost).map(|voter| voter.id).collect() }
+        let mut margin = Self::from_evidence(quorum, &VoterEvidence::default());
+        margin.voters -= quorum.voters.iter().filter(|voter| Some(voter.id) == without).count();
+        margin.lost.retain(|id| Some(*id) != without);
+        margin
+    }
+
+    /// Returns the fault tolerance according to the quorum's response and other observations.
+    pub fn from_evidence(quorum: &QuorumStatus, evidence: &VoterEvidence) -> Self {
+        let lost = quorum.voters.iter().filter(|voter| {
+            let progress = ReplicaProgress {
+                is_leader_new: evidence.is_leader_new,
+                ..ReplicaProgress::of(quorum, voter)
+            };
+            let keeps_up = Some(voter.id) == quorum.leader || progress.keeps_up();
+            !keeps_up || evidence.failed.contains(&voter.id)
+        });
+        Self { voters: quorum.voters.len(), lost: lost.map(|voter| voter.id).collect() }
     }
 
     /// Returns the number of healthy voters, including the leader.

@@ -297,14 +297,19 @@ pub static COMMANDS: &[Command] = &[
     )
     .hint("open")
     .when(can_open),
-    command(CommandAction::Back, "back", &["esc", "left", "backspace"], OPEN, "go back")
-        .hint("back")
-        .when(|model| model.path.len() > 1 || !model.list().filter.is_empty() || model.in_detail),
+    command(CommandAction::Back, "back", &["esc", "left", "backspace"], OPEN, "go back").hint("back").when(
+        |model| {
+            model.path.len() > 1
+                || !model.list().filter.is_empty()
+                || model.in_detail
+                || model.has_sorted_map()
+        },
+    ),
     open_screen(
         Screen::Pulse,
         "pulse",
         &["1"],
-        "overview: health, quorum, brokers, worst partitions, events",
+        "overview: health, leaders and ISRs, controller, groups, events",
     ),
     open_screen(Screen::Quorum, "quorum", &["2"], "the metadata quorum: active controller, epoch, voters"),
     open_screen(Screen::Brokers, "brokers", &["3"], "brokers: state, leaders, replicas"),
@@ -511,7 +516,7 @@ pub static COMMANDS: &[Command] = &[
         .when(|model| has_list(model) && model.list().sort.is_some()),
     command(CommandAction::Columns, "columns", &["c"], LIST, "show or hide columns")
         .hint("columns")
-        .when(has_list),
+        .when(|model| has_list(model) && !model.shows_overview()),
     command(CommandAction::Internal, "internal", &["i"], LIST, "unfold or fold the internal topics")
         .when(Model::lists_all_topics),
     command(CommandAction::Mark, "mark", &["m"], LIST, "mark or unmark the row").when(has_partitions),
@@ -649,11 +654,12 @@ fn is_in_lab(model: &Model) -> bool {
 }
 
 fn has_list(model: &Model) -> bool {
-    matches!(model.page(), Page::List { screen, .. } if !matches!(screen, Screen::Pulse | Screen::Lab))
+    matches!(model.page(), Page::List { screen, .. } if *screen != Screen::Lab)
 }
 
 fn has_partitions(model: &Model) -> bool {
-    matches!(model.page(), Page::List { screen: Screen::Partitions, .. })
+    let is_in_map = model.shows_overview() && model.picked.is_none();
+    is_in_map || matches!(model.page(), Page::List { screen: Screen::Partitions, .. })
 }
 
 fn can_explain(model: &Model) -> bool {

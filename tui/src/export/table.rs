@@ -14,7 +14,7 @@ pub fn csv(model: &Model) -> String {
     let table = model.screen().table();
     let mut text = String::new();
     line(&mut text, table.columns.iter().map(|column| column.id.to_owned()));
-    for row in model.list().all_rows.iter() {
+    for row in model.exported_rows().iter() {
         line(
             &mut text,
             table.columns.iter().map(|column| raw(&column.certain_value(model.cluster_state(), *row))),
@@ -73,7 +73,7 @@ pub fn json(model: &Model) -> String {
         list: model.screen().name().to_lowercase(),
         cluster: &model.settings.cluster,
         time: time.to_string(),
-        rows: model.list().all_rows.iter().map(|row| json_row(model, *row)).collect(),
+        rows: model.exported_rows().iter().map(|row| json_row(model, *row)).collect(),
     };
     serde_json::to_string_pretty(&document).expect("all keys are strings") + "\n"
 }

@@ -12,13 +12,19 @@
 //!  key hints
 //! ```
 
+pub mod map;
+pub mod overview;
 pub mod records;
+mod tabs;
+
+pub use tabs::{Tab, tab_at, tabs};
 
 use ratatui::layout::Constraint::{self, Fill, Length};
 use ratatui::layout::{Layout, Margin, Rect};
 
-use crate::model::{Model, Page, Screen, overview};
+use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
+use overview::OverviewPanes;
 
 /// Minimum width. Smaller screens show a few lines of text.
 pub const MIN_COLUMNS: u16 = 60;
@@ -42,8 +48,6 @@ const PARTITIONS_WIDTH: u16 = 82;
 const THREE_PANES: (u16, u16) = (140, 40);
 /// Height of the timeline with all its lanes, and of the events beside it.
 const TIMELINE_ROWS: u16 = 7;
-/// Width of the brokers on a narrow overview: enough for state, leaders and replicas that are out of sync.
-const BROKERS_WIDTH: u16 = 35;
 /// Rows that a table in a pane needs besides its data: two borders and the headings.
 const TABLE_FRAME_ROWS: u16 = 3;
 /// Height of the pane of a migration: two lines and the borders.
@@ -56,10 +60,12 @@ pub struct Areas {
     pub header: Rect,
     /// Screens, or the path to the page.
     pub tabs: Rect,
-    /// State of a migration, above the overview and the quorum.
+    /// State of a migration, on the overview and above the quorum.
     pub migration: Option<Rect>,
     /// List, or the detail if that is the page.
     pub main: Rect,
+    /// Panes of the overview; empty on other pages.
+    pub overview: OverviewPanes,
     /// Detail beside or below the list.
     pub detail: Option<Rect>,
     /// Controller epochs, below the list of the quorum.
@@ -84,6 +90,10 @@ impl Areas {
         let [header, tabs, main, cli_equivalent, footer] =
             rows(Rect::new(0, 0, width, height), [Length(1), Length(1), Fill(1), Length(1), Length(1)]);
         let mut areas = Self { header, tabs, main, cli_equivalent, footer, ..Self::default() };
+        if model.shows_overview() {
+            areas.split_overview(model);
+            return Some(areas);
+        }
         if shows_migration(model) {
             let [migration, rest] = rows(main, [Length(MIGRATION_ROWS), Fill(1)]);
             areas.migration = Some(migration);
@@ -91,15 +101,20 @@ impl Areas {
         }
 
         match model.page() {
-            Page::List { screen: Screen::Pulse, .. } => {
-                let panes = pulse(model, areas.main);
-                (areas.events, areas.timeline) = (panes.events, panes.timeline);
-            }
             Page::List { screen: Screen::Lab, .. } => {}
             Page::Detail(Entity::Records(_) | Entity::Record(..)) => {}
             _ => areas.split_main(model),
         }
         Some(areas)
+    }
+
+    fn split_overview(&mut self, model: &Model) {
+        let height = if shows_migration(model) { MIGRATION_ROWS } else { 0 };
+        self.overview = OverviewPanes::new(model, self.main, height);
+        self.migration =
+            (height > 0).then_some(Rect { y: self.overview.verdict.bottom(), height, ..self.main });
+        self.events = self.overview.events;
+        self.timeline = self.overview.timeline;
     }
 
     fn split_main(&mut self, model: &Model) {
@@ -139,7 +154,7 @@ impl Areas {
     /// Returns the rows of the list, without the border of its pane and its column headings.
     pub fn list(&self, model: &Model) -> Rect {
         let pane = match model.page() {
-            Page::List { screen: Screen::Pulse, .. } => pulse(model, self.main).worst,
+            Page::List { screen: Screen::Pulse, .. } => return map::rows(model, self.overview.map),
             Page::List { screen: Screen::Lab, .. } => lab(self.main).nodes,
             _ => self.main,
         };
@@ -212,115 +227,6 @@ pub fn list_head_rows(model: &Model) -> u16 {
     }
 }
 
-/// Panes of the Pulse page. Those without a height are left out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Pulse {
-    /// Numbers of unhealthy partitions, and alarms.
-    pub health: Rect,
-    /// Controller quorum.
-    pub quorum: Rect,
-    /// Brokers.
-    pub brokers: Rect,
-    /// Groups.
-    pub groups: Rect,
-    /// Partitions with the worst health.
-    pub worst: Rect,
-    /// Newest events.
-    pub events: Option<Rect>,
-    /// Timeline.
-    pub timeline: Option<Rect>,
-}
-
-/// Returns the panes of the Pulse page.
-pub fn pulse(model: &Model, body: Rect) -> Pulse {
-    let [top, middle, worst, history] = rows(body, pulse_heights(model, body.height).map(Length));
-
-    let is_narrow = body.width < TWO_PANES;
-    let [health, quorum] = columns(top, if is_narrow { [Fill(1); 2] } else { [Fill(2), Fill(3)] });
-    let brokers = if is_narrow { Length(BROKERS_WIDTH.min(body.width / 2)) } else { Fill(2) };
-    let [brokers, groups] = columns(middle, [brokers, Fill(3)]);
-    let (events, timeline) = history_panes(model, history);
-    Pulse { health, quorum, brokers, groups, worst, events, timeline }
-}
-
-/// Divides the height of the Pulse page among its four bands: health and quorum, brokers and groups, the worst
-/// partitions, and the history. Unhealthy partitions get their first rows before brokers and groups, and the history
-/// gets what remains.
-fn pulse_heights(model: &Model, height: u16) -> [u16; 4] {
-    let health = health_height(model, height);
-    let mut free = height.saturating_sub(health);
-
-    let partitions_wanted = worst_partitions_height(model);
-    let partitions_reserved = partitions_wanted.min(table_rows(3));
-    let shows_partitions = partitions_wanted > 0;
-
-    // Brokers and groups may take an equal share with the bands below them, or six rows if that is more.
-    let share = if shows_partitions { free / 3 } else { free / 2 };
-    let brokers_max = share.max(table_rows(6)).min(free.saturating_sub(partitions_reserved));
-    let brokers = brokers_and_groups_height(model, brokers_max);
-    free -= brokers;
-
-    // The history gets the height of the timeline if possible, and all rows that the partitions do not need.
-    let available = free.saturating_sub(partitions_reserved);
-    let unneeded = free.saturating_sub(partitions_wanted);
-    let history = if available < table_rows(2) { 0 } else { available.min(TIMELINE_ROWS).max(unneeded) };
-    free -= history;
-
-    if shows_partitions { [health, brokers, free, history] } else { [health, brokers + free, 0, history] }
-}
-
-/// Returns the height of the band with health and quorum on a Pulse page of this height.
-fn health_height(model: &Model, page_height: u16) -> u16 {
-    const SHORT_BAND: u16 = 5;
-    const TALL_BAND: u16 = 9;
-    const TALL_PAGE: u16 = 26;
-    if page_height >= TALL_PAGE {
-        return TALL_BAND;
-    }
-
-    // Each further alarm gets a row, as long as brokers and partitions keep three.
-    let further_alarms = model.causes().len().saturating_sub(1) as u16;
-    let spare = page_height.saturating_sub(SHORT_BAND + 2 * table_rows(3));
-    SHORT_BAND + further_alarms.min(spare)
-}
-
-/// Returns the height that the worst partitions need, or the reasons why none are listed. It is 0 if all partitions
-/// are certainly healthy.
-fn worst_partitions_height(model: &Model) -> u16 {
-    let cluster = model.cluster_state();
-    let list = model.list();
-    if !list.rows.is_empty() {
-        return table_rows(list.rows.len());
-    }
-
-    let gaps = cluster.gaps().len();
-    let are_all_healthy = gaps == 0 && overview::doubt(cluster).is_none() && !list.has_folded();
-    // A gap is a sentence that may take two rows.
-    if are_all_healthy { 0 } else { table_rows(2 * gaps) }
-}
-
-/// Returns the height of the band with brokers and groups, up to `max`. It is 0 if there is no room for a row.
-fn brokers_and_groups_height(model: &Model, max: u16) -> u16 {
-    let cluster = model.cluster_state();
-    let group_count = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
-    let height = table_rows(cluster.brokers().len().max(group_count).max(2)).min(max);
-    if height > TABLE_FRAME_ROWS { height } else { 0 }
-}
-
-/// Returns the areas of events and timeline. If only one of them fits, it is the timeline while the past is shown.
-fn history_panes(model: &Model, area: Rect) -> (Option<Rect>, Option<Rect>) {
-    let [events, timeline] = match area {
-        Rect { height: 0, .. } => return (None, None),
-        _ if area.height >= TIMELINE_ROWS + TABLE_FRAME_ROWS + 2 => {
-            rows(area, [Fill(1), Length(TIMELINE_ROWS)])
-        }
-        _ if area.width >= THREE_PANES.0 => columns(area, [Fill(3), Fill(2)]),
-        _ if model.frozen.is_some() => return (None, Some(area)),
-        _ => return (Some(area), None),
-    };
-    (Some(events), Some(timeline))
-}
-
 /// Panes of the Lab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lab {
@@ -337,97 +243,4 @@ pub fn lab(body: Rect) -> Lab {
     let [upper, probe] = rows(body, [Fill(1), Length(if body.height < 14 { 4 } else { 7 })]);
     let [nodes, consequences] = columns(upper, [Length((body.width / 5 * 2).clamp(30, 64)), Fill(1)]);
     Lab { nodes, consequences, probe }
-}
-
-/// Tab of a screen.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Tab {
-    /// Screen that the tab opens.
-    pub screen: Screen,
-    /// Key, with the blanks before it.
-    pub key: String,
-    /// Name, with the blanks around it; may be empty.
-    pub name: String,
-}
-
-impl Tab {
-    /// Returns the width in columns.
-    pub fn width(&self) -> usize {
-        self.key.len() + self.name.len()
-    }
-}
-
-/// Form of the tabs.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum TabForm {
-    /// Full names, with a blank after each.
-    Spaced,
-    /// Full names.
-    Compact,
-    /// Short names.
-    Abbreviated,
-    /// Only the current screen is named.
-    KeysOnly,
-}
-
-impl TabForm {
-    fn name_of(self, screen: Screen, is_current: bool) -> &'static str {
-        match (self, screen) {
-            (Self::Abbreviated, Screen::Partitions) => "Parts",
-            (Self::Abbreviated, Screen::Transactions) => "Txn",
-            (Self::Abbreviated, Screen::Acls) => "ACL",
-            (Self::KeysOnly, _) if !is_current => "",
-            _ => screen.name(),
-        }
-    }
-}
-
-/// Returns the tabs in the most readable form that fits the screen. The last form names only the current screen.
-pub fn tabs(model: &Model) -> Vec<Tab> {
-    for form in [TabForm::Spaced, TabForm::Compact, TabForm::Abbreviated] {
-        let tabs = tabs_in_form(model, form);
-        let width: usize = tabs.iter().map(Tab::width).sum();
-        // The last tab does not need the blank after it.
-        let ends_with_blank = tabs.last().is_some_and(|tab| tab.name.ends_with(' '));
-        if width - usize::from(ends_with_blank) <= usize::from(model.size.0) {
-            return tabs;
-        }
-    }
-    tabs_in_form(model, TabForm::KeysOnly)
-}
-
-fn tabs_in_form(model: &Model, form: TabForm) -> Vec<Tab> {
-    let is_spaced = form == TabForm::Spaced;
-    let mut tabs: Vec<Tab> = Vec::new();
-    for (number, screen) in (1..).zip(Screen::ALL) {
-        if screen == Screen::Lab && !model.settings.has_lab {
-            continue;
-        }
-
-        // The current tab always ends with a blank. Without spacing, that blank also starts the next tab.
-        let is_current = screen == model.screen();
-        let follows_current = tabs.last().is_some_and(|tab| tab.screen == model.screen());
-        let before = if follows_current && !is_spaced { "" } else { " " };
-        let after = if is_current || is_spaced { " " } else { "" };
-
-        // The tenth screen has the key 0.
-        let key = format!("{before}{}", number % 10);
-        let name = format!(" {}{after}", form.name_of(screen, is_current));
-        tabs.push(Tab { screen, key, name });
-    }
-    tabs
-}
-
-/// Returns the screen whose tab is at a column.
-pub fn tab_at(model: &Model, column: u16) -> Option<Screen> {
-    if model.path.len() != 1 {
-        return None;
-    }
-
-    let mut end = 0;
-    let found = tabs(model).into_iter().find(|tab| {
-        end += tab.width();
-        usize::from(column) < end
-    });
-    found.map(|tab| tab.screen)
 }

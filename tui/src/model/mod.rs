@@ -1,13 +1,18 @@
 //! Model of the terminal UI: the state of the cluster and of the user interface. Pure data that only `update` changes.
 
 pub mod contexts;
+pub mod epochs;
 pub mod export_format;
 pub mod group_position;
+pub mod map;
 pub mod msg;
 pub mod overview;
+pub mod page_age;
+pub mod placement;
 pub mod playback;
 pub mod record_detail;
 pub mod records;
+pub mod verdict;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -27,6 +32,7 @@ use kr_wire::ids::NodeId;
 use crate::change::dialog::{ActionEntry, Dialog};
 use crate::change::form::Form;
 use crate::tables::list::List;
+use crate::tables::map::MAP;
 use crate::tables::{
     Entity, RecordSource, RowId, Table, TransactionKey, acls, brokers, events, groups, lab, partitions,
     quorum, topics, transactions,
@@ -34,6 +40,7 @@ use crate::tables::{
 use crate::theme::Theme;
 use contexts::{ContextColor, ContextPicker};
 use export_format::ExportFormat;
+use map::LeaderMap;
 use msg::Cmd;
 use playback::Playback;
 use records::{RecordBrowser, RecordField};
@@ -69,10 +76,16 @@ kr_text::named_enum! {
 }
 
 impl Screen {
-    /// Returns the table of the screen. Pulse shows partitions with problems.
+    /// Returns the name in tabs and titles. Exports use [`Self::name`], which must not change.
+    pub fn title(self) -> &'static str {
+        if self == Self::Pulse { "Overview" } else { self.name() }
+    }
+
+    /// Returns the table of the screen.
     pub fn table(self) -> &'static Table {
         match self {
-            Self::Pulse | Self::Partitions => &partitions::PARTITIONS,
+            Self::Pulse => &MAP,
+            Self::Partitions => &partitions::PARTITIONS,
             Self::Quorum => &quorum::QUORUM,
             Self::Brokers => &brokers::BROKERS,
             Self::Topics => &topics::TOPICS,
@@ -88,8 +101,8 @@ impl Screen {
     fn rows(self, cluster: &ClusterState, scope: Option<&Scope>) -> Vec<RowId> {
         let all = || (self.table().rows)(cluster);
         match (self, scope) {
-            (Self::Pulse, _) => partitions::problem_rows(cluster),
             (Self::Partitions, Some(Scope::Topic(name))) => partitions::rows_in(cluster, name),
+            (Self::Groups, _) => groups::worst_first(cluster, usize::MAX),
             (Self::Events, Some(scope)) => {
                 all().into_iter().filter(|row| events::is_in_scope(cluster, *row, scope)).collect()
             }
@@ -283,6 +296,8 @@ pub struct Model {
     pub previous: Option<Vec<Page>>,
     /// List of each screen.
     pub lists: BTreeMap<Screen, List>,
+    /// State of the map on the overview.
+    pub map: LeaderMap,
     /// Current overlay.
     pub overlay: Option<Overlay>,
     /// Protection against typed text, while it is active.
@@ -333,6 +348,7 @@ impl Model {
             path: vec![Page::whole(Screen::Pulse)],
             previous: None,
             lists,
+            map: LeaderMap::default(),
             overlay: None,
             stray_text: None,
             records: None,
@@ -454,6 +470,28 @@ impl Model {
         *self.page() == Page::whole(Screen::Pulse)
     }
 
+    /// Returns true if the page is the overview, and the user has changed the order of its map.
+    pub fn has_sorted_map(&self) -> bool {
+        self.shows_overview() && self.list().sort != MAP.sort
+    }
+
+    /// Returns the rows of the list for an export.
+    pub fn exported_rows(&self) -> Arc<Vec<RowId>> {
+        match self.screen() {
+            Screen::Pulse => map::exported_rows(self.cluster_state(), self.list()),
+            _ => Arc::clone(&self.list().all_rows),
+        }
+    }
+
+    /// Scrolls the current list so that its cursor is among this many visible rows.
+    pub fn scroll(&mut self, height: usize) {
+        self.list_mut().scroll(height);
+        if self.shows_overview() {
+            let cluster = self.shared_cluster_state();
+            self.map.keep_placements(&cluster, &self.lists[&Screen::Pulse], height);
+        }
+    }
+
     /// Returns true if the page lists all topics or their partitions.
     pub fn lists_all_topics(&self) -> bool {
         matches!(
@@ -521,23 +559,33 @@ impl Model {
     }
 
     /// Returns the partitions for an election of preferred leaders: the marked and visible ones, or the selected one.
-    /// Partitions hidden by the filter are not affected.
+    /// Partitions hidden by the filter are not affected. A marked topic stands for its partitions.
     pub fn electable(&self) -> Vec<TopicPartition> {
         let cluster = self.cluster_state();
         let list = self.list();
         let table = self.screen().table();
 
         let mut wanted = Vec::new();
+        let mut has_marks = false;
         if !list.marks.is_empty() {
+            let is_topic_marked = |partition: &TopicPartition| {
+                self.map.has_topic_rows && list.marks.contains(&Entity::Topic(partition.topic.clone()))
+            };
             let is_marked = |entity: &Entity| list.marks.contains(entity);
-            wanted.extend(list.rows.iter().filter_map(|row| {
-                match (table.entity)(cluster, *row).filter(is_marked) {
-                    Some(Entity::Partition(topic_partition)) => Some(topic_partition),
-                    _ => None,
+            for entity in list.rows.iter().filter_map(|row| (table.entity)(cluster, *row)).filter(is_marked) {
+                has_marks = true;
+                match entity {
+                    Entity::Partition(partition) if !is_topic_marked(&partition) => wanted.push(partition),
+                    Entity::Topic(name) => {
+                        let Some(summary) = cluster.topic_summary(&name) else { continue };
+                        let numbers = summary.unhealthy().iter().map(|(number, _)| *number);
+                        wanted.extend(numbers.map(|number| TopicPartition::new(name.clone(), number)));
+                    }
+                    _ => {}
                 }
-            }));
+            }
         }
-        if wanted.is_empty() {
+        if !has_marks {
             wanted.extend(self.subject_partition().cloned());
         }
 
@@ -563,9 +611,14 @@ impl Model {
         let is_folding = scope.is_none() && !self.shows_internal && screen.table().topic.is_some();
         self.list_mut().folded_topics = if is_folding { topics::internal(&cluster) } else { Vec::new() };
 
+        if screen == Screen::Pulse {
+            let list = self.lists.get_mut(&screen).expect("every screen has a list");
+            return self.map.rebuild(list, &cluster, self.size.1);
+        }
+
         let mut rows = screen.rows(&cluster, scope.as_ref());
         let has_default_order = self.list().sort == screen.table().sort;
-        if matches!(screen, Screen::Pulse | Screen::Partitions) && has_default_order {
+        if screen == Screen::Partitions && has_default_order {
             partitions::put_moved_first(&cluster, &mut rows);
         }
         self.list_mut().rebuild(&cluster, screen.table(), rows);

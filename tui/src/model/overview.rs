@@ -1,42 +1,31 @@
 //! Facts for the overview that its layout, its keys and its drawing share.
 
-use std::cmp::Reverse;
 use std::sync::Arc;
 
 use kr_monitor::snapshot::Broker;
 use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::state::ClusterState;
 
-use super::Screen;
-use crate::tables::RowId;
-use crate::theme::Tone;
-
 /// Maximum number of partitions for which the overview measures the traffic. More would need several polls.
 const MEASURED_MAX: usize = 2_500;
-/// Maximum number of brokers for that. Each costs requests that the search for problems needs.
+/// Maximum number of partitions for which it measures at least the visible topics.
+const ROWS_MEASURED_MAX: usize = 20_000;
+/// Maximum number of brokers for both. Each costs requests that the search for problems needs.
 const MEASURED_BROKERS_MAX: usize = 12;
 
-/// Returns the rows of a screen's table that fit. If not all do, those with problems come first.
-pub fn excerpt(cluster: &ClusterState, screen: Screen, room: usize) -> Vec<RowId> {
-    let table = screen.table();
-    let mut rows = (table.rows)(cluster);
-    if rows.len() > room {
-        // A cluster can have thousands of groups, and few of them compete for the first rows.
-        rows.retain(|row| {
-            screen != Screen::Groups || (row.0 as usize) < room || !cluster.is_group_calm(row.0 as usize)
-        });
-        rows.sort_by_cached_key(|row| {
-            let tones = table.columns.iter().map(|column| (column.tone)(cluster, *row));
-            Reverse(tones.filter(|tone| matches!(tone, Tone::Warn | Tone::Bad)).max())
-        });
-        rows.truncate(room);
-    }
-    rows
+/// Returns true if the rows of the map show their traffic.
+pub fn measures_rows(cluster: &ClusterState) -> bool {
+    cluster.counts.partitions <= ROWS_MEASURED_MAX && cluster.brokers().len() <= MEASURED_BROKERS_MAX
 }
 
-/// Returns the topics whose traffic is shown: those of the user, unless the cluster is too large.
+/// Returns true if the overview measures all topics of the user.
+pub fn measures_all(cluster: &ClusterState) -> bool {
+    measures_rows(cluster) && cluster.counts.partitions <= MEASURED_MAX
+}
+
+/// Returns the topics whose traffic is summed and ranked: those of the user, unless the cluster is too large.
 pub fn measured_topics(cluster: &ClusterState) -> Vec<Arc<str>> {
-    if cluster.counts.partitions > MEASURED_MAX || cluster.brokers().len() > MEASURED_BROKERS_MAX {
+    if !measures_all(cluster) {
         return Vec::new();
     }
     let topics = cluster.topics.iter().filter(|topic| !topic.columns.is_internal);
@@ -65,19 +54,9 @@ pub fn write_rate(cluster: &ClusterState, unit: WriteUnit) -> Option<WriteRate> 
     is_known.then_some(WriteRate { per_second, is_complete })
 }
 
-/// Returns the reason why there may be unhealthy partitions although none is known.
-pub fn doubt(cluster: &ClusterState) -> Option<&'static str> {
+/// Returns false if there may be unhealthy partitions besides the known ones.
+pub fn are_states_certain(cluster: &ClusterState) -> bool {
     let is_silent = |broker: &Broker| !broker.is_fenced && cluster.is_silent(broker.id);
-    match cluster.topics_as_of {
-        None => Some("loading topics"),
-        Some(_) if cluster.led_by_silent() > 0 => Some("some have a leader that does not answer: see page 5"),
-        // Without a controller, no replica is removed from an ISR.
-        Some(_) if cluster.is_quorum_lost() => Some("none when the quorum last answered"),
-        Some(_) if cluster.lost_since().is_some() => Some("none when a broker last answered"),
-        Some(_) if cluster.brokers().iter().any(is_silent) => {
-            Some("none reported, but a broker does not answer")
-        }
-        Some(_) if cluster.diagnosis.hidden.topics.is_some() => Some("none in the visible topics"),
-        Some(_) => None,
-    }
+    let are_all_listed = cluster.topics_as_of.is_some() && cluster.diagnosis.hidden.topics.is_none();
+    are_all_listed && cluster.are_isrs_current() && !cluster.brokers().iter().any(is_silent)
 }

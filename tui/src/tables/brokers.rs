@@ -3,13 +3,11 @@
 
 use std::time::Duration;
 
-use kr_health::CauseKind;
-use kr_monitor::event::Change;
-use kr_monitor::snapshot::{Broker, Reachability};
+use kr_health::BrokerState;
+use kr_monitor::snapshot::Broker;
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::quorum::metadata_lag;
 use kr_monitor::state::topic_summary::BrokerLoad;
-use kr_wire::ids::NodeId;
 
 use super::measure::Measure;
 use super::{Column, Entity, Field, RowId, Table};
@@ -17,35 +15,26 @@ use crate::theme::Tone;
 
 /// Returns the state of a broker: fenced according to the controller, silent if it does not respond, otherwise up.
 pub fn state(cluster_state: &ClusterState, broker: &Broker) -> (Field<'static>, Tone) {
-    match (broker.is_fenced, cluster_state.is_silent(broker.id)) {
-        (true, _) => (Field::Ranked(2, "FENCED !"), Tone::Bad),
-        (false, true) => (Field::Ranked(1, "SILENT !"), Tone::Bad),
-        (false, false) => (Field::Ranked(0, "up"), Tone::Good),
+    match cluster_state.broker_state(broker.id) {
+        BrokerState::Up => (Field::Ranked(0, "up"), Tone::Good),
+        BrokerState::Unknown => (Field::Missing("?"), Tone::Dim),
+        BrokerState::Silent(_) => (Field::Ranked(1, "SILENT !"), Tone::Bad),
+        BrokerState::Fenced | BrokerState::ShutDown | BrokerState::Missing => {
+            (Field::Ranked(2, "FENCED !"), Tone::Bad)
+        }
     }
 }
 
 /// Returns the state of a broker in the words of the screen.
 pub fn label(cluster_state: &ClusterState, broker: &Broker) -> &'static str {
-    match (broker.is_fenced, cluster_state.is_silent(broker.id)) {
-        (false, false) => "up",
-        _ if is_down(cluster_state, broker.id) => "down !",
-        _ if is_frozen(cluster_state, broker.id) => "frozen !",
-        (true, _) => "fenced !",
-        (false, true) => "no answer !",
+    match cluster_state.broker_state(broker.id) {
+        BrokerState::Up => "up",
+        BrokerState::Unknown => "?",
+        _ if cluster_state.is_broker_down(broker.id) => "down !",
+        _ if cluster_state.is_broker_frozen(broker.id) => "frozen !",
+        BrokerState::Silent(_) => "no answer !",
+        BrokerState::Fenced | BrokerState::ShutDown | BrokerState::Missing => "fenced !",
     }
-}
-
-/// Returns true if a broker has shut down cleanly, or if no process listened on its port at the last attempt.
-pub fn is_down(cluster_state: &ClusterState, id: NodeId) -> bool {
-    let changes = cluster_state.registration_events(id).map(|event| &event.change);
-    let last_changes: Vec<&Change> = changes.take(2).collect();
-    matches!(last_changes[..], [Change::Fence(_), Change::Shutdown(_)])
-        || cluster_state.reach.get(&id).is_some_and(|seen| seen.value == Reachability::Refused)
-}
-
-fn is_frozen(cluster_state: &ClusterState, id: NodeId) -> bool {
-    let mut causes = cluster_state.causes().iter();
-    causes.any(|cause| cause.kind == CauseKind::BrokerFrozen && cause.scope.nodes.contains(&id))
 }
 
 /// Table of brokers.

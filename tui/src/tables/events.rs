@@ -3,7 +3,7 @@
 //! Events of one kind in one batch are combined into one row until the user expands it, because fencing a broker
 //! changes thousands of ISRs at once. A row contains the number of its event and the number of events that it hides.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_monitor::event::scope::Scope;
@@ -71,6 +71,12 @@ const COLUMNS: &[Column] = &[
             }
             (None, _) => Field::Missing("-"),
         }
+    })
+    .labelled(|cluster_state, row| match event_of(cluster_state, row)?.change {
+        Change::Controller { from: Some(former), to: None, .. } => {
+            Some(format!("no controller ! (was node {former})"))
+        }
+        _ => None,
     })
     .growing()
     .about("what changed"),
@@ -296,9 +302,9 @@ pub fn is_in_scope(cluster_state: &ClusterState, row: RowId, scope: &Scope) -> b
 }
 
 /// Returns the newest groups as rows of the event table, newest first.
-pub fn newest(event_groups: &VecDeque<EventGroup>, count: usize) -> Vec<RowId> {
+pub fn newest<'a>(newest_first: impl Iterator<Item = &'a EventGroup>, count: usize) -> Vec<RowId> {
     let mut rows: Vec<(u64, RowId)> = Vec::new();
-    for event_group in event_groups.iter().rev() {
+    for event_group in newest_first {
         // Batches are included as a whole. Their groups are in the order of their first events.
         if rows.len() >= count && rows.last().is_some_and(|(batch, _)| *batch != event_group.batch) {
             break;

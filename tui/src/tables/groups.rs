@@ -1,5 +1,6 @@
 //! Table of groups. A row is the index of the group in the order of ids.
 
+use std::cmp::Reverse;
 use std::time::Duration;
 
 use kr_client::admin::TotalLag;
@@ -128,6 +129,50 @@ const COLUMNS: &[Column] = &[
     .ranked(7)
     .about("broker that coordinates it"),
 ];
+
+/// Number of groups without problems whose lags are compared for the few rows of the overview.
+const COMPARED_MAX: usize = 500;
+/// Lag below which groups keep the order of their ids.
+const SMALL_LAG: i64 = 100;
+
+/// Sort key of a group, with the most important field first.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Urgency {
+    alarm_rank: Option<u8>,
+    is_held_up: bool,
+    is_lag_rising: bool,
+    /// Order of magnitude, so that rows do not swap places with every poll.
+    lag_magnitude: Option<u32>,
+    is_rebalancing: bool,
+}
+
+/// Returns up to `room` groups, worst first. Similar groups are in the order of their ids.
+pub fn worst_first(cluster_state: &ClusterState, room: usize) -> Vec<RowId> {
+    let competes = |index: &usize| *index < room.max(COMPARED_MAX) || !cluster_state.is_group_calm(*index);
+    let mut rows: Vec<RowId> =
+        (0..all(cluster_state).len()).filter(competes).map(|index| RowId(index as u64)).collect();
+    rows.sort_by_cached_key(|row| Reverse(urgency(cluster_state, *row)));
+    rows.truncate(room);
+    rows
+}
+
+fn urgency(cluster_state: &ClusterState, row: RowId) -> Urgency {
+    let lag = last_total(cluster_state, row).at_least().unwrap_or(0);
+    let lag_magnitude = (lag / SMALL_LAG).checked_ilog10();
+    let Some(group) = group_of(cluster_state, row).filter(|_| !cluster_state.is_group_calm(row.0 as usize))
+    else {
+        return Urgency { lag_magnitude, ..Urgency::default() };
+    };
+
+    let verdict = verdict(cluster_state, &group.id).unwrap_or(GroupVerdict::Unknown);
+    Urgency {
+        alarm_rank: alarm_kind(cluster_state, &group.id).map(|kind| status_with_alarm(kind, verdict).rank),
+        is_held_up: matches!(verdict, GroupVerdict::Stuck | GroupVerdict::Blocked | GroupVerdict::Slow),
+        is_lag_rising: matches!(track(cluster_state, row).and_then(trend), Some(Trend::Rising)),
+        lag_magnitude,
+        is_rebalancing: state(cluster_state, row).is_some_and(|state| !matches!(state, "Stable" | "Empty")),
+    }
+}
 
 /// Verdict about a group as the screen shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -69,6 +69,14 @@ impl List {
         self.show(found, cluster, table);
     }
 
+    /// Shows rows that the caller has ordered and folded. A filter then needs [`List::rebuild`].
+    pub fn show_arranged(&mut self, rows: Vec<RowId>, cluster: &ClusterState, table: &Table) {
+        self.rows = Arc::new(rows);
+        self.all_rows = Arc::clone(&self.rows);
+        self.unfiltered = Arc::clone(&self.rows);
+        self.find_cursor(cluster, table);
+    }
+
     /// Changes the filter. If the new filter only narrows the old one, only the rows that matched before are checked.
     pub fn filter_by(&mut self, filter: Filter, cluster: &ClusterState, table: &Table) {
         let is_folded = table.fold.is_some() && self.sort.is_none();
@@ -85,7 +93,7 @@ impl List {
             fold(cluster, Arc::make_mut(&mut rows), &self.unfolded);
         }
         self.all_rows = Arc::clone(&rows);
-        if self.filter.is_empty() && self.total_without_folded < self.total {
+        if self.has_folded() {
             Arc::make_mut(&mut rows).retain(|row| !self.is_folded(table, *row));
         }
         self.rows = rows;
@@ -98,7 +106,7 @@ impl List {
 
     /// Returns true if rows of folded topics are left out.
     pub fn has_folded(&self) -> bool {
-        self.rows.len() < self.all_rows.len()
+        self.filter.is_empty() && self.total_without_folded < self.total
     }
 
     fn find_cursor(&mut self, cluster: &ClusterState, table: &Table) {

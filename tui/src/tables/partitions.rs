@@ -42,11 +42,8 @@ const COLUMNS: &[Column] = &[
     })
     .measured(Measure::NodeId)
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.leader))
-    .toned(
-        |cluster_state, row| {
-            if facts(cluster_state, row).is_some_and(|p| p.leader.is_none()) { Tone::Bad } else { Tone::Leader }
-        },
-    )
+    .labelled(doubtful_leader)
+    .toned(leader_tone)
     .changing(former_leader)
     .about("current leader; after an election, the former one comes first"),
     Column::number("preferred", "PREF", 4, |cluster_state, row| {
@@ -66,7 +63,6 @@ const COLUMNS: &[Column] = &[
     })
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.isr))
     .labelled(|cluster_state, row| describe_isr(cluster_state, &topic_partition(cluster_state, row)?))
-    .toned(state_tone)
     .with_words(&[])
     .about("in-sync replicas; filter with isr<3 by number, isr~3 by broker"),
     Column::text("replicas", "REPLICAS", 8, |cluster_state, row| {
@@ -136,10 +132,32 @@ pub fn former_leader(cluster_state: &ClusterState, row: RowId) -> Option<String>
     recent::leader(cluster_state, &topic_partition(cluster_state, row)?)
 }
 
+/// Formats a reported leader that cannot be trusted as `2?`.
+fn doubtful_leader(cluster_state: &ClusterState, row: RowId) -> Option<String> {
+    let partition = facts(cluster_state, row)?;
+    let leader = partition.leader?;
+    (!cluster_state.is_leader_known(&partition)).then(|| format!("{leader}?"))
+}
+
+fn leader_tone(cluster_state: &ClusterState, row: RowId) -> Tone {
+    if health(cluster_state, row) == Health::Offline {
+        Tone::Bad
+    } else if former_leader(cluster_state, row).is_some() {
+        Tone::Leader
+    } else {
+        Tone::Plain
+    }
+}
+
 /// Formats an ISR with the replicas that it lacks or has just gained: `1,3 (broker 2 out)`, `1,2,3 (broker 2 in)`.
+/// An ISR that may be outdated is `1,3?`.
 pub fn describe_isr(cluster_state: &ClusterState, topic_partition: &TopicPartition) -> Option<String> {
     let partition = cluster_state.partition(topic_partition)?;
     let isr = ids(partition.isr);
+    if !cluster_state.are_isrs_current() {
+        return Some(format!("{isr}?"));
+    }
+
     let absent = missing(partition.replicas, partition.isr);
     if !absent.is_empty() && !partition.isr.is_empty() {
         return Some(format!("{isr} ({} out)", events::brokers(&absent)));
@@ -160,7 +178,12 @@ pub fn put_moved_first(cluster_state: &ClusterState, rows: &mut Vec<RowId>) {
     let mut moved = Vec::new();
     for index in 0..cluster_state.topics.len() {
         let Some(summary) = cluster_state.summary(index) else { continue };
-        moved.extend(summary.failed_over().iter().map(|number| pack(index, *number)));
+        for number in summary.failed_over() {
+            let partition = TopicPartition::new(summary.name().clone(), *number);
+            if !recent::saw_preferred_leader_in_sync(cluster_state, &partition) {
+                moved.push(pack(index, *number));
+            }
+        }
     }
     for (broker, _) in cluster_state.loads.iter().filter(|(_, load)| load.lagging > 0) {
         moved.extend(rows_of(cluster_state, recent::lost_by(cluster_state, *broker).iter()));
@@ -279,19 +302,14 @@ fn rows_of<'a>(
 
 /// Returns the state of the row's partition.
 pub fn health(cluster_state: &ClusterState, row: RowId) -> Health {
-    // Without a quorum, a leader that has failed is never replaced.
-    let leader = || facts(cluster_state, row)?.leader;
-    if cluster_state.is_quorum_lost() && leader().is_some_and(|id| cluster_state.is_silent(id)) {
-        return Health::Offline;
-    }
     cluster_state.summary(topic_of(row)).map_or(Health::Well, |summary| summary.health(number(row)))
 }
 
 /// Returns the tone of a state.
 pub fn tone(health: Health) -> Tone {
     match health {
-        Health::Well => Tone::Good,
-        Health::NotPreferred | Health::Reassigned => Tone::Note,
+        Health::Well | Health::NotPreferred => Tone::Plain,
+        Health::Reassigned => Tone::Note,
         Health::UnderReplicated => Tone::Warn,
         Health::UnderMin | Health::Offline => Tone::Bad,
     }

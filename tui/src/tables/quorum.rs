@@ -3,10 +3,10 @@
 use kr_health::ReplicaState;
 use kr_monitor::snapshot::{QuorumReplica, Time};
 use kr_monitor::state::ClusterState;
-use kr_monitor::state::quorum::{lag, leader_now, progress};
+use kr_monitor::state::quorum::{lag, leader_now, replica_state};
 
 use super::measure::Measure;
-use super::{Column, Entity, Field, RowId, Table, brokers};
+use super::{Column, Entity, Field, RowId, Table};
 use crate::theme::Tone;
 
 /// State of a replica that does not fetch, in exports and filters.
@@ -117,7 +117,7 @@ fn replica_of(cluster_state: &ClusterState, row: RowId) -> Option<(&QuorumReplic
     let index = row.0 as usize;
     let voters = quorum.voters.len();
     let replica = quorum.voters.get(index).or_else(|| quorum.observers.get(index.checked_sub(voters)?))?;
-    let part = match (index < voters, quorum.leader == Some(replica.id)) {
+    let part = match (index < voters, cluster_state.controller() == Some(replica.id)) {
         (true, true) => QuorumRole::Leader,
         (true, false) => QuorumRole::Voter,
         (false, _) => QuorumRole::Observer,
@@ -130,6 +130,10 @@ fn age(cluster_state: &ClusterState, row: RowId, of: fn(&QuorumReplica) -> Optio
     let Some((replica, QuorumRole::Voter | QuorumRole::Observer)) = replica_of(cluster_state, row) else {
         return Field::Missing("-");
     };
+    if cluster_state.is_quorum_lost() {
+        return Field::Missing("?");
+    }
+
     let Some((at, quorum)) = of(replica).zip(cluster_state.known_quorum()) else {
         return Field::Missing("?");
     };
@@ -140,10 +144,10 @@ fn age(cluster_state: &ClusterState, row: RowId, of: fn(&QuorumReplica) -> Optio
 fn label(cluster_state: &ClusterState, row: RowId) -> Option<String> {
     let (replica, role) = replica_of(cluster_state, row)?;
     let label = match state(cluster_state, row).0 {
-        SILENT if brokers::is_down(cluster_state, replica.id) => "down !",
+        SILENT if cluster_state.is_broker_down(replica.id) => "down !",
         SILENT if cluster_state.is_quorum_lost() => "no answer !",
         SILENT => "no fetch !",
-        _ if role == QuorumRole::Leader && !cluster_state.is_quorum_lost() => "up",
+        _ if role == QuorumRole::Leader => "up",
         word => word,
     };
     Some(label.to_lowercase())
@@ -157,15 +161,11 @@ fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
     };
 
     let bad = if part == QuorumRole::Observer { Tone::Warn } else { Tone::Bad };
-    // The last response does not describe the current state.
-    if cluster_state.is_quorum_lost() {
-        return if cluster_state.is_silent(replica.id) { (SILENT, bad) } else { ("?", Tone::Dim) };
-    }
     if part == QuorumRole::Leader {
         return ("leads", Tone::Leader);
     }
 
-    match progress(cluster_state, quorum, replica).state() {
+    match replica_state(cluster_state, quorum, replica) {
         ReplicaState::Current => ("caught up", Tone::Good),
         ReplicaState::Behind => ("BEHIND !", Tone::Warn),
         ReplicaState::Silent => (SILENT, bad),

@@ -7,7 +7,7 @@ use kr_client::admin::TopicPartition;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::event::{Change, EventTime};
 use kr_monitor::explain;
-use kr_monitor::format::words::{missing, text_or};
+use kr_monitor::format::words::missing;
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::{ClusterState, LeaderTerm};
 use kr_wire::ids::{LeaderEpoch, NodeId};
@@ -25,13 +25,38 @@ struct Election {
 
 /// Returns the former leader of a partition whose leader is marked.
 pub fn leader(cluster: &ClusterState, partition: &TopicPartition) -> Option<String> {
+    match former_leader(cluster, partition) {
+        Some(id) => Some(id.to_string()),
+        None => marked_election(cluster, partition).map(|_| "none".to_owned()),
+    }
+}
+
+/// Like [`leader`], but only if the partition had a leader before.
+pub fn former_leader(cluster: &ClusterState, partition: &TopicPartition) -> Option<NodeId> {
     if let Some(election) = marked_election(cluster, partition) {
-        return Some(text_or(election.from, "none"));
+        return election.from;
     }
 
     // Without the metadata log, a failover before the first poll has no event.
     cluster.topic_summary(&partition.topic)?.failed_over().binary_search(&partition.partition).ok()?;
-    cluster.partition(partition)?.replicas.first().map(ToString::to_string)
+    // With the log, the event may arrive after the poll that shows its result.
+    if cluster.traffic.is_exact || saw_preferred_leader_in_sync(cluster, partition) {
+        return None;
+    }
+    cluster.partition(partition)?.replicas.first().copied()
+}
+
+/// Returns true if an event shows the preferred leader in the ISR. A later election would have an event too.
+pub fn saw_preferred_leader_in_sync(cluster: &ClusterState, partition: &TopicPartition) -> bool {
+    let Some(preferred) = cluster.partition(partition).and_then(|known| known.replicas.first()) else {
+        return false;
+    };
+    let scope = Scope::Partition(partition.clone());
+    cluster.events_about(&scope).any(|event| match &event.change {
+        Change::IsrShrink(isr) => isr.from.contains(preferred),
+        Change::IsrExpand(isr) => isr.to.contains(preferred),
+        _ => false,
+    })
 }
 
 /// Returns the leader epoch before a marked election, or before a recent one that kept the leader.
@@ -83,14 +108,23 @@ fn marked_election(cluster: &ClusterState, partition: &TopicPartition) -> Option
     (lasts || is_recent(cluster, election.when)).then_some(election)
 }
 
+/// Returns the last change of the leader. With ZooKeeper, a failover has two steps, with no leader between them.
 fn last_election(cluster: &ClusterState, partition: &TopicPartition) -> Option<Election> {
     let scope = Scope::Partition(partition.clone());
-    cluster.events_about(&scope).find_map(|event| match event.change {
+    let mut elections = cluster.events_about(&scope).filter_map(|event| match event.change {
         Change::Leader { from, to, from_epoch, .. } if from != to => {
             Some(Election { when: event.when, from, to, from_epoch })
         }
         _ => None,
-    })
+    });
+
+    let last = elections.next()?;
+    if last.from.is_none()
+        && let Some(loss) = elections.next().filter(|loss| loss.to.is_none() && loss.from != last.to)
+    {
+        return Some(Election { from: loss.from, from_epoch: loss.from_epoch, ..last });
+    }
+    Some(last)
 }
 
 /// Returns true if the election found no leader, or if the former leader has been out of sync ever since.
@@ -115,7 +149,7 @@ fn cause_lasts(cluster: &ClusterState, partition: &TopicPartition, election: &El
 
 /// Returns the term of the former active controller, if it was just replaced or has been absent ever since.
 pub fn term(cluster: &ClusterState) -> Option<&LeaderTerm> {
-    let current = cluster.terms.front()?;
+    let current = cluster.terms.front().filter(|term| term.leader.is_some())?;
     let former = cluster.terms.iter().skip(1).find(|term| term.leader.is_some())?;
     if is_recent(cluster, current.since) {
         return Some(former);

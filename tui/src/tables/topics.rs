@@ -64,7 +64,7 @@ const COLUMNS: &[Column] = &[
         count(cluster_state, row, |summary| summary.counts.under_replicated)
     })
     .toned(|cluster_state, row| {
-        tone_if_any(&count(cluster_state, row, |summary| summary.counts.under_replicated), Tone::Warn)
+        tone_if_any(&count(cluster_state, row, |summary| summary.counts.under_replicated), Tone::Plain)
     })
     .ranked(4)
     .about("under-replicated partitions"),

@@ -27,6 +27,10 @@ pub struct Symbols {
     pub arrow: &'static str,
     /// Step in the path to a page.
     pub step: &'static str,
+    /// Mark for tabs that are left out on the left.
+    pub step_back: &'static str,
+    /// Start, bar and end of a period in a line of time.
+    pub period: [&'static str; 3],
     /// Separator between facts in a line.
     pub separator: &'static str,
     /// Mark of a state or a row.
@@ -35,6 +39,20 @@ pub struct Symbols {
     pub up: &'static str,
     /// Descending order, or a falling value.
     pub down: &'static str,
+    /// Leader on the map.
+    pub leader: &'static str,
+    /// Follower in the ISR.
+    pub in_sync: &'static str,
+    /// Replica outside the ISR.
+    pub out_of_sync: &'static str,
+    /// Head of a long arrow to the left.
+    pub head_left: &'static str,
+    /// Head of a long arrow to the right.
+    pub head_right: &'static str,
+    /// Topic whose partitions are hidden.
+    pub folded: &'static str,
+    /// Topic whose partitions are listed.
+    pub unfolded: &'static str,
 }
 
 pub(super) static UNICODE: Symbols = Symbols {
@@ -49,10 +67,19 @@ pub(super) static UNICODE: Symbols = Symbols {
     cut: "…",
     arrow: "→",
     step: "›",
+    step_back: "‹",
+    period: ["┣", "━", "┫"],
     separator: "·",
     bullet: "●",
     up: "▲",
     down: "▼",
+    leader: "●",
+    in_sync: "○",
+    out_of_sync: "✕",
+    head_left: "◀",
+    head_right: "▶",
+    folded: "▸",
+    unfolded: "▾",
 };
 
 pub(super) static ASCII: Symbols = Symbols {
@@ -86,8 +113,17 @@ pub(super) static ASCII: Symbols = Symbols {
     cut: "~",
     arrow: "->",
     step: ">",
+    step_back: "<",
+    period: ["[", "=", "]"],
     separator: "|",
     bullet: "*",
     up: "^",
     down: "v",
+    leader: "L",
+    in_sync: "o",
+    out_of_sync: "x",
+    head_left: "<",
+    head_right: ">",
+    folded: "+",
+    unfolded: "-",
 };

@@ -34,7 +34,7 @@ use crate::commands::{self, Command, CommandAction};
 use crate::layout::records::RecordPanes;
 use crate::layout::{self, Areas};
 use crate::model::msg::{Cmd, Msg, TaskCommand};
-use crate::model::{Model, Overlay, Page, Screen};
+use crate::model::{Model, Overlay, Page, Screen, overview};
 use crate::tables::filter::Filter;
 use crate::tables::{Column, Entity, events};
 
@@ -66,7 +66,10 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
         Msg::Mouse(mouse) => return mouse_pressed(model, mouse),
         Msg::Paste(text) if Areas::of(model).is_some() => overlay::paste(model, &text),
         Msg::Paste(_) => {}
-        Msg::Resize { columns, rows } => model.size = (columns, rows),
+        Msg::Resize { columns, rows } => {
+            model.size = (columns, rows);
+            model.is_stale |= model.shows_overview();
+        }
         Msg::Tick(now) => tick(model, now),
         Msg::Cluster(update) => return apply_update(model, update),
         Msg::MigrationAlarms(alarms) => model.migration_alarms = alarms,
@@ -93,9 +96,6 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
         ClusterUpdate::Observed(observation) => {
             model.is_stale |= changes_rows(model, &observation);
             live_state(model).observe(observation);
-            // An observation that changes a topic marks the totals as outdated.
-            let has_changed_topics = !model.live.is_counted;
-            model.is_stale |= has_changed_topics;
         }
         ClusterUpdate::Events(events) => {
             model.is_stale = true;
@@ -127,6 +127,7 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
         }
         ClusterUpdate::Unrecorded(at, seen) => {
             model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
+            model.is_stale |= model.shows_overview() && overview::measures_all(&model.live);
             live_state(model).observe_unrecorded(at, seen);
         }
     }
@@ -135,6 +136,8 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
 
 /// Updates outdated totals and lists. Returns a request if the displayed content changed.
 pub fn update_lists(model: &mut Model) -> Vec<Cmd> {
+    // A changed topic or a lost quorum marks the totals as outdated.
+    model.is_stale |= !model.live.is_counted && model.playback.replay.is_none();
     if std::mem::take(&mut model.is_stale) {
         if model.playback.replay.is_none() {
             live_state(model).settle();
@@ -143,7 +146,7 @@ pub fn update_lists(model: &mut Model) -> Vec<Cmd> {
     }
     if let Some(layout) = Areas::of(model) {
         let height = usize::from(layout.list(model).height);
-        model.list_mut().scroll(height);
+        model.scroll(height);
     }
     overview_keys::forget_hidden(model);
     let mut wanted = record_browser::synchronize(model);
@@ -449,6 +452,12 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
         Page::Detail(Entity::Records(_)) => record_browser::selected(model).map(Page::Detail),
         Page::Detail(_) => None,
         Page::List { .. } => match model.subject().cloned() {
+            Some(Entity::Topic(name)) if model.shows_overview() => {
+                let cluster = model.shared_cluster_state();
+                model.map.toggle(&cluster, name);
+                model.rebuild();
+                return Vec::new();
+            }
             Some(Entity::Topic(name)) => Some(Page::partitions_of(&name)),
             Some(Entity::Event(number)) if model.list().row().is_some_and(|row| events::folded(row) > 0) => {
                 let batch = model.cluster_state().event(number).map(|event| event.batch);
@@ -588,12 +597,15 @@ fn events_of(model: &mut Model) {
     }
 }
 
-/// Goes back one step: from the other pane, the filter or the page.
+/// Goes back one step: from the other pane, the filter, the order of the map or the page.
 fn back(model: &mut Model) -> Vec<Cmd> {
     if model.in_detail {
         model.in_detail = false;
     } else if matches!(model.page(), Page::List { .. }) && !model.list().filter.is_empty() {
         model.list_mut().filter = Filter::default();
+        model.is_stale = true;
+    } else if model.has_sorted_map() {
+        model.list_mut().sort = Screen::Pulse.table().sort;
         model.is_stale = true;
     } else if model.path.len() > 1 {
         let mut path = model.path.clone();
@@ -631,7 +643,13 @@ fn sorted_column(model: &Model) -> usize {
 pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
     let columns: &'static [Column] = model.screen().table().columns;
     let filter = Filter::parse(text, columns)?;
-    if model.is_stale {
+    if model.shows_overview() {
+        model.picked = None;
+    }
+
+    // The map has other rows with a filter than without.
+    let changes_map = model.shows_overview() && (filter.is_empty() || model.list().filter.is_empty());
+    if model.is_stale || changes_map {
         model.list_mut().filter = filter;
         model.rebuild();
     } else {
@@ -680,7 +698,7 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
     }
 
     if model.shows_overview() {
-        let clicked = overview_keys::entity_at(model, (mouse.column, mouse.row).into());
+        let clicked = overview_keys::entity_at(model, &layout, (mouse.column, mouse.row).into());
         let previous = std::mem::replace(&mut model.picked, clicked.clone());
         match (clicked, previous) {
             (Some(clicked), Some(previous)) if clicked == previous => return open_selected(model),
@@ -738,9 +756,6 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     content.partitions.sort();
     content.partitions.dedup();
 
-    if model.shows_overview() {
-        content.groups = groups_of_overview(model.cluster_state());
-    }
     content.group_list = model.screen() == Screen::Groups || model.shows_overview();
     content.sizes = shows_sizes(model, &layout);
     content.lab = model.screen() == Screen::Lab;
@@ -771,17 +786,6 @@ fn displayed_entities(model: &Model, layout: &Areas) -> Vec<Entity> {
     entities
 }
 
-/// Returns the groups that the overview may show: the first ones with problems, and the first ones of the list.
-fn groups_of_overview(cluster: &ClusterState) -> Vec<Arc<str>> {
-    const GROUPS_MAX: usize = 20;
-    let listed = cluster.groups.iter().flat_map(|seen| &seen.value.0).take(GROUPS_MAX);
-    let with_problems = cluster.groups_with_problems().into_iter().take(GROUPS_MAX);
-
-    let mut ids: BTreeSet<Arc<str>> = listed.map(|group| Arc::clone(&group.id)).collect();
-    ids.extend(with_problems.map(|group| Arc::clone(&group.id)));
-    ids.into_iter().collect()
-}
-
 /// Returns true if the page shows sizes of replicas or disks.
 fn shows_sizes(model: &Model, layout: &Areas) -> bool {
     if let Page::Detail(entity) = model.page() {
@@ -792,7 +796,9 @@ fn shows_sizes(model: &Model, layout: &Areas) -> bool {
     let shows_column =
         |id: &str| model.screen().table().column(id).is_some_and(|column| !list.hidden.contains(column.id));
     let is_wide = layout.main.width >= 100;
-    // The Pulse page lists only unhealthy partitions.
-    let is_without_table = model.screen() == Screen::Pulse && list.rows.is_empty();
+    // The overview needs sizes only for its export, which has the partitions with problems.
+    let counts = model.cluster_state().counts;
+    let is_without_table =
+        model.screen() == Screen::Pulse && counts.under_replicated + counts.under_min + counts.offline == 0;
     is_wide && !is_without_table && (shows_column("size") || shows_column("disk"))
 }

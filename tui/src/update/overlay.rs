@@ -56,6 +56,10 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
             return record_browser::input_key(model, key, field, input);
         }
         Overlay::Contexts(picker) => return context_switch::key(model, key, picker),
+        Overlay::Sort { .. } | Overlay::Columns { .. } if is_letter('q') => {
+            model.overlay = Some(overlay);
+            return update::run(model, CommandAction::Quit);
+        }
         Overlay::Sort { cursor } => sort_key(model, key, cursor),
         Overlay::Columns { cursor } => columns_key(model, key, cursor),
         Overlay::Export => return export_key(model, key),

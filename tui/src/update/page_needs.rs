@@ -1,7 +1,9 @@
 //! Data that the overview and the pages for topics, transactions and ACLs need from the poller.
 
 use kr_monitor::poller::displayed::DisplayedContent;
+use kr_monitor::state::health::Health;
 
+use super::overview_keys;
 use crate::change::form::FormKind;
 use crate::layout::Areas;
 use crate::model::{Model, Overlay, Page, Screen, overview};
@@ -9,6 +11,8 @@ use crate::tables::{Entity, TransactionKey, topics};
 
 /// Maximum number of groups whose lag the page of a topic requests.
 pub const READERS_MAX: usize = 30;
+/// Number of groups whose lag the overview requests.
+const OVERVIEW_GROUPS: u16 = 20;
 
 /// Adds the needs of the current page. `shown` already contains the topics of the displayed rows.
 pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
@@ -21,8 +25,7 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
         });
     }
     if model.shows_overview() {
-        shown.measured = overview::measured_topics(&model.live);
-        shown.measures_sum = true;
+        add_overview(model, shown);
     }
 
     let has_detail = matches!(model.page(), Page::Detail(_)) || layout.detail.is_some();
@@ -46,4 +49,26 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
     }
     shown.transactions = model.screen() == Screen::Transactions;
     shown.acls = model.screen() == Screen::Acls;
+}
+
+fn add_overview(model: &Model, shown: &mut DisplayedContent) {
+    let cluster = model.cluster_state();
+    if overview::measures_all(&model.live) {
+        shown.measured = overview::measured_topics(&model.live);
+    } else if overview::measures_rows(&model.live) {
+        shown.measured = shown.topics.clone();
+    }
+    shown.measures_sum = true;
+
+    // The regular polls cover everything that the map shows of a healthy partition.
+    shown.partitions.retain(|partition| cluster.health(partition).is_some_and(Health::is_problem));
+    shown.topics.retain(|topic| shown.partitions.iter().any(|partition| partition.topic == *topic));
+
+    for entity in overview_keys::worst_groups(model, OVERVIEW_GROUPS) {
+        if let Entity::Group(id) = entity {
+            shown.groups.push(id);
+        }
+    }
+    // A new order must not restart their polls.
+    shown.groups.sort();
 }

@@ -24,11 +24,11 @@ pub fn title(theme: Theme, cause: &Cause) -> Line<'static> {
 }
 
 /// Returns the line for a cluster without alarms.
-pub fn verdict(model: &Model) -> Line<'static> {
+fn verdict(model: &Model) -> Line<'static> {
     let theme = model.theme;
     let cluster = model.cluster_state();
     let ignored = cluster.ignored().map(|ignored| format!("; {ignored}")).unwrap_or_default();
-    let is_all_checked = overview::doubt(cluster).is_none() && cluster.gaps().is_empty();
+    let is_all_checked = overview::are_states_certain(cluster) && cluster.gaps().is_empty();
     if is_all_checked {
         theme.line(format!("{} no alarms{ignored}", theme.symbols().bullet), Tone::Good)
     } else {
@@ -70,7 +70,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
 
     let causes = model.causes();
     let mut all = Vec::new();
-    if causes.is_empty() {
+    let has_alarms = causes.first().is_some_and(Cause::is_alarm);
+    if !has_alarms {
         all.push(verdict(model));
     }
     for cause in causes.iter().take(LISTED_MAX) {
@@ -87,7 +88,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
     for sentence in cluster.excused().describe() {
         all.extend(wrap(theme.dim(sentence), area.width, 2));
     }
-    if !causes.is_empty() {
+    if has_alarms {
         all.extend(cluster.ignored().map(|ignored| theme.line(ignored, Tone::Dim)));
     }
 

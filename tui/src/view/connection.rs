@@ -34,6 +34,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
     let area = below(page, page.height.saturating_sub(height));
     frame.render_widget(Clear, area);
     let pane = Pane::new(theme, if advice.is_login { "Cannot log in" } else { "Cannot connect" });
-    let inner = pane.hint(if model.frozen.is_none() { "ctrl-r tries again" } else { "" }).draw(frame, area);
+    let inner =
+        pane.hint(if model.frozen.is_none() { "press ctrl-r to try again" } else { "" }).draw(frame, area);
     paragraph(frame, theme, inner, lines, 0);
 }

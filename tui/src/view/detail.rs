@@ -43,7 +43,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
     };
 
     let is_polled = matches!(entity, Entity::Partition(_) | Entity::Broker(_) | Entity::Voter(_));
-    let age = if is_polled { super::header::page_age(model) } else { None };
+    let age = if is_polled { crate::model::page_age::page_age(model) } else { None };
     let title = shorten_middle(&title, area.width.saturating_sub(6), theme.symbols().cut);
     let has_focus = model.in_detail || matches!(model.page(), Page::Detail(_));
     let inner = Pane::new(theme, title)

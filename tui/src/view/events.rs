@@ -5,17 +5,22 @@ use ratatui::layout::Rect;
 
 use super::list::{cell, heading};
 use super::widgets::{DataTable, Pane};
-use crate::layout::below;
 use crate::model::Model;
-use crate::tables::RowId;
 use crate::tables::events::{self, EVENTS, EXPANDS};
+use crate::tables::{RowId, notable_events};
 
 /// Draws the pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
-    let inner = Pane::new(theme, "Events").hint("all on page 7").draw(frame, area);
-    let room = usize::from(inner.height.saturating_sub(1));
-    let newest = events::newest(&model.cluster_state().event_groups, room);
+    let inner = Pane::new(theme, "Events").hint("press 7 for all events").draw(frame, area);
+    let room = usize::from(inner.height.saturating_sub(1).max(1));
+    let cluster = model.cluster_state();
+    let (newest, if_empty) = if model.shows_overview() {
+        (notable_events::newest(cluster, room), "no notable events")
+    } else {
+        (events::newest(cluster.event_groups.iter().rev(), room), "no events since kr started")
+    };
+
     let columns = ["time", "subject", "what"].map(|id| EVENTS.column(id).expect("it is a column"));
     let cells = |row: &RowId| {
         let mut cells = columns.map(|column| cell(model, column, *row));
@@ -25,8 +30,13 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         cells.to_vec()
     };
     let headings = columns.map(|column| heading(column, None)).to_vec();
-    DataTable::new(theme, headings, newest.iter().map(cells).collect()).draw(frame, inner);
+    let table = DataTable::new(theme, headings, newest.iter().map(cells).collect());
     if newest.is_empty() {
-        frame.render_widget(theme.dim("no events since kr started"), below(inner, 1));
+        frame.render_widget(theme.dim(if_empty), inner);
+    } else if inner.height == 1 {
+        // There is no room for the headings.
+        frame.render_widget(table.into_lines(inner.width).pop(), inner);
+    } else {
+        table.draw(frame, inner);
     }
 }

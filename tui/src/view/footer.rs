@@ -11,7 +11,7 @@ use ratatui::text::Line;
 
 use crate::cli_equivalent;
 use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk};
-use crate::model::{Model, Page, Screen};
+use crate::model::{Model, Overlay, Page, Screen};
 use crate::theme::{Part, Tone};
 
 use super::text::fit;
@@ -49,6 +49,21 @@ pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         return frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
     }
 
+    let shown = match &model.overlay {
+        // Keys are ignored for a moment after a dialog has closed.
+        None if model.stray_text.is_some() => Vec::new(),
+        None => page_hints(model, area),
+        Some(Overlay::Sort { .. } | Overlay::Columns { .. }) => vec![("esc", "close"), ("q", "quit")],
+        // The keys of a change depend on its progress, and its window names them.
+        Some(Overlay::Change(_)) => Vec::new(),
+        Some(_) => vec![("esc", "close")],
+    };
+    let spans = |(key, hint)| [theme.span(format!(" {key}"), Part::Key), theme.plain(format!(" {hint} "))];
+    frame.render_widget(shown.into_iter().flat_map(spans).collect::<Line<'_>>(), area);
+}
+
+/// Returns the keys of the page with their hints, as far as they fit.
+fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     // In the Lab, only its own keys are shown, because there is little room.
     let is_lab =
         matches!(model.page(), Page::List { screen: Screen::Lab, .. }) && !model.settings.is_read_only;
@@ -78,6 +93,5 @@ pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         shown.insert(shown.len().saturating_sub(2), palette);
     }
 
-    let spans = |(key, hint)| [theme.span(format!(" {key}"), Part::Key), theme.plain(format!(" {hint} "))];
-    frame.render_widget(shown.into_iter().flat_map(spans).collect::<Line<'_>>(), area);
+    shown
 }

@@ -46,9 +46,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, form: &Form) {
     }
 
     let (suggestion_rows, hint) = match (form.is_choosing(), form.values.len()) {
-        (true, _) => (SUGGESTION_ROWS, "up down select, enter takes it, esc cancels"),
+        (true, _) => (SUGGESTION_ROWS, "up and down select, enter accepts, esc cancels"),
         (false, 1) => (0, "enter shows a preview, esc cancels"),
-        (false, _) => (0, "tab next field, enter shows a preview, esc cancels"),
+        (false, _) => (0, "tab moves on, enter shows a preview, esc cancels"),
     };
     let height = lines.len() as u16;
     let area =

@@ -1,36 +1,33 @@
 //! Line at the top: the cluster, the state of the displayed data, alarms and the time.
 //!
 //! ```text
-//!  kr  dev-3 [DEV] 4.1  * LIVE age 0.4s  controller 2, epoch 7  polled     2 alarms !  12:04:31
+//!  kr  dev-3 [DEV] 4.1  * LIVE                    broker 2 is down !  12:04:31
 //! ```
 //! The state is never left out. While an earlier moment is shown, the whole line has a colour of its own.
-
-use std::time::Duration;
 
 use kr_health::{Cause, Severity};
 use kr_monitor::format;
 use kr_monitor::snapshot::{Mode, Time};
 use kr_monitor::state::ClusterState;
-use kr_monitor::state::age::{DETAILS_CURRENT, OFFSETS_CURRENT};
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use super::contexts;
 use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
-use super::{contexts, quorum};
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
-use crate::model::{Model, Page, Screen};
-use crate::tables::Entity;
+use crate::model::Model;
+use crate::model::page_age::{oldest_data_time, page_age};
 use crate::theme::{Part, Tone};
 
 /// Maximum time for the data of a newly opened page.
 const ANSWERED_AFTER_S: u64 = 3;
 /// Width that the name of the cluster keeps on the narrowest screen.
 const NAME_WIDTH_MIN: usize = 16;
-/// Minimum width of the screen to show the age of current data.
-const AGE_WIDTH_MIN: u16 = 100;
+/// Width up to which the name has priority over the clock. A list of addresses is longer.
+const NAME_WIDTH_BEFORE_CLOCK: usize = 40;
 /// Name of the program.
 const LOGO: &str = " kr ";
 
@@ -74,7 +71,6 @@ struct HeaderTexts {
     state: String,
     state_tone: Tone,
     restrictions: Vec<String>,
-    facts: Vec<String>,
     alarm: Option<String>,
     clock: Option<String>,
 }
@@ -92,20 +88,21 @@ impl HeaderTexts {
         let (state_forms, state_tone) = state(model);
         let state = room.take(state_forms).unwrap_or_default();
 
-        // Then the rest of the name, the shortest clock, and the restrictions.
-        name_width += room.grow(columns_of(&full_name) - name_width);
+        // Then more of the name, the shortest clock, and the restrictions.
+        name_width +=
+            room.grow(columns_of(&full_name).min(NAME_WIDTH_BEFORE_CLOCK).saturating_sub(name_width));
         let clock_forms = clock_texts(model);
         let mut clock = room.take(clock_forms.last().cloned());
         let restrictions = room.take_while_fitting(restrictions(model));
 
-        // What remains goes to the long forms and to further facts.
-        room.lengthen(&mut alarm, alarm_text(model, alarms, true));
+        // What remains goes to the long forms.
+        name_width += room.grow(columns_of(&full_name) - name_width);
+        let verdict_names_alarm = model.shows_overview() && model.frozen.is_none();
+        room.lengthen(&mut alarm, alarm_text(model, alarms, !verdict_names_alarm));
         room.lengthen(&mut clock, clock_forms[0].clone());
-        let mut facts = Vec::from_iter(room.take(quorum::short_forms(model)));
-        facts.extend(room.take_while_fitting(sources(model)));
 
         let name = shorten_middle(&full_name, name_width as u16, model.theme.symbols().cut).into_owned();
-        Self { name, state, state_tone, restrictions, facts, alarm, clock }
+        Self { name, state, state_tone, restrictions, alarm, clock }
     }
 }
 
@@ -120,7 +117,6 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let mut left = logo_and_name(model, texts.name);
     left.extend([Span::raw("  "), toned(texts.state, texts.state_tone)]);
     left.extend(texts.restrictions.iter().map(|text| toned(format!("  {text}"), Tone::Note)));
-    left.extend(texts.facts.iter().map(|text| toned(format!("  {text}"), Tone::Dim)));
 
     let mut right = Line::default().right_aligned();
     right.extend(texts.alarm.map(|text| theme.span(text, badge(&model.current_alarms()))));
@@ -224,22 +220,6 @@ fn restrictions(model: &Model) -> Vec<String> {
     model.settings.is_read_only.then(|| "read-only".to_owned()).into_iter().chain(throttled).collect()
 }
 
-/// Describes where the data comes from, and whether it is recorded.
-fn sources(model: &Model) -> Vec<String> {
-    let traffic = &model.live.traffic;
-    let source = match (traffic.is_exact, traffic.is_stretched) {
-        (true, _) => "from the metadata log",
-        (false, false) => "polled",
-        (false, true) => "polled less often",
-    };
-    let recorded = traffic.recorded.map(|bytes| match bytes {
-        // The file contains only its header.
-        ..1000 => "recording".to_owned(),
-        bytes => format!("recording {}", format::bytes(bytes)),
-    });
-    [source.to_owned()].into_iter().chain(recorded).collect()
-}
-
 /// Returns true if the moment of an event is shown, which requires milliseconds.
 fn is_event(model: &Model) -> bool {
     model.playback.moment.is_some_and(|moment| moment.event.is_some())
@@ -278,8 +258,7 @@ fn state(model: &Model) -> (Vec<String>, Tone) {
         ("NO QUORUM", cluster.quorum_lost_since().map(lasting).unwrap_or_default(), Tone::Bad)
     } else if let Some(as_of) = oldest_data_time(model) {
         let (word, tone) = freshness(model);
-        // On a narrow screen, the controller is more important than the age of current data.
-        let shows_age = tone != Tone::Good || model.size.0 >= AGE_WIDTH_MIN;
+        let shows_age = tone != Tone::Good;
         (word, if shows_age { format!(" age {}", age(as_of)) } else { String::new() }, tone)
     } else {
         let (word, tone) = state_without_data(cluster);
@@ -336,62 +315,4 @@ fn describe_playback(model: &Model, frozen: &ClusterState) -> Vec<String> {
         format!("PAUSED at {rough}"),
         "PAUSED".to_owned(),
     ]
-}
-
-/// Returns the age of the page's main data if it is outdated. Values with polls of their own have their own ages.
-pub fn page_age(model: &Model) -> Option<Duration> {
-    let cluster = model.cluster_state();
-    if cluster.is_before_start() {
-        return None;
-    }
-    let is_polled_rarely = matches!(model.screen(), Screen::Groups | Screen::Transactions | Screen::Acls)
-        || matches!(model.page(), Page::Detail(Entity::Group(_)));
-    cluster
-        .outdated(oldest_data_time(model)?, if is_polled_rarely { DETAILS_CURRENT } else { OFFSETS_CURRENT })
-}
-
-/// Returns the time of the oldest displayed data.
-fn oldest_data_time(model: &Model) -> Option<Time> {
-    let state = model.cluster_state();
-    let brokers_at = state.cluster.as_ref().map(|seen| seen.as_of);
-    // A quorum that is absent or hidden from the user is asked rarely, and has no data that could age.
-    let quorum_at = state.quorum.as_ref().filter(|seen| seen.value.is_ok()).map(|seen| seen.as_of);
-    // Topics from the metadata log remain valid until its next record, so they are as current as the quorum.
-    let follows_log = state.follows_log();
-    let topics_at = if follows_log { quorum_at.or(brokers_at) } else { state.topics_as_of };
-    let topic_at = |name: &str| state.topic(name).map(|topic| topic.as_of);
-
-    match model.page() {
-        Page::Detail(Entity::Topic(_) | Entity::Partition(_)) if follows_log => topics_at,
-        Page::Detail(Entity::Topic(name)) => topic_at(name).or(topics_at),
-        Page::Detail(Entity::Partition(partition)) => topic_at(&partition.topic),
-        // Records are read only once and show their own time, so the latest poll of the cluster counts.
-        Page::Detail(Entity::Records(_) | Entity::Record(..)) => quorum_at.max(brokers_at),
-        Page::Detail(Entity::Group(id)) => state.group_details.get(id).map(|track| track.latest.as_of),
-        // Lists and all other details show the data of their screen.
-        page => match model.screen() {
-            Screen::Pulse => [brokers_at, quorum_at, topics_at].into_iter().flatten().min(),
-            Screen::Quorum => quorum_at.or(brokers_at),
-            Screen::Brokers => [brokers_at, topics_at].into_iter().flatten().min(),
-            Screen::Topics | Screen::Partitions if follows_log && matches!(page, Page::List { .. }) => {
-                topics_at
-            }
-            Screen::Topics | Screen::Partitions => oldest_visible_topic_time(model).or(topics_at),
-            Screen::Transactions => state.unrecorded.transactions.as_ref().map(|(as_of, _)| *as_of),
-            Screen::Acls => state.unrecorded.acls.as_ref().map(|(as_of, _)| *as_of),
-            Screen::Lab => state.lab.as_of,
-            Screen::Groups => state.groups.as_ref().map(|seen| seen.as_of),
-            Screen::Events => quorum_at.or(topics_at).or(brokers_at),
-        },
-    }
-}
-
-/// Returns the time of the oldest topic among the visible rows of topics or partitions.
-fn oldest_visible_topic_time(model: &Model) -> Option<Time> {
-    // The sort key of the topic column is the index of the topic.
-    let topic_index = model.screen().table().column("topic")?.order?;
-    let list = model.list();
-    let visible_rows = list.rows.iter().skip(list.top).take(usize::from(model.size.1));
-    let topics = visible_rows.filter_map(|row| model.cluster_state().topics.get(topic_index(*row) as usize));
-    topics.map(|topic| topic.as_of).min()
 }

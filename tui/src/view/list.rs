@@ -8,11 +8,11 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use super::header::page_age;
 use super::text::{changed, outdated, wrap};
 use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
 use crate::layout::{self, PANE_MARGIN};
+use crate::model::page_age::page_age;
 use crate::model::{Model, Screen, overview};
 use crate::tables::measure::Measure;
 use crate::tables::{Column, Field, RowId};
@@ -100,6 +100,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
     let has_selection = model.subject() == list.cursor.as_ref();
     let is_focused = has_selection && !model.in_detail && model.overlay.is_none();
     let table = DataTable::new(model.theme, headings, rows)
+        .abbreviated(Health::UnderReplicated.label(), Health::UnderReplicated.word(), inner.width)
         .scrolled(top, list.rows.len())
         .selected(has_selection.then_some(list.position))
         .focused(is_focused);
@@ -143,25 +144,22 @@ pub fn internal_topics(model: &Model) -> Line<'static> {
     let summaries: Vec<_> = list.folded_topics.iter().filter_map(|index| cluster.summary(*index)).collect();
     let counts: Counts = summaries.iter().map(|summary| summary.counts).sum();
     let worst = summaries.iter().map(|summary| summary.worst()).max().unwrap_or(Health::Well);
-    let of_all =
-        |count: usize| format!("{count} of {} {}", counted(counts.partitions, "partition"), worst.label());
+    let of_all = |count: usize| format!("{count} of {} {}", counts.partitions, worst.label());
     let state = match worst {
         Health::Offline => theme.span(of_all(counts.offline), Tone::Bad),
         Health::UnderMin => theme.span(of_all(counts.under_min), Tone::Bad),
         Health::UnderReplicated => theme.span(of_all(counts.under_replicated), Tone::Warn),
-        _ if overview::doubt(cluster).is_some() => theme.dim("state unknown"),
-        _ => theme.span("ok", Tone::Good),
+        _ if !overview::are_states_certain(cluster) => theme.dim("state unknown"),
+        _ => theme.dim("ok"),
     };
-    theme.span("i", Part::Key)
-        + theme.dim(format!(" unfolds {}: ", counted(summaries.len(), "internal topic")))
-        + state
+    theme.dim(format!("press i to show {}: ", counted(summaries.len(), "internal topic"))) + state
 }
 
 /// Returns the pane of the list, with a title such as `Partitions: 412 of 9,981   filter: isr<rf`.
 pub fn pane(model: &Model) -> Pane {
     let theme = model.theme;
     let list = model.list();
-    let name = model.screen().name();
+    let name = model.screen().title();
 
     let mut pane = if list.total == 0 && unrecorded::why_unknown(model).is_some() {
         Pane::new(theme, name)
@@ -184,8 +182,8 @@ pub fn pane(model: &Model) -> Pane {
 fn keys_of_changes(model: &Model) -> &'static str {
     match model.screen() {
         _ if model.settings.is_read_only || model.frozen.is_some() => "",
-        Screen::Topics => "n new topic, a add partitions, = config",
-        Screen::Transactions if model.list().total > 0 => "! aborts",
+        Screen::Topics => "press n to create a topic, or ! to change one",
+        Screen::Transactions if model.list().total > 0 => "press ! to abort a transaction",
         _ => "",
     }
 }

@@ -9,6 +9,7 @@ mod causes;
 mod connection;
 mod contexts;
 mod detail;
+mod epochs;
 mod events;
 mod footer;
 mod form;
@@ -16,6 +17,7 @@ mod group;
 mod header;
 mod lab;
 mod list;
+mod map;
 mod migration;
 mod overlays;
 mod pulse;
@@ -28,6 +30,7 @@ mod timeline;
 mod topic;
 mod transaction;
 mod unrecorded;
+mod verdict;
 pub mod widgets;
 
 use ratatui::backend::TestBackend;
@@ -60,7 +63,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
         events::draw(frame, model, area);
     }
     if let Some(area) = layout.terms {
-        quorum::draw_terms(frame, model, area);
+        epochs::draw_table(frame, model, area);
     }
     if let Some(area) = layout.timeline {
         timeline::draw(frame, model, area);
@@ -80,7 +83,7 @@ pub fn render(model: &Model) -> Buffer {
 
 fn page(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
     match model.page() {
-        Page::List { screen: Screen::Pulse, .. } => pulse::draw(frame, model, layout.main),
+        Page::List { screen: Screen::Pulse, .. } => pulse::draw(frame, model, &layout.overview),
         Page::List { screen: Screen::Lab, .. } => lab::draw(frame, model, layout.main),
         Page::List { .. } => {
             main_list(frame, model, layout.main);

@@ -69,7 +69,7 @@ fn help(frame: &mut Frame<'_>, model: &Model, top: usize) {
         lines.push(Line::default());
     }
 
-    let title = format!("Columns of {} (filter by these names)", model.screen().name());
+    let title = format!("Columns of {} (filter by these names)", model.screen().title());
     lines.push(section(theme, title, area.width));
     for column in model.screen().table().columns {
         lines.extend(entry(column.id, format!("{}: {}", column.title, column.about)));
@@ -130,7 +130,7 @@ fn columns(frame: &mut Frame<'_>, model: &Model, cursor: usize, is_choice: bool)
     let (title, close) = if is_choice {
         ("Columns", "space shows or hides, esc closes")
     } else {
-        ("Sort by", "enter sorts, again reverses, esc closes")
+        ("Sort by", "enter sorts or reverses the order, esc closes")
     };
     let area = window(frame, theme, (84, columns.len() as u16 + 2), title, close);
 
@@ -152,7 +152,16 @@ fn calls(frame: &mut Frame<'_>, model: &Model, back: usize) {
     let screen = frame.area();
     let size = (screen.width.min(120), screen.height - 4);
     let cost = &cluster.traffic;
-    let title = format!("Requests of this screen: {}/s, {}/s", cost.requests, format::bytes(cost.bytes));
+    let source = match (cost.is_exact, cost.is_stretched) {
+        (true, _) => "from the metadata log",
+        (false, false) => "polled",
+        (false, true) => "polled less often",
+    };
+    let title = format!(
+        "Requests of this screen: {}/s, {}/s; changes are {source}",
+        cost.requests,
+        format::bytes(cost.bytes)
+    );
     let area = window(frame, theme, size, &title, "up and down scroll, esc closes");
 
     let failures = cluster.failures.values().flat_map(|failure| {

@@ -1,17 +1,15 @@
 //! State of the quorum in a few lines: leader, epoch and its start, high watermark, and number of tolerated failures.
-//! Also the pane with the recent controller epochs.
 
 use kr_monitor::format::words::{ids, text_or};
 use kr_monitor::snapshot::{Mode, Quorum};
 use kr_monitor::{explain, format};
-use kr_wire::ids::NodeId;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::migration;
 use super::text::{changed, wrap};
-use super::widgets::{DataTable, Heading, Pane, paragraph};
+use super::widgets::paragraph;
 use crate::model::Model;
 use crate::tables::recent::{self, known_time};
 use crate::theme::{Theme, Tone};
@@ -40,7 +38,7 @@ pub fn draw_head(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 }
 
 /// Returns the active controller and the number of tolerated failures, wrapped to the width.
-pub fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
+fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
     let theme = model.theme;
     let cluster = model.cluster_state();
     let Some(quorum) = cluster.known_quorum() else {
@@ -56,20 +54,16 @@ pub fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
     std::iter::once(first).chain(wrap(margin(model), width, 0)).collect()
 }
 
-/// Returns the voters and the number of observers in one line.
-pub fn members(model: &Model) -> Option<Line<'static>> {
-    let quorum = model.cluster_state().known_quorum()?;
-    let voters: Vec<NodeId> = quorum.voters.iter().map(|voter| voter.id).collect();
-    let observers = format::counted(quorum.observers.len() as i64, "observer");
-    Some(model.theme.line(format!("voters {}, {observers}", ids(&voters)), Tone::Dim))
-}
-
 /// Returns the active controller and its epoch. If the quorum does not respond, returns the last known one.
 fn leader(model: &Model, quorum: &Quorum, width: u16) -> Line<'static> {
     let theme = model.theme;
     let (leader, epoch) = leader_and_epoch(model, quorum);
     let rest = match model.cluster_state().is_quorum_lost() {
-        true => theme.span("unknown !", Tone::Bad) + theme.plain(format!(" was {leader}, epoch {epoch}")),
+        true => {
+            let last = model.cluster_state().terms.iter().find_map(|term| term.leader.zip(term.epoch));
+            let last = last.map(|(leader, epoch)| format!(" (was {leader}, epoch {epoch})"));
+            theme.span("none !", Tone::Bad) + theme.plain(last.unwrap_or_default())
+        }
         false if quorum.leader.is_none() => {
             theme.span(format!("{leader} !"), Tone::Bad) + theme.plain(format!(", epoch {epoch}"))
         }
@@ -89,53 +83,6 @@ fn leader_and_epoch(model: &Model, quorum: &Quorum) -> (String, String) {
         changed(model.theme, leader, text_or(quorum.leader, "none")),
         changed(model.theme, epoch, text_or(quorum.epoch, "?")),
     )
-}
-
-/// Returns the forms of the active controller and its epoch for the header, longest first.
-pub fn short_forms(model: &Model) -> Vec<String> {
-    let cluster = model.cluster_state();
-    let is_current = !cluster.is_quorum_lost() && cluster.lost_since().is_none();
-    if !is_current {
-        return Vec::new();
-    }
-
-    let Some(quorum) = cluster.known_quorum() else { return Vec::new() };
-    let (leader, epoch) = leader_and_epoch(model, quorum);
-    vec![
-        format!("active controller {leader}, epoch {epoch}"),
-        format!("controller epoch {epoch}"),
-        format!("controller epoch {}", text_or(quorum.epoch, "?")),
-    ]
-}
-
-/// Draws the recent controller epochs with their leaders and durations, newest first.
-pub fn draw_terms(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let theme = model.theme;
-    let cluster = model.cluster_state();
-    let inner = Pane::new(theme, "Controller epochs").draw(frame, area);
-
-    let mut end = Some(cluster.now);
-    let mut rows = Vec::new();
-    for term in cluster.terms.iter().take(usize::from(inner.height)) {
-        let start = known_time(term.since);
-        let duration = start.zip(end).map(|(start, end)| format::span(end.since(start)));
-        let remark = if rows.is_empty() && duration.is_some() { " so far" } else { "" };
-        rows.push(vec![
-            theme.plain(text_or(term.epoch, "?")),
-            theme.span(text_or(term.leader, "none"), Tone::Leader),
-            theme.plain(text_or(start.map(|start| cluster.zone.moment(start, cluster.now)), "unknown")),
-            theme.plain(text_or(duration, "unknown") + remark),
-        ]);
-        end = start;
-    }
-
-    let headings = vec![
-        Heading::right("EPOCH"),
-        Heading::right("ACTIVE"),
-        Heading::left("SINCE"),
-        Heading::left("DURATION"),
-    ];
-    DataTable::new(theme, headings, rows).draw(frame, inner);
 }
 
 /// Returns the number of controller failures that the quorum tolerates.

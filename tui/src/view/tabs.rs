@@ -48,14 +48,14 @@ fn path(model: &Model, room: usize) -> String {
 /// Returns the name of a page in the path. It leaves out a topic or partition that the previous page already names.
 fn page_name(page: &Page, previous: Option<&Page>) -> String {
     match page {
-        Page::List { screen, scope: None } => screen.name().to_owned(),
+        Page::List { screen, scope: None } => screen.title().to_owned(),
         Page::List { screen, scope: Some(scope) } => {
             let owner = match scope {
                 Scope::Topic(name) => name.to_string(),
                 Scope::Broker(id) => format!("broker {id}"),
                 Scope::Partition(topic_partition) => topic_partition.to_string(),
             };
-            if *screen == Screen::Partitions { owner } else { format!("{} of {owner}", screen.name()) }
+            if *screen == Screen::Partitions { owner } else { format!("{} of {owner}", screen.title()) }
         }
         Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
         Page::Detail(Entity::Voter(id)) => format!("node {id}"),

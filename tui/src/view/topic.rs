@@ -90,7 +90,7 @@ fn draw_scrolling_band(frame: &mut Frame<'_>, model: &Model, topic: &TopicEntry,
     let name = &topic.columns.name;
     let is_page = matches!(model.page(), Page::Detail(_));
     let has_focus = (is_page || model.in_detail) && model.overlay.is_none();
-    let keys = if model.settings.is_read_only { "" } else { "= edit a config, a add partitions" };
+    let keys = if model.settings.is_read_only { "" } else { "press = to edit a config" };
 
     let has_config_pane = is_page && area.width >= TWO_COLUMNS;
     let [main_area, config_area] = if has_config_pane { halves(area) } else { [area, Rect::ZERO] };

@@ -65,7 +65,7 @@ fn moved_leader_is_marked_and_first_until_the_former_one_is_in_sync() {
         let robot = topic.poll(new, 5, &[new, 3]);
 
         let row = format!("1 {former}->{new} 4->5 {new},3 (broker {former} out)");
-        robot.press("1").expect(&format!(">orders {row}"));
+        robot.press("1").expect(">orders-1").expect(if new > former { "-> L o 4->5" } else { "- x o 4->5" });
         robot.press("5").expect(&format!(">orders {row}"));
         robot.press("enter").expect(&format!("leader {former}->{new}"));
         robot.send(Msg::Resize { columns: 160, rows: 45 });
@@ -79,6 +79,16 @@ fn moved_leader_is_marked_and_first_until_the_former_one_is_in_sync() {
 #[test]
 fn failover_before_the_first_poll_is_marked_with_the_preferred_leader() {
     PolledTopic::new().poll(2, 5, &[2, 3]).press("5").expect(">orders 1 1->2 5 2,3 (broker 1 out)");
+}
+
+#[test]
+fn watched_failure_of_a_preferred_leader_that_leads_nothing_is_not_marked() {
+    let mut topic = PolledTopic::new();
+    topic.poll(1, 4, &[1, 2, 3]);
+    topic.poll(2, 5, &[2, 3]);
+    topic.poll(2, 5, &[1, 2, 3]);
+
+    topic.poll(2, 5, &[2, 3]).press("5").expect(">orders 0").expect("orders 1 2 5 2,3");
 }
 
 #[test]

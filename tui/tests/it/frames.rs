@@ -162,10 +162,8 @@ fn overview_at_80x24_shows_five_brokers_the_quorum_and_groups() {
         seen.value.brokers.push(broker);
     }
     robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Cluster(seen))));
-    for text in ["1  up", "2  down !", "3  up", "4  up", "5  up", "Active controller 3", "2 of 3 in sync"] {
-        robot.expect(text);
-    }
-    robot.expect("GROUP").expect("billing").expect("3,000").expect("offline !");
+    robot.expect("broker 1 2 3 4 5").expect("down 11s").expect("node 3, epoch 42").expect("offline");
+    robot.press("tab tab").expect("GROUP").expect("billing").expect("3,000");
 }
 
 #[test]
@@ -183,7 +181,7 @@ fn overview_shows_groups_with_problems_first_and_counts_the_others() {
         NOW,
         Source::Groups,
     )))));
-    robot.expect("group-19").expect("14 more on page 6");
+    robot.press("tab tab").expect("group-19").expect("18 more on page 6");
 }
 
 #[test]
@@ -204,7 +202,7 @@ fn names_from_a_cluster_cannot_control_the_terminal() {
     let mut seen = robot.model.live.groups.clone().unwrap();
     seen.value.0[0].id = "a\u{1b}[2J\u{202e}".into();
     robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Groups(seen))));
-    for keys in ["1", "6", "enter"] {
+    for keys in ["1", "6", "G enter"] {
         let text = robot.press(keys).expect("a\\u{1b}[2J\\u{202e}").text();
         assert!(!text.contains(['\u{1b}', '\u{202e}']), "{keys}");
     }
@@ -227,11 +225,15 @@ fn long_topic_name_is_not_shortened_beside_columns_of_zeros() {
 }
 
 #[test]
-fn all_tabs_have_names_at_80_columns() {
+fn tabs_are_whole_words_and_include_the_current_one() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    robot.expect("1 Overview 2 Quorum 3 Brokers 4 Topics 5 Partitions 6 Groups 7 Events >");
+    robot.press("9").expect("< 4 Topics 5 Partitions 6 Groups 7 Events 8 Lab 9 Transactions 0 ACLs");
+
+    robot.send(Msg::Resize { columns: 60, rows: 15 });
     for key in "1234567890".chars() {
-        let text = Robot::new(80, 24, Palette::Mono).press(&key.to_string()).text();
-        let tabs = " 1 Pulse 2 Quorum 3 Brokers 4 Topics 5 Parts 6 Groups 7 Events 8 Lab 9 Txn 0 ACL";
-        assert_eq!(text.lines().nth(1), Some(tabs), "{key}");
+        let title = robot.press(&key.to_string()).model.screen().title();
+        robot.expect(&format!("{key} {title}"));
     }
 }
 

@@ -47,7 +47,7 @@ fn topic_without_changes_in_the_metadata_log_is_current() {
             is_exact: true,
             ..TrafficSummary::default()
         })));
-        robot.press(keys).expect("LIVE age");
+        robot.press(keys).expect("* LIVE");
     }
 }
 
@@ -60,7 +60,7 @@ fn hidden_quorum_does_not_make_a_page_stale() {
         Time(NOW.0 - 14_000),
         Source::Quorum,
     )))));
-    robot.expect("LIVE age");
+    robot.expect("* LIVE");
 }
 
 #[test]

@@ -249,3 +249,27 @@ fn pasted_filter_applies_at_once() {
     robot.send(Msg::Paste("topic=audit\n".to_owned()));
     robot.expect("Partitions: 2 of 16");
 }
+
+#[test]
+fn every_key_in_the_bottom_line_works() {
+    let others =
+        [("alarms", "A"), ("contexts", "ctrl-x"), ("form", "n"), ("search", "4 r /"), ("group", "6 e")];
+    for (name, robot) in states().into_iter().chain(others.map(|(name, keys)| (name, robot(keys)))) {
+        // A notice or the filter replaces the keys.
+        if name == "filter" || robot.model.notice.is_some() {
+            continue;
+        }
+
+        let before = robot.text();
+        // A tall window covers the line from its corner on.
+        let bottom_line = before.rsplit('\n').next().unwrap().split('+').next().unwrap();
+        for key in bottom_line.split("  ").filter_map(|hint| hint.split_whitespace().next()) {
+            let (model, wanted) = effects(&robot.model, Msg::Key(parse_key(key).expect(bottom_line)));
+
+            let is_rejected = model.notice.as_ref().is_some_and(|(_, text)| text.contains("does nothing"));
+            let has_effect = !wanted.is_empty() || kr_tui::view::render(&model) != robot.buffer();
+            assert!(has_effect && !is_rejected, "{key} in {name}");
+            assert_eq!(wanted.contains(&Cmd::Quit), key == "q", "{key} in {name}");
+        }
+    }
+}

@@ -29,10 +29,10 @@ fn screen(status: MigrationStatus) -> Robot {
 #[test]
 fn status_is_shown_until_it_is_outdated() {
     let mut robot = screen(copying());
-    robot.expect("phase D copy").expect("ZooKeeper epoch 7").expect("Active controller 3001, epoch 2");
+    robot.expect("phase D copy").expect("ZooKeeper epoch 7").expect("node 3001, epoch 2");
 
     robot.send(Msg::Tick(Time(NOW.0 + 60_000)));
-    assert!(!robot.expect("phase unknown").text().contains("3001"));
+    assert!(!robot.expect("phase unknown").expect("=] unknown").text().contains("controller 3001"));
 }
 
 #[test]
@@ -40,8 +40,7 @@ fn unreadable_sources_are_unknown() {
     let denied = UnknownReason::Denied("denied".into());
     screen(MigrationStatus { registered: Err(denied.clone()), ..copying() })
         .expect("ZooKeeper's controller: unknown: denied");
-    screen(MigrationStatus { quorum_leader: Err(denied), ..copying() })
-        .expect("Active controller unknown: denied");
+    screen(MigrationStatus { quorum_leader: Err(denied), ..copying() }).expect("| unknown: denied");
     screen(MigrationStatus { quorum_leader: Ok(None), ..copying() }).expect("no active controller answers !");
 }
 

@@ -43,21 +43,26 @@ fn writes(topic: &str, records: u64) -> Msg {
         valid_for: Duration::from_secs(15),
         records: Ok(0),
         size: None,
-        writes: Ok(Writes { span: Duration::from_secs(1), records, bytes: Ok(records) }),
+        writes: Ok(Writes {
+            span: Duration::from_secs(1),
+            records,
+            by_partition: [].into(),
+            bytes: Ok(records),
+        }),
     };
     Msg::Cluster(ClusterUpdate::Unrecorded(NOW, UnrecordedObservation::Throughput(vec![measurement])))
 }
 
 #[test]
 fn internal_topics_share_one_line_with_their_health() {
-    with_internal_topic(3).press("4").expect("Topics: 2").expect("i unfolds 1 internal topic: ok");
+    with_internal_topic(3).press("4").expect("Topics: 2").expect("press i to show 1 internal topic: ok");
 
     let mut robot = with_internal_topic(2);
-    let line = "i unfolds 1 internal topic: 50 of 50 partitions under-replicated !";
-    robot.expect("only in internal topics").expect(line);
+    let line = "press i to show 1 internal topic: 50 of 50 under-replicated !";
+    robot.expect("orders-0").expect(line);
     robot.press("5").expect("Partitions: 4").expect("orders 2").expect(line);
     assert!(!robot.text().contains("__consumer_offsets"));
-    robot.press("i").expect("Partitions: 54").expect("__consum~_offsets 0");
+    robot.press("i").expect("Partitions: 54").expect("__consumer_offsets 0");
 }
 
 #[test]
@@ -73,28 +78,28 @@ fn filters_and_exports_include_folded_topics() {
 fn traffic_is_a_lower_bound_until_all_topics_of_the_user_are_measured() {
     let mut robot = with_internal_topic(3);
     assert_eq!(robot.model.focus.measured, ["orders".into(), "refunds".into()]);
-    assert!(!robot.text().contains("records/s"));
+    assert!(!robot.text().contains("0 records/s"));
     robot.send(writes("orders", 700));
-    robot.expect("Brokers: 3 >700 records/s");
+    robot.expect(", >700 records/s");
     robot.send(writes("refunds", 20));
-    robot.expect("Brokers: 3 720 records/s");
+    robot.expect(", 720 records/s");
 }
 
 #[test]
 fn traffic_of_zero_is_shown_only_if_all_topics_are_measured() {
     let mut robot = with_internal_topic(3);
     robot.send(writes("orders", 0));
-    assert!(!robot.text().contains("records/s"));
+    assert!(!robot.text().contains("0 records/s"));
     robot.send(writes("refunds", 0));
-    robot.expect("Brokers: 3 0 records/s");
+    robot.expect(", 0 records/s");
 }
 
 #[test]
 fn brokers_and_groups_of_the_overview_can_be_opened() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
-    robot.press("tab down enter").expect("Pulse > broker 2");
-    robot.press("esc tab enter").expect("Pulse > billing");
-    robot.press("esc tab enter").expect("Pulse > pay.settled.v2-1");
+    robot.press("tab down enter").expect("Overview > broker 2");
+    robot.press("esc tab enter").expect("Overview > billing");
+    robot.press("esc tab enter").expect("Overview > pay.settled.v2-1");
 }
 
 #[test]

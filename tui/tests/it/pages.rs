@@ -27,7 +27,12 @@ fn measured(topic: &str, records: u64, bytes: Known<u64>) -> UnrecordedObservati
         valid_for: Duration::from_secs(15),
         records: Ok(9_412_871),
         size: Some(4_706_435_500),
-        writes: Ok(Writes { span: Duration::from_secs(2), records, bytes }),
+        writes: Ok(Writes {
+            span: Duration::from_secs(2),
+            records,
+            by_partition: [records as u32 / 12; 12].into(),
+            bytes,
+        }),
     }])
 }
 

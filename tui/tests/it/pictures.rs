@@ -42,7 +42,12 @@ fn file(name: &str) -> PathBuf {
 fn earlier_writes() -> impl Iterator<Item = Msg> {
     (-90..-5_i64).map(|step| {
         let records = (2_300.0 + 350.0 * (step as f64 / 7.0).sin()) as u64;
-        let writes = Writes { span: Duration::from_secs(2), records, bytes: Ok(records * 500) };
+        let writes = Writes {
+            span: Duration::from_secs(2),
+            records,
+            by_partition: [records as u32 / 12; 12].into(),
+            bytes: Ok(records * 500),
+        };
         let measurement = TopicMeasurement {
             topic: "orders".into(),
             valid_for: Duration::from_secs(15),
@@ -112,7 +117,7 @@ fn sample_recording_shows_a_fenced_broker() {
         zone: Zone::default(),
     };
     let text = export::page(&still::model(&mut buffer, &still).unwrap(), ExportFormat::Text).unwrap();
-    for wanted in ["down !", "Active controller 3, epoch 42", "Worst partitions: 14", "billing"] {
+    for wanted in ["down 11s", "node 3, epoch 42", "Leaders and ISR", "billing"] {
         assert!(text.contains(wanted), "{wanted:?} is not on the screen:\n{text}");
     }
 }

@@ -24,7 +24,7 @@ use crate::fixture::{NOW, Robot, events, topic_partition};
 const ROADS: &[(&str, &str, &str)] = &[
     ("open", "4 down enter", "Topics > orders"),
     ("back", "4 enter esc", "4 Topics"),
-    ("pulse", "5 1", "Worst partitions: 14"),
+    ("pulse", "5 1", "Leaders and ISR"),
     ("quorum", "2", "Active controller 3, epoch 42"),
     ("brokers", "3", "down !"),
     ("topics", "4", "Topics: 3"),
@@ -65,10 +65,10 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("ctx", "ctrl-x", "Contexts"),
     ("pause", "space", "PAUSED at 12:04:31 (-0ms)"),
     ("earlier", "[", "PAUSED at"),
-    ("later", "[ [ ]", "LIVE age"),
+    ("later", "[ [ ]", "* LIVE"),
     ("event-before", "{", "PAUSED at"),
     ("next-event", "{ { }", "PAUSED at"),
-    ("live", "[ end", "LIVE age"),
+    ("live", "[ end", "* LIVE"),
     ("moment", "7 enter down t", "PAUSED at"),
     ("bookmark", "b", "bookmark at 12:04:31"),
     ("recording", "w", "this session is not recorded"),
@@ -102,8 +102,8 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("palette", ":", "Commands"),
     ("help", "?", "This page"),
     ("theme", "T", "colors: dark"),
-    ("suspend", "ctrl-z", "Pulse"),
-    ("quit", "q", "Pulse"),
+    ("suspend", "ctrl-z", "Overview"),
+    ("quit", "q", "Overview"),
 ];
 
 #[test]
@@ -158,7 +158,11 @@ fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
         NOW,
         Source::Groups,
     )))));
-    robot.expect("hanging transaction in audit-0").expect("stuck rebalance of group billing");
+    robot
+        .expect("hanging transaction in audit-0")
+        .press("A")
+        .expect("stuck rebalance of group billing")
+        .press("esc");
     robot.press(":").write("group billing").press("enter").expect("it waits for frozen-pod");
     robot.press(":").write("partition audit-0").press("enter").expect("kr txn hung --topic audit --abort");
 }
@@ -172,7 +176,7 @@ fn lists_name_the_right_that_they_lack() {
         NOW,
         Source::Metadata,
     )))));
-    robot.expect("Health (incomplete)").press("4").expect("no topic right");
+    robot.expect("incomplete: no topic right").press("4").expect("no topic right");
     robot.press("6").expect("lag of visible topics only; no group right");
 }
 
@@ -385,11 +389,12 @@ fn lost_quorum_is_shown_with_the_age_of_other_data() {
         error,
         is_total: false,
     })));
-    robot.expect("NO QUORUM for 51.").expect("s old -+");
+    robot.expect("NO QUORUM for 51.").expect("ISRs may be outdated").expect("11 partitions offline");
     robot
+        .press("2")
         .expect("1 of 3 in sync, without nodes 2,3: no majority !")
-        .expect("Active controller unknown ! was 3, epoch 42");
-    robot.expect("3  no answer !").expect("10 whose leader does not answer !");
+        .expect("Active controller none ! (was 3, epoch 42)");
+    robot.press("5").expect("3? 12 3,1?");
     robot.press("3").expect("no answer !");
 }
 

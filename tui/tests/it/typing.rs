@@ -36,7 +36,7 @@ fn text_after_a_slash_never_runs_as_commands() {
             assert!(robot.wanted.contains(&Cmd::Quit), "{screen} {subpage}");
         }
     }
-    robot("1 / a").expect("typing is ignored until esc: this page has no filter or search");
+    robot("8 / a").expect("typing is ignored until esc: this page has no filter or search");
 }
 
 #[test]

@@ -4,7 +4,6 @@ use kr_connect::{State, Summary};
 use kr_health::Data;
 use kr_health::nodes::{Disk, NodeFacts};
 use kr_health::{GroupSummary, TopicLag};
-use kr_monitor::snapshot::UnknownReason;
 use kr_monitor::state::ClusterState;
 
 use super::{Broker, Pulse};
@@ -15,7 +14,7 @@ use crate::output::rows::cause::CauseRow;
 pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     let mut metrics = Metrics::new("kr_pulse", pulse.cluster_id.clone());
     // Without a controller, or while a broker that has failed is not fenced yet, the ISRs look better than they are.
-    let has_no_controller = has_no_controller(state);
+    let has_no_controller = state.quorum.is_none() || state.has_no_controller();
     let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || (broker.was_asked && !broker.silent));
     let sees_all_topics = state.diagnosis.hidden.topics.is_none() || state.excused().contains(Data::Topics);
     let are_isrs_reliable = sees_all_topics && all_answer && !has_no_controller;
@@ -55,16 +54,6 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     add_connectors(&mut metrics, state);
     add_ignored(&mut metrics, state);
     metrics
-}
-
-/// Returns true if the quorum is lost, has no leader, or has not answered.
-fn has_no_controller(state: &ClusterState) -> bool {
-    let lacks_leader = match state.quorum.as_ref().map(|seen| &seen.value) {
-        Some(Ok(quorum)) => quorum.leader.is_none(),
-        Some(Err(gap)) => matches!(gap, UnknownReason::Unreachable(_)),
-        None => true,
-    };
-    lacks_leader || state.is_quorum_lost()
 }
 
 fn has_all_groups(state: &ClusterState) -> bool {

@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Replication;
+use crate::broker::BrokerState;
 
 kr_text::named_enum! {
     /// Confidence in a conclusion.
@@ -27,31 +28,6 @@ kr_text::named_enum! {
 
     /// Returns the name in output.
     pub fn name;
-}
-
-/// State of a broker, as far as it is known.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum BrokerState {
-    /// It is unfenced.
-    #[default]
-    Up,
-    /// Its state is unknown.
-    Unknown,
-    /// It is registered but sends no heartbeats.
-    Fenced,
-    /// It is fenced after a controlled shutdown.
-    ShutDown,
-    /// It is not part of the cluster.
-    Missing,
-    /// The cluster considers it alive, but it does not respond to this client. Contains the reason, if known.
-    Silent(String),
-}
-
-impl BrokerState {
-    /// Returns true if the cluster itself does not count the broker as alive.
-    pub fn is_out_of_service(&self) -> bool {
-        matches!(self, Self::Fenced | Self::ShutDown | Self::Missing)
-    }
 }
 
 /// Facts about one replica.

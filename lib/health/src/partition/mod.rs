@@ -5,7 +5,8 @@ mod finding;
 mod replication;
 mod survivors;
 
+pub use crate::broker::BrokerState;
 pub use explanation::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
-pub use finding::{BrokerState, Candidates, Confidence, PartitionFinding, Reason, ReplicaFacts, findings};
+pub use finding::{Candidates, Confidence, PartitionFinding, Reason, ReplicaFacts, findings};
 pub use replication::{AddedReplicas, MinIsr, Replication};
 pub use survivors::{describe_survivors, most_complete};

@@ -114,23 +114,18 @@ fn kind_and_title(
     state: &BrokerState,
     process: Option<&Process>,
 ) -> (CauseKind, &'static str) {
-    // Until the controller fences a broker, only the quorum can confirm that other nodes miss it too.
     let is_missed_by_quorum =
         facts.is_quorum_lost() || facts.margin().is_some_and(|margin| margin.lost.contains(&id));
+    let is_down = state.is_down(process, is_missed_by_quorum);
 
     match (state, process) {
-        (BrokerState::ShutDown, None | Some(Process::Down)) => {
-            (CauseKind::BrokerDown, "is down after a clean shutdown")
-        }
+        (BrokerState::ShutDown, _) if is_down => (CauseKind::BrokerDown, "is down after a clean shutdown"),
+        _ if is_down => (CauseKind::BrokerDown, "is down"),
         (BrokerState::Silent(_), Some(Process::Frozen)) => {
             (CauseKind::BrokerFrozen, "is frozen or very slow")
         }
-        (BrokerState::Silent(_), Some(Process::Down)) if is_missed_by_quorum => {
-            (CauseKind::BrokerDown, "is down")
-        }
         (BrokerState::Silent(_), _) => (CauseKind::BrokerUnreachable, "does not answer"),
         (_, Some(Process::Frozen)) => (CauseKind::BrokerFrozen, "is frozen"),
-        (_, Some(Process::Down)) => (CauseKind::BrokerDown, "is down"),
         (_, Some(Process::Running)) => (CauseKind::BrokerCutOff, "is cut off from the controller"),
         (BrokerState::Fenced, None) => (CauseKind::BrokerDown, "is fenced"),
         // A frozen process stops accepting connections when its backlog is full.

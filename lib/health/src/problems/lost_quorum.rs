@@ -119,7 +119,8 @@ mod tests {
         let mut facts = Facts { groups: Fact::complete(vec![group(StuckRebalance).into()]), ..healthy() };
         facts.quorum.mark_missing(Missing::NoAnswer("no answer".to_owned()));
         facts.unreachable.extend(nodes(&[2, 3]).into_iter().map(|id| (id, "refused".to_owned())));
-        let wanted = "the quorum is lost: controllers 2,3 do not answer: 2 partitions led by brokers that do not answer, 1 group blocked";
+        let wanted =
+            "the quorum is lost: controllers 2,3 do not answer: 2 partitions offline, 1 group blocked";
         assert_eq!(summaries(&facts), [wanted]);
     }
 

@@ -25,7 +25,7 @@ pub const CHECKS: &[Check] = &[
         fix: "find the replica that can lead with `kr partition explain TOPIC-PARTITION`",
         rule: Rule {
             needs: &[Data::Topics],
-            judge: |facts| of_partitions(facts, |_, _, p| p.leader.is_none(), "replicas"),
+            judge: |facts| of_partitions(facts, |f, _, p| f.is_offline(p.leader), "replicas"),
         },
     },
     Check {
@@ -37,7 +37,7 @@ pub const CHECKS: &[Check] = &[
             needs: &[Data::Topics, Data::Replicas, Data::TopicConfigs],
             judge: |facts| {
                 let is_so = |f: &Facts, t: &Topic, p: &Partition| {
-                    p.leader.is_some() && f.replication(t, p).is_under_min(f.min_isr(t)) == Some(true)
+                    !f.is_offline(p.leader) && f.replication(t, p).is_under_min(f.min_isr(t)) == Some(true)
                 };
                 of_partitions(facts, is_so, "in sync")
             },
@@ -53,7 +53,7 @@ pub const CHECKS: &[Check] = &[
             judge: |facts| {
                 let is_so = |f: &Facts, t: &Topic, p: &Partition| {
                     let replication = f.replication(t, p);
-                    p.leader.is_some()
+                    !f.is_offline(p.leader)
                         && replication.is_under_replicated()
                         && replication.is_at_min(f.min_isr(t)) == Some(true)
                 };
@@ -70,7 +70,7 @@ pub const CHECKS: &[Check] = &[
             needs: &[Data::Topics, Data::Replicas],
             judge: |facts| {
                 let is_so = |f: &Facts, t: &Topic, p: &Partition| {
-                    p.leader.is_some() && f.replication(t, p).is_under_replicated()
+                    !f.is_offline(p.leader) && f.replication(t, p).is_under_replicated()
                 };
                 of_partitions(facts, is_so, "in sync")
             },

@@ -19,6 +19,10 @@ use crate::snapshot::{
     UnknownReason,
 };
 
+/// Age of the quorum's last response from which a failure counts as a lost quorum, because a single broker may fail
+/// alone.
+pub(crate) const QUORUM_LATE: Duration = Duration::from_secs(3);
+
 /// States of groups by group id.
 type States = BTreeMap<Arc<str>, Option<Arc<str>>>;
 
@@ -81,6 +85,27 @@ impl EventDetector {
         self.blind.get_or_insert_with(|| Arc::clone(reason));
     }
 
+    /// Records that the quorum does not answer. Returns an event once, when it begins to count as lost.
+    pub fn observe_silent_quorum(&mut self, now: Time) -> Option<Event> {
+        let last = self.known_state.quorum.as_ref()?;
+        let since = self.quorum_at?;
+        if self.blind.is_some() || self.leaderless_since.is_some() || now.since(since) < QUORUM_LATE {
+            return None;
+        }
+
+        self.leaderless_since = Some(since);
+        self.observation_count += 1;
+        let change = Change::Controller {
+            from: last.leader,
+            to: None,
+            from_epoch: last.epoch,
+            to_epoch: None,
+            without: None,
+        };
+        let when = EventTime::Between(since, now);
+        Some(Event { when, source: Source::Quorum, offset: None, batch: self.observation_count, change })
+    }
+
     /// Processes an observation and returns the changes since the previous one. While the metadata log is followed, only
     /// those of groups are returned, and those of the controller are held back.
     pub fn observe(&mut self, seen: &Observation) -> Vec<Event> {
@@ -125,8 +150,8 @@ impl EventDetector {
     /// back in case the log misses them.
     fn remove_logged_events(&mut self, events: &mut Vec<Event>) {
         let controller_changes = events.iter().filter(|event| event.change.kind() == EventKind::Controller);
-        self.held.extend(controller_changes.cloned());
-        events.retain(|event| event.change.kind() == EventKind::Group);
+        self.held.extend(controller_changes.filter(|event| !event.is_resumed_term()).cloned());
+        events.retain(|event| event.change.kind() == EventKind::Group || event.is_resumed_term());
     }
 
     /// Adds an event for a time without observations to the first observation after it.
@@ -206,6 +231,18 @@ impl EventDetector {
                 from_epoch: before.epoch,
                 to_epoch: now.epoch,
                 without: leaderless_for.filter(|span| *span > Duration::ZERO),
+            };
+            events.add(when, Source::Quorum, change);
+        } else if now.leader.is_some()
+            && let Some(lost) = self.leaderless_since.take()
+        {
+            let without = Some(at.since(lost));
+            let change = Change::Controller {
+                from: None,
+                to: now.leader,
+                from_epoch: None,
+                to_epoch: now.epoch,
+                without,
             };
             events.add(when, Source::Quorum, change);
         }

@@ -35,6 +35,14 @@ pub struct Event {
     pub change: Change,
 }
 
+impl Event {
+    /// Returns true if a lost quorum has answered again without an election.
+    pub fn is_resumed_term(&self) -> bool {
+        self.source == Source::Quorum
+            && matches!(self.change, Change::Controller { from: None, from_epoch: None, .. })
+    }
+}
+
 /// Time of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EventTime {

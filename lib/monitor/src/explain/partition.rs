@@ -4,8 +4,8 @@
 
 use kr_client::admin::TopicPartition;
 use kr_health::{
-    BlockingTransaction, BrokerState, Cause, CauseKind, Fact, Facts, Family, PartitionFinding, Reason,
-    ReplicaFacts, Replication,
+    BlockingTransaction, Cause, CauseKind, Fact, Facts, Family, PartitionFinding, Reason, ReplicaFacts,
+    Replication,
 };
 use kr_wire::ids::NodeId;
 
@@ -30,7 +30,7 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
     let mut found = Vec::new();
     if let Some(moving) = cluster.reassignment(topic_partition) {
         let awaited = moving.with_replicas(partition.replicas).awaited(cluster.profile());
-        found.push(PartitionFinding::of_reassignment(&awaited, |id| broker_state(cluster, id)));
+        found.push(PartitionFinding::of_reassignment(&awaited, |id| cluster.broker_state(id)));
     }
     found.extend(findings(cluster, topic_partition));
     if health == Health::NotPreferred {
@@ -84,7 +84,7 @@ fn facts(
     let is_usable = partition.leader.is_some() && partition.isr.contains(&id);
 
     ReplicaFacts {
-        broker: broker_state(cluster, id),
+        broker: cluster.broker_state(id),
         failure: if is_usable { None } else { failed_disk.map(|cause| cause.evidence.join("; ")) },
         throttle: None,
         is_offline: partition.offline.contains(&id),
@@ -108,19 +108,6 @@ fn current_rate(cluster: &ClusterState, topic_partition: &TopicPartition, id: No
         return None;
     }
     track.samples.get(&id)?.rate()
-}
-
-fn broker_state(state: &ClusterState, id: NodeId) -> BrokerState {
-    let fence = fence_of(state, id);
-    match state.broker(id) {
-        _ if fence.is_some_and(|fence| shutdown_before(state, fence).is_some()) => BrokerState::ShutDown,
-        _ if fence.is_some() => BrokerState::Fenced,
-        _ if state.cluster.is_none() => BrokerState::Unknown,
-        None => BrokerState::Missing,
-        Some(broker) if broker.is_fenced => BrokerState::Fenced,
-        Some(_) if state.is_silent(id) => BrokerState::Silent(String::new()),
-        Some(_) => BrokerState::Up,
-    }
 }
 
 /// Explains a finding with the evidence that the screen has seen. For an absent broker, the advice of the diagnosis
@@ -218,7 +205,7 @@ fn offline(cluster: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId
             ids(can_lead)
         )));
     }
-    for id in can_lead.iter().filter(|id| broker_state(cluster, **id).is_out_of_service()) {
+    for id in can_lead.iter().filter(|id| cluster.broker_state(**id).is_out_of_service()) {
         if let Some(event) = fence_of(cluster, *id) {
             evidence.push(Evidence::at(event.when, format!("broker {id} was fenced")));
         }

@@ -6,7 +6,7 @@ use kr_wire::ids::NodeId;
 use crate::format::words::ids;
 use crate::snapshot::QuorumReplica;
 use crate::state::ClusterState;
-use crate::state::quorum::is_current;
+use crate::state::quorum::fault_tolerance;
 
 /// Returns the fault tolerance, or `None` if the quorum or the state of its followers is unknown.
 pub fn margin(cluster: &ClusterState) -> Option<FaultTolerance> {
@@ -15,8 +15,7 @@ pub fn margin(cluster: &ClusterState) -> Option<FaultTolerance> {
     if quorum.voters.len() > 1 && !quorum.voters.iter().any(is_known) {
         return None;
     }
-    let lost = quorum.voters.iter().filter(|voter| !is_current(cluster, quorum, voter));
-    Some(FaultTolerance { voters: quorum.voters.len(), lost: lost.map(|voter| voter.id).collect() })
+    Some(fault_tolerance(cluster, quorum))
 }
 
 /// Returns the reason why the failure of one of these brokers would not be followed by elections and smaller ISRs. A

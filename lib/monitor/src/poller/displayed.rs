@@ -27,7 +27,7 @@ pub struct DisplayedContent {
     pub measured: Vec<Arc<str>>,
     /// True if the order or the filter of the list depends on the record counts or rates of all topics.
     pub measures_all: bool,
-    /// True if only the sum of the rates is displayed, so that they can be measured less often.
+    /// True if the rates are for the overview, where they can be measured less often.
     pub measures_sum: bool,
     /// Topic whose configs are all displayed.
     pub configured: Option<Arc<str>>,

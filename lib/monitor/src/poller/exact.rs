@@ -120,13 +120,19 @@ impl Poller {
             self.reported_controller_epoch.max(events.iter().filter_map(epoch).max());
     }
 
-    /// Reports controller changes that the log should have reported by now.
+    /// Reports controller changes that the log should have reported by now, and the loss of the quorum.
     pub(super) async fn report_missed_controllers(&mut self) -> bool {
         let now = self.now();
         let is_due = |(due, _): &mut (Mono, Event)| *due <= now;
         let mut events: Vec<Event> =
             self.held_controller_changes.extract_if(.., is_due).map(|(_, event)| event).collect();
         self.remove_reported(&mut events);
+
+        // After an election that only the log has reported, the failed poll is outdated.
+        let polled_epoch = self.detector.known_state().quorum.as_ref().and_then(|quorum| quorum.epoch);
+        if self.nodes.is_quorum_silent && self.reported_controller_epoch <= polled_epoch {
+            events.extend(self.detector.observe_silent_quorum(system_time()));
+        }
         events.is_empty() || self.sender.send(ClusterUpdate::Events(events)).await.is_ok()
     }
 
@@ -185,7 +191,7 @@ impl Poller {
 /// Returns the epoch of a new controller.
 fn epoch(event: &Event) -> Option<LeaderEpoch> {
     match event.change {
-        Change::Controller { to_epoch, .. } => to_epoch,
+        Change::Controller { to_epoch, .. } if !event.is_resumed_term() => to_epoch,
         _ => None,
     }
 }

@@ -24,6 +24,7 @@ mod migration;
 mod modes;
 mod nodes;
 pub mod observer;
+pub mod once;
 mod polls;
 pub mod requests;
 mod results;

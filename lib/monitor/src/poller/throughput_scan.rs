@@ -18,7 +18,7 @@ use crate::snapshot::{Known, TopicColumns, TopicList, UnknownReason};
 const PARTITIONS_PER_POLL: usize = 2_500;
 /// Minimum time between two measurements of a topic. Shorter ones give erratic rates.
 const SPAN_MIN: Duration = Duration::from_secs(1);
-/// Like [`SPAN_MIN`], if only a sum is displayed. This leaves most of the budget to the polls that find problems.
+/// Like [`SPAN_MIN`], for the overview. This leaves most of the budget to the polls that find problems.
 const SUM_SPAN_MIN: Duration = Duration::from_secs(5);
 /// Time for which a measurement is valid if one poll covers all topics.
 const VALID_FOR: Duration = Duration::from_secs(15);
@@ -199,14 +199,16 @@ fn records(logs: &TopicLogs) -> Known<i64> {
 
 /// Returns the writes between two measurements. A partition without a leader accepts none.
 fn writes(before: &TopicLogs, now: &TopicLogs, span: Duration) -> Writes {
-    let mut sum = Writes { span, records: 0, bytes: Ok(0) };
-    for (before, now) in before.iter().zip(now) {
+    let mut sum = Writes { span, records: 0, by_partition: Arc::default(), bytes: Ok(0) };
+    let mut by_partition = vec![0; before.len().min(now.len())];
+    for (index, (before, now)) in before.iter().zip(now).enumerate() {
         let (Some(before), Some(now)) = (before, now) else { continue };
         let records = u64::try_from(now.end.saturating_sub(before.end)).unwrap_or(0);
+        by_partition[index] = u32::try_from(records).unwrap_or(u32::MAX);
         sum.records = sum.records.saturating_add(records);
         sum.bytes = sum.bytes.and_then(|sum| Ok(sum.saturating_add(bytes_written(before, now, records)?)));
     }
-    sum
+    Writes { by_partition: by_partition.into(), ..sum }
 }
 
 /// Returns the growth of a log. If retention, compaction or another leader changed its size as well, the result is an
@@ -285,7 +287,15 @@ mod tests {
         assert_eq!(measure(0, 10), (Ok(5), Err(UnknownReason::NotAsked)));
         assert_eq!(
             measure(2, 30),
-            (Ok(25), Ok(Writes { span: Duration::from_secs(2), records: 20, bytes: Ok(200) }))
+            (
+                Ok(25),
+                Ok(Writes {
+                    span: Duration::from_secs(2),
+                    records: 20,
+                    by_partition: [20].into(),
+                    bytes: Ok(200)
+                })
+            )
         );
         assert_eq!(measure(60, 99), (Ok(94), Err(UnknownReason::NotAsked)));
     }

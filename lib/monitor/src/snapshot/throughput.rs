@@ -5,6 +5,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_wire::ids::PartitionId;
+
 use crate::snapshot::{Known, Time, UnknownReason};
 
 /// Period that the history of a topic covers.
@@ -19,8 +21,16 @@ pub struct Writes {
     pub span: Duration,
     /// Number of records, including the markers of transactions.
     pub records: u64,
+    /// Number of records in each partition.
+    pub by_partition: Arc<[u32]>,
     /// Size in the logs of the leaders, after compression.
     pub bytes: Known<u64>,
+}
+
+impl Writes {
+    fn records_in(&self, partition: PartitionId) -> Option<u64> {
+        self.by_partition.get(usize::try_from(partition.0).ok()?).copied().map(u64::from)
+    }
 }
 
 /// Measurement of a topic.
@@ -67,9 +77,27 @@ impl Throughput {
 
     /// Returns the current number of a unit per second.
     pub fn rate(&self, unit: WriteUnit) -> Known<f64> {
-        unit.of(self.latest.writes.as_ref().map_err(Clone::clone)?)?;
+        self.average(|writes| unit.of(writes))
+    }
+
+    /// Returns the current number of records per second in a partition.
+    pub fn partition_rate(&self, partition: PartitionId) -> Known<f64> {
+        self.average(|writes| writes.records_in(partition).ok_or(UnknownReason::NotAsked))
+    }
+
+    /// Returns up to `count` of the last rates of records in the topic or one of its partitions, oldest first.
+    pub fn last_record_rates(&self, partition: Option<PartitionId>, count: usize) -> Vec<f64> {
+        let rate = |(_, writes): &(Time, Writes)| {
+            let records = partition.map_or(Some(writes.records), |partition| writes.records_in(partition))?;
+            Some(records as f64 / writes.span.as_secs_f64())
+        };
+        self.history.iter().skip(self.history.len().saturating_sub(count)).filter_map(rate).collect()
+    }
+
+    fn average(&self, amount: impl Fn(&Writes) -> Known<u64>) -> Known<f64> {
+        amount(self.latest.writes.as_ref().map_err(Clone::clone)?)?;
         let recent = self.history.iter().rev().take_while(|(at, _)| self.as_of.since(*at) < RATE_PERIOD);
-        let known = recent.filter_map(|(_, writes)| Some((unit.of(writes).ok()?, writes.span)));
+        let known = recent.filter_map(|(_, writes)| Some((amount(writes).ok()?, writes.span)));
         let (sum, span) = known.fold((0, Duration::ZERO), |(sum, all), (one, span)| (sum + one, all + span));
         Ok(sum as f64 / span.as_secs_f64())
     }
@@ -109,7 +137,12 @@ mod tests {
     fn measured(records: &[Known<u64>]) -> Throughput {
         let add = |before: Option<Throughput>, (index, records): (i64, &Known<u64>)| {
             let span = Duration::from_secs(2);
-            let writes = records.clone().map(|records| Writes { span, records, bytes: Ok(records * 10) });
+            let writes = records.clone().map(|records| Writes {
+                span,
+                records,
+                by_partition: Arc::default(),
+                bytes: Ok(records * 10),
+            });
             let latest = TopicMeasurement {
                 topic: "t".into(),
                 valid_for: span * 5,

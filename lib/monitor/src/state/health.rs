@@ -6,6 +6,7 @@ use std::iter::Sum;
 
 pub use kr_health::MinIsr;
 use kr_health::Replication;
+use kr_wire::ids::NodeId;
 
 use crate::snapshot::{OngoingReassignment, Partition};
 
@@ -22,7 +23,7 @@ pub enum Health {
     UnderReplicated,
     /// The ISR is smaller than `min.insync.replicas`: writes with acks=all are rejected.
     UnderMin,
-    /// There is no leader.
+    /// There is no leader, or it has failed and no controller can replace it.
     Offline,
 }
 
@@ -33,13 +34,16 @@ pub struct Criteria<'a> {
     pub min_isr: Option<MinIsr>,
     /// Reassignment in progress.
     pub reassignment: Option<&'a OngoingReassignment>,
+    /// Brokers that have failed and cannot be replaced as leaders.
+    pub lost_leaders: &'a [NodeId],
 }
 
 impl Criteria<'_> {
     /// Returns the replication state of a partition, including the replicas that are being added.
     pub fn replication<'a>(&'a self, partition: &Partition<'a>) -> Replication<'a> {
         let adding = self.reassignment.map_or(&[][..], |moving| &moving.adding[..]);
-        Replication { leader: partition.leader, replicas: partition.replicas, isr: partition.isr, adding }
+        let leader = partition.leader.filter(|id| !self.lost_leaders.contains(id));
+        Replication { leader, replicas: partition.replicas, isr: partition.isr, adding }
     }
 }
 
@@ -59,7 +63,7 @@ impl Health {
     /// Returns the state of a partition. If the minimum is unknown, it is never [`Health::UnderMin`].
     pub fn of(partition: &Partition<'_>, criteria: &Criteria<'_>) -> Self {
         let replication = criteria.replication(partition);
-        if partition.leader.is_none() {
+        if replication.leader.is_none() {
             Self::Offline
         } else if replication.is_under_min(criteria.min_isr) == Some(true) {
             Self::UnderMin
@@ -115,14 +119,13 @@ pub struct Counts {
 impl Counts {
     /// Adds a partition to the counts.
     pub fn add(&mut self, partition: &Partition<'_>, criteria: &Criteria<'_>) {
-        let is_led = partition.leader.is_some();
         let replication = criteria.replication(partition);
         let is_under_replicated = replication.is_under_replicated();
         let is_under_min = replication.is_under_min(criteria.min_isr);
         self.partitions += 1;
         self.under_replicated += usize::from(is_under_replicated);
         self.under_min += usize::from(is_under_min == Some(true));
-        self.offline += usize::from(!is_led);
+        self.offline += usize::from(replication.leader.is_none());
         self.not_preferred += usize::from(replication.is_not_preferred());
         self.unknown_min += usize::from(is_under_min.is_none() && is_under_replicated);
     }
@@ -144,7 +147,7 @@ impl Sum for Counts {
 #[cfg(test)]
 mod tests {
     use kr_client::admin::TopicPartition;
-    use kr_wire::ids::{NodeId, PartitionId};
+    use kr_wire::ids::PartitionId;
 
     use super::*;
 
@@ -160,7 +163,7 @@ mod tests {
         let (replicas, isr) = (nodes(&[1, 2, 3]), nodes(isr));
         let leader = leader.map(NodeId);
         let partition = Partition { leader, epoch: None, replicas: &replicas, isr: &isr, offline: &[] };
-        Health::of(&partition, &Criteria { min_isr: min.and_then(min_isr), reassignment: None })
+        Health::of(&partition, &Criteria { min_isr: min.and_then(min_isr), ..Criteria::default() })
     }
 
     #[test]
@@ -197,7 +200,7 @@ mod tests {
             let topic_partition = TopicPartition::new("orders", PartitionId(0));
             let moving =
                 OngoingReassignment { topic_partition, adding: nodes(adding), removing: nodes(removing) };
-            let criteria = Criteria { min_isr: min_isr(2), reassignment: Some(&moving) };
+            let criteria = Criteria { min_isr: min_isr(2), reassignment: Some(&moving), lost_leaders: &[] };
             let mut counts = Counts::default();
             counts.add(&partition, &criteria);
             assert_eq!(Health::of(&partition, &criteria), health, "{isr:?} of {replicas:?}");

@@ -12,8 +12,6 @@ use crate::snapshot::{ObservedValue, Reachability, Source};
 
 /// Returns the recent events.
 pub(super) fn of(cluster: &ClusterState) -> History {
-    let was_shut_down =
-        |id: &NodeId| fence_of(cluster, *id).is_some_and(|fence| shutdown_before(cluster, fence).is_some());
     History {
         unclean_elections: unclean_elections(cluster)
             .filter_map(|event| event.change.topic_partition().cloned())
@@ -30,7 +28,7 @@ pub(super) fn of(cluster: &ClusterState) -> History {
             .iter()
             .filter(|broker| broker.is_fenced)
             .map(|broker| broker.id)
-            .filter(was_shut_down)
+            .filter(|id| is_shut_down(cluster, *id))
             .collect(),
         broker_events: cluster
             .brokers()
@@ -64,8 +62,9 @@ fn broker_events(cluster: &ClusterState, broker: NodeId) -> Vec<BrokerEvent> {
 fn controller_changes(cluster: &ClusterState) -> usize {
     let mut epochs = BTreeSet::new();
     let led = cluster.terms.iter().rev().filter(|term| term.leader.is_some());
-    // Controllers from before a migration have no epoch, and say nothing about the quorum.
-    let led = led.filter(|term| term.epoch.is_some() || cluster.known_quorum().is_none());
+    // ZooKeeper's controllers say nothing about the quorum, and a migration replaces them with each round of restarts.
+    let is_zookeeper_only = cluster.known_quorum().is_none() && !cluster.is_migrating();
+    let led = led.filter(|term| term.epoch.is_some() || (is_zookeeper_only && !term.has_unknown_start()));
     // The oldest known controller is not a change.
     let changes = led.filter(|term| term.epoch.is_none_or(|epoch| epochs.insert(epoch))).skip(1);
     changes.filter(|term| cluster.now.since(term.since.latest()) < History::WINDOW).count()
@@ -92,6 +91,11 @@ pub fn last_attempt(cluster: &ClusterState, id: NodeId) -> Option<&ObservedValue
 pub fn fence_of(cluster: &ClusterState, id: NodeId) -> Option<&Event> {
     let is_wanted = |event: &&Event| matches!(event.change, Change::Fence(_) | Change::Unfence(_));
     cluster.registration_events(id).find(is_wanted).filter(|last| matches!(last.change, Change::Fence(_)))
+}
+
+/// Returns true if a broker is fenced after a controlled shutdown.
+pub(super) fn is_shut_down(cluster: &ClusterState, id: NodeId) -> bool {
+    fence_of(cluster, id).is_some_and(|fence| shutdown_before(cluster, fence).is_some())
 }
 
 /// Returns the controlled shutdown that preceded a fence, in which the broker handed over its leaderships. Only the

@@ -4,6 +4,7 @@
 //! events. Every collection has a limit. A snapshot is cheap to clone; pausing the screen keeps a clone.
 
 pub mod age;
+mod brokers;
 mod configs;
 pub mod diagnosis;
 pub mod event_groups;
@@ -14,10 +15,12 @@ mod groups;
 pub mod health;
 pub(crate) mod history;
 pub mod lag;
+mod leader_term;
 pub mod migration;
 pub mod partition_columns;
 pub mod quorum;
 pub mod samples;
+mod terms;
 pub mod topic_summary;
 mod verdicts;
 
@@ -27,10 +30,11 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_kafka::rules::Rule;
-use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
+use kr_wire::ids::{NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 use serde_with::As;
 
+use crate::event::detector::QUORUM_LATE;
 use crate::event::migration::MigrationChange;
 use crate::event::scope::Scope;
 use crate::event::{BrokerChange, Change, Event, EventTime};
@@ -40,7 +44,7 @@ use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::shared::Shared;
 use crate::snapshot::unrecorded::{Unrecorded, UnrecordedObservation};
 use crate::snapshot::{
-    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Mode, Observation, ObservedValue,
+    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Observation, ObservedValue,
     OngoingReassignment, Partition, PartitionElr, PartitionEnds, Quorum, Reachability, Source, Time,
     TopicColumns, TopicConfig, Topics, UnknownReason,
 };
@@ -56,6 +60,7 @@ use samples::Samples;
 use topic_summary::{BrokerLoad, TopicEntry, TopicSummary};
 
 pub use groups::{GroupAnalysis, GroupTrack, SAMPLE_INTERVAL};
+pub use leader_term::LeaderTerm;
 
 /// Maximum number of stored events. An hour of serious problems in a large cluster causes about 27,000.
 pub const EVENTS_MAX: usize = 50_000;
@@ -65,11 +70,6 @@ const ENDS_MAX: usize = 2_000;
 const CALLS_MAX: usize = 500;
 /// Maximum number of stored failures.
 const FAILURES_MAX: usize = 50;
-/// Maximum number of stored leader terms of the quorum.
-const TERMS_MAX: usize = 100;
-/// Age of the quorum's last response from which a failure counts as a lost quorum, because a single broker may fail
-/// alone.
-const QUORUM_LATE: Duration = Duration::from_secs(3);
 
 /// Log end offsets of a partition's replicas over time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,17 +78,6 @@ pub struct EndsTrack {
     pub latest: ObservedValue<PartitionEnds>,
     /// Log end offsets of each replica over time.
     pub samples: BTreeMap<NodeId, Samples>,
-}
-
-/// Term of a quorum leader.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LeaderTerm {
-    /// Leader; absent if there was none.
-    pub leader: Option<NodeId>,
-    /// Leader epoch.
-    pub epoch: Option<LeaderEpoch>,
-    /// Start of the term; an interval if it was found by polling.
-    pub since: EventTime,
 }
 
 /// Snapshot of the cluster with its recent history.
@@ -121,7 +110,7 @@ pub struct ClusterState {
     pub quorum: Option<ObservedValue<Known<Quorum>>>,
     /// High watermark of the quorum over time.
     pub quorum_marks: Samples,
-    /// Leaders of the quorum, newest first.
+    /// Active controllers and the times without one, newest first.
     pub terms: VecDeque<LeaderTerm>,
     /// Responses of brokers about themselves.
     pub pulses: BTreeMap<NodeId, ObservedValue<BrokerPulse>>,
@@ -193,6 +182,7 @@ impl ClusterState {
         self.now = now;
         self.derived = Derived::default();
         self.expire_failures(now);
+        self.update_controller_loss();
     }
 
     /// Updates the snapshot with data that recordings do not contain.
@@ -231,6 +221,8 @@ impl ClusterState {
                 bound(&mut self.elr, ENDS_MAX, |seen| seen.as_of);
             }
             Observation::Configs(seen) => {
+                // A cleared failure can change the lost leaders, which must be the same for all topics.
+                self.recount_lost_leaders();
                 for config in seen.value {
                     let topic = config.topic.clone();
                     self.configs.insert(topic.clone(), ObservedValue::new(config, seen.as_of, seen.source));
@@ -244,7 +236,7 @@ impl ClusterState {
             Observation::OngoingReassignment(seen) => self.observe_moving(seen),
             Observation::LeaderTerm(seen) => {
                 let (leader, epoch) = seen.value;
-                self.set_leader_term(Some(leader), Some(epoch), EventTime::At(seen.as_of));
+                self.record_election(leader, epoch, EventTime::At(seen.as_of));
             }
             Observation::Disks(seen) => {
                 for disks in seen.value {
@@ -259,12 +251,18 @@ impl ClusterState {
             Observation::GroupReports(seen) => self.observe_groups(seen),
             Observation::GroupSummaries(seen) => self.observe_summaries(seen.value),
             Observation::Nodes(seen) => self.watched.nodes = Some(Arc::from(seen)),
-            Observation::Migration(seen) => self.migration.observe(seen),
+            Observation::Migration(seen) => {
+                let before = self.migration.status.as_ref().map(|before| before.as_of);
+                let since = leader_term::between(before, seen.as_of);
+                self.migration.observe(seen);
+                self.record_migration_term(since);
+            }
             Observation::Transactions(seen) => self.diagnosis.transactions = seen.value,
             Observation::Rebalances(seen) => self.diagnosis.rebalances = seen.value,
             Observation::Hidden(seen) => self.diagnosis.hidden = seen.value,
             Observation::UndescribedGroups(seen) => self.observe_undescribed(seen.value),
         }
+        self.update_controller_loss();
     }
 
     /// Marks a broker as reachable if it responded after the last failed connection attempt.
@@ -278,10 +276,7 @@ impl ClusterState {
     fn observe_cluster(&mut self, mut seen: ObservedValue<Cluster>) {
         seen.value.brokers.sort_by_key(|broker| broker.id);
         self.failures.retain(|_, failure| !failure.is_total);
-        if seen.value.mode == Some(Mode::Migration) {
-            // Brokers no longer report the controller, so the end of its term would never be seen.
-            self.terms.retain(|term| term.epoch.is_some());
-        }
+        self.record_zookeeper_term(&seen);
 
         let was_capped = self.profile().follows(Rule::CapsMinIsr);
         self.cluster = Some(seen);
@@ -293,20 +288,10 @@ impl ClusterState {
     }
 
     fn observe_quorum(&mut self, seen: ObservedValue<Known<Quorum>>) {
-        if let Ok(quorum) = &seen.value {
-            if let Some(mark) = quorum.high_watermark {
-                self.quorum_marks.push(seen.as_of, mark.0);
-            }
-            let before = self.quorum.as_ref().map(|before| before.as_of);
-            let is_new = self.terms.front().is_none_or(|term| {
-                term.epoch != quorum.epoch || (term.leader != quorum.leader && quorum.leader.is_some())
-            });
-            if is_new {
-                let since = EventTime::Between(before.unwrap_or(Time(0)), seen.as_of);
-                self.terms.push_front(LeaderTerm { leader: quorum.leader, epoch: quorum.epoch, since });
-                self.terms.truncate(TERMS_MAX);
-            }
+        if let Ok(Quorum { high_watermark: Some(mark), .. }) = &seen.value {
+            self.quorum_marks.push(seen.as_of, mark.0);
         }
+        self.record_quorum_term(&seen);
         self.quorum = Some(seen);
     }
 
@@ -379,9 +364,7 @@ impl ClusterState {
             if let Some(partition) = event.change.topic_partition() {
                 self.changed.insert(partition.clone(), event.when);
             }
-            if let Change::Controller { to, to_epoch, .. } = &event.change {
-                self.set_leader_term(*to, *to_epoch, event.when);
-            }
+            self.record_controller_event(&event);
 
             // An unfenced broker responds to the controller, so an earlier failure to respond is outdated.
             if let Change::Unfence(BrokerChange { broker, .. }) = &event.change
@@ -415,6 +398,7 @@ impl ClusterState {
         }
         let first = self.first_event();
         event_groups::remove_old(&mut self.event_groups, first);
+        self.update_controller_loss();
     }
 
     /// Removes the data of a deleted topic, because a new topic may have the same name.
@@ -450,22 +434,10 @@ impl ClusterState {
         self.apply_events(vec![event]);
     }
 
-    /// Records since when a controller has been the leader. The log reports this more exactly than polls, and often
-    /// earlier.
-    fn set_leader_term(&mut self, leader: Option<NodeId>, epoch: Option<LeaderEpoch>, since: EventTime) {
-        if let Some(ObservedValue { value: Ok(quorum), .. }) = &mut self.quorum
-            && quorum.epoch < epoch
-        {
-            (quorum.leader, quorum.epoch) = (leader, epoch);
-        }
-        match self.terms.iter_mut().find(|term| term.epoch == epoch && epoch.is_some()) {
-            Some(term) => term.since = since,
-            None => {
-                let index = self.terms.iter().take_while(|term| term.epoch > epoch).count();
-                self.terms.insert(index, LeaderTerm { leader, epoch, since });
-                self.terms.truncate(TERMS_MAX);
-            }
-        }
+    /// Updates the terms and the totals, which both depend on whether there is an active controller.
+    fn update_controller_loss(&mut self) {
+        self.record_lost_quorum();
+        self.recount_lost_leaders();
     }
 
     /// Records a failed request.
@@ -475,6 +447,7 @@ impl ClusterState {
             return;
         }
         self.failures.insert(failure.purpose, failure);
+        self.update_controller_loss();
     }
 
     /// Removes failures that have not occurred again for a minute.
@@ -507,27 +480,35 @@ impl ClusterState {
 
     /// Returns true if the quorum does not respond.
     pub fn is_quorum_lost(&self) -> bool {
-        let is_late = |seen: &ObservedValue<_>| self.now.since(seen.as_of) >= QUORUM_LATE;
-        self.failures.contains_key(&Purpose::Quorum) && self.quorum.as_ref().is_none_or(is_late)
+        let has_failed = self.failures.contains_key(&Purpose::Quorum);
+        let Some(seen) = &self.quorum else { return has_failed };
+        match seen.value {
+            Err(UnknownReason::Unreachable(_)) => true,
+            Err(UnknownReason::Unsupported(_)) => false,
+            _ => has_failed && self.now.since(seen.as_of) >= QUORUM_LATE,
+        }
+    }
+
+    /// Returns true if the quorum does not respond or has no leader.
+    pub fn has_no_controller(&self) -> bool {
+        self.is_quorum_lost() || self.known_quorum().is_some_and(|quorum| quorum.leader.is_none())
+    }
+
+    /// Returns false if the ISRs may be outdated, because no controller updates them or no broker answers.
+    pub fn are_isrs_current(&self) -> bool {
+        !self.has_no_controller() && self.lost_since().is_none()
+    }
+
+    /// Returns false if the reported leader does not answer and no successor can be elected or seen.
+    pub fn is_leader_known(&self, partition: &Partition<'_>) -> bool {
+        self.lost_since().is_none() && !partition.leader.is_some_and(|id| self.is_leader_lost(id))
     }
 
     /// Returns the time of the last response of a lost quorum, or `None` if the quorum responds or never did.
     pub fn quorum_lost_since(&self) -> Option<Time> {
         let seen = self.quorum.as_ref()?;
-        self.is_quorum_lost().then_some(seen.as_of)
-    }
-
-    /// Returns true if the broker did not respond to the last request.
-    pub fn is_silent(&self, id: NodeId) -> bool {
-        self.pulses
-            .get(&id)
-            .is_some_and(|pulse| matches!(pulse.value.round_trip, Err(UnknownReason::Unreachable(_))))
-    }
-
-    /// Returns the number of partitions whose leaders do not respond although their brokers are not fenced.
-    pub fn led_by_silent(&self) -> i64 {
-        let silent = self.brokers().iter().filter(|broker| !broker.is_fenced && self.is_silent(broker.id));
-        silent.filter_map(|broker| self.loads.get(&broker.id)).map(|load| load.leads).sum()
+        let gap = self.terms.front().filter(|term| term.leader.is_none());
+        self.is_quorum_lost().then(|| gap.map_or(seen.as_of, |gap| gap.since.latest()))
     }
 
     /// Returns the number of the oldest stored event.
@@ -566,7 +547,11 @@ impl ClusterState {
     }
 
     /// Returns the active controller according to the quorum, the status of a migration, or a broker in ZooKeeper mode.
+    /// Returns `None` while the quorum or the whole cluster does not answer.
     pub fn controller(&self) -> Option<NodeId> {
+        if self.is_quorum_lost() || self.lost_since().is_some() {
+            return None;
+        }
         if let Some(quorum) = self.known_quorum() {
             return quorum.leader;
         }

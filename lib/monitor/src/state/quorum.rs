@@ -1,9 +1,10 @@
 //! Replication of the metadata log: the lag and the progress of voters, observers and brokers.
 
-use kr_health::{ReplicaProgress, SILENT_AFTER};
+use kr_health::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER, VoterEvidence};
 use kr_wire::ids::NodeId;
 
 use super::ClusterState;
+use super::history::fence_of;
 use crate::event::EventTime;
 use crate::snapshot::{Quorum, QuorumReplica, Time};
 
@@ -36,7 +37,7 @@ pub fn progress(cluster_state: &ClusterState, quorum: &Quorum, replica: &QuorumR
 /// Returns true if the leader was elected so recently that not all voters can have fetched from it.
 pub(super) fn is_new_leader(cluster_state: &ClusterState, now: Time) -> bool {
     let as_of = cluster_state.quorum.as_ref().map_or(cluster_state.now, |seen| seen.as_of);
-    cluster_state.terms.front().is_some_and(|term| match term.since {
+    cluster_state.terms.front().filter(|term| term.leader.is_some()).is_some_and(|term| match term.since {
         // Time by the controller's clock.
         EventTime::At(since) => now.since(since) <= SILENT_AFTER,
         // It was already the leader at the first poll.
@@ -45,13 +46,48 @@ pub(super) fn is_new_leader(cluster_state: &ClusterState, now: Time) -> bool {
     })
 }
 
-/// Returns true if a replica keeps up with the leader. While the quorum does not respond, voters whose brokers do not
-/// respond either count as failed.
-pub fn is_current(cluster_state: &ClusterState, quorum: &Quorum, replica: &QuorumReplica) -> bool {
+/// Returns true if the broker of a node shows a failure that the quorum has not reported yet, or can no longer report.
+fn has_failed(cluster_state: &ClusterState, quorum: &Quorum, replica: &QuorumReplica) -> bool {
     if cluster_state.is_quorum_lost() && cluster_state.is_silent(replica.id) {
+        return true;
+    }
+    if quorum.leader == Some(replica.id)
+        || cluster_state.broker(replica.id).is_none_or(|broker| !broker.is_fenced)
+    {
         return false;
     }
-    quorum.leader == Some(replica.id) || progress(cluster_state, quorum, replica).keeps_up()
+
+    // Only the metadata log has the time of a fencing by the same clock as that of a fetch.
+    match (replica.last_fetch, fence_of(cluster_state, replica.id).map(|fence| fence.when)) {
+        (Some(fetched), Some(EventTime::At(fenced))) => fetched < fenced,
+        _ => replica.end.is_none(),
+    }
+}
+
+/// Returns the state of a voter or an observer.
+pub fn replica_state(cluster_state: &ClusterState, quorum: &Quorum, replica: &QuorumReplica) -> ReplicaState {
+    if has_failed(cluster_state, quorum, replica) {
+        ReplicaState::Silent
+    } else if cluster_state.is_quorum_lost() {
+        ReplicaState::Unknown
+    } else {
+        progress(cluster_state, quorum, replica).state()
+    }
+}
+
+/// Returns the fault tolerance of the quorum.
+pub(crate) fn fault_tolerance(cluster_state: &ClusterState, quorum: &Quorum) -> FaultTolerance {
+    let failed = quorum.voters.iter().filter(|voter| has_failed(cluster_state, quorum, voter));
+    let evidence = VoterEvidence {
+        is_leader_new: is_new_leader(cluster_state, leader_now(cluster_state, quorum)),
+        failed: failed.map(|voter| voter.id).collect(),
+    };
+    FaultTolerance::from_evidence(&quorum.status(), &evidence)
+}
+
+/// Returns true if a voter counts towards the majority.
+pub fn is_current(cluster_state: &ClusterState, quorum: &Quorum, voter: &QuorumReplica) -> bool {
+    !fault_tolerance(cluster_state, quorum).lost.contains(&voter.id)
 }
 
 /// Returns the number of committed metadata records that a broker has not applied yet.

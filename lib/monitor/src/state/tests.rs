@@ -1,6 +1,6 @@
 //! Tests of the snapshot and the values derived from it.
 
-use kr_wire::ids::Offset;
+use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::*;
 use crate::explain;

@@ -23,6 +23,8 @@ pub struct TopicCriteria {
     pub min_isr: Option<MinIsr>,
     /// Partitions that are being reassigned, in order; `None` if there are none, as for most topics.
     pub reassignments: Option<Arc<[OngoingReassignment]>>,
+    /// Brokers that have failed and cannot be replaced as leaders. They are the same for all topics.
+    pub lost_leaders: Box<[NodeId]>,
 }
 
 impl TopicCriteria {
@@ -30,7 +32,11 @@ impl TopicCriteria {
     pub fn of(&self, number: PartitionId) -> Criteria<'_> {
         let reassignments = self.reassignments.as_deref().unwrap_or_default();
         let found = reassignments.binary_search_by_key(&number, |moving| moving.topic_partition.partition);
-        Criteria { min_isr: self.min_isr, reassignment: found.ok().map(|index| &reassignments[index]) }
+        Criteria {
+            min_isr: self.min_isr,
+            reassignment: found.ok().map(|index| &reassignments[index]),
+            lost_leaders: &self.lost_leaders,
+        }
     }
 }
 

@@ -15,6 +15,7 @@ use crate::snapshot::{Known, ObservedValue, OngoingReassignment, TopicColumns};
 impl ClusterState {
     /// Updates the totals if topics, configs or reassignments changed.
     pub fn settle(&mut self) {
+        self.recount_lost_leaders();
         if std::mem::replace(&mut self.is_counted, true) {
             return;
         }
@@ -102,7 +103,36 @@ impl ClusterState {
         let count =
             all[first..].iter().take_while(|moving| moving.topic_partition.topic == topic.name).count();
         let reassignments = (count > 0).then(|| Arc::from(&all[first..first + count]));
-        TopicCriteria { min_isr: self.configured_min_isr(topic), reassignments }
+        TopicCriteria {
+            min_isr: self.configured_min_isr(topic),
+            reassignments,
+            lost_leaders: self.lost_leaders(),
+        }
+    }
+
+    fn lost_leaders(&self) -> Box<[NodeId]> {
+        if !self.has_no_controller() {
+            return Box::default();
+        }
+
+        let ids = self.brokers().iter().map(|broker| broker.id);
+        let suspects = ids.filter(|id| self.is_silent(*id) || self.is_misrouted(*id));
+        suspects.filter(|id| self.is_leader_lost(*id)).collect()
+    }
+
+    /// Counts all topics again if a leader was lost or has returned.
+    pub(super) fn recount_lost_leaders(&mut self) {
+        let lost_leaders = self.lost_leaders();
+        if self.summaries.first().is_none_or(|summary| summary.criteria.lost_leaders == lost_leaders) {
+            return;
+        }
+
+        for summary in self.summaries.iter_mut() {
+            let criteria = TopicCriteria { lost_leaders: lost_leaders.clone(), ..summary.criteria.clone() };
+            summary.recount_topic(criteria, &mut self.loads);
+        }
+        self.is_counted = false;
+        self.derived.causes.take();
     }
 
     fn configured_min_isr(&self, topic: &TopicColumns) -> Option<MinIsr> {
@@ -141,6 +171,7 @@ impl ClusterState {
             .map(|moving| moving.topic_partition.topic.clone())
             .collect();
         topics.dedup();
+        self.recount_lost_leaders();
         topics.iter().for_each(|topic| self.recount_topic(topic));
     }
 }

@@ -84,7 +84,7 @@ impl Heading {
         Self { is_secondary: true, ..self }
     }
 
-    /// Marks the column as one of states. They are shortened last, and lose their remarks before that.
+    /// Marks the column as one of states. They lose their remarks before a name is shortened, and are cut off last.
     pub fn states(self) -> Self {
         Self { has_states: true, ..self }
     }
@@ -148,6 +148,23 @@ impl DataTable {
     /// Sets whether the table receives the keys. If not, the selected row is highlighted less.
     pub fn focused(self, is_focused: bool) -> Self {
         Self { is_focused, ..self }
+    }
+
+    /// Replaces a state by its short form if names would otherwise be shortened at this width.
+    pub fn abbreviated(mut self, state: &str, short: &'static str, width: u16) -> Self {
+        if self.width_with_whole_names(&self.widths(width)) <= width {
+            return self;
+        }
+
+        for row in &mut self.rows {
+            for (cell, heading) in row.iter_mut().zip(&mut self.headings) {
+                if heading.has_states && cell.content == state {
+                    cell.content = short.into();
+                    heading.min_width = columns_of(&heading.title) as u16;
+                }
+            }
+        }
+        self
     }
 
     /// Draws the table into the inner area of a pane.
@@ -234,7 +251,7 @@ impl DataTable {
         let mut columns: Widths = self.headings.iter().enumerate().map(wanted).collect();
 
         drop_ranked(&self.headings, &mut columns, room);
-        if self.width_with_shortest_names(&columns) > room {
+        if self.width_with_whole_names(&columns) > room {
             self.narrow_states(&mut columns);
         }
         self.shorten_texts(&mut columns, room);
@@ -242,10 +259,11 @@ impl DataTable {
         columns
     }
 
-    fn width_with_shortest_names(&self, columns: &Widths) -> u16 {
+    fn width_with_whole_names(&self, columns: &Widths) -> u16 {
         let names = columns.iter().filter(|(index, _)| self.headings[*index].has_names);
-        let saved: u16 = names.map(|(_, width)| width.saturating_sub(NARROWEST)).sum();
-        total_width(columns).saturating_sub(saved)
+        let lacking: u16 =
+            names.map(|(index, width)| self.content_width(*index).saturating_sub(*width)).sum();
+        total_width(columns).saturating_add(lacking)
     }
 
     /// Returns the width of the widest cell of a column.
@@ -327,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn state_loses_its_remark_only_if_a_shorter_name_does_not_help() {
+    fn state_loses_its_remark_before_a_name_is_shortened() {
         let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
         let line = |width| {
             let headings = vec![Heading::left("TOPIC").names(), Heading::left("ISR").states()];
@@ -335,7 +353,7 @@ mod tests {
             DataTable::new(theme, headings, vec![row.to_vec()]).into_lines(width)[1].to_string()
         };
         assert_eq!(line(60), "payments.settled.v2  101 (broker 105 out)");
-        assert_eq!(line(40), "payments.~ttled.v2  101 (broker 105 out)");
+        assert_eq!(line(40), "payments.settled.v2  101");
         assert!(line(18).ends_with("v2  101"), "{}", line(18));
     }
 

@@ -25,7 +25,7 @@ fn shut_down_broker_did_not_miss_heartbeats() {
     let told = |events: Vec<Event>| {
         let mut cluster = ClusterState::default();
         cluster.apply_events(events);
-        let facts = ReplicaFacts { broker: broker_state(&cluster, NodeId(2)), ..ReplicaFacts::default() };
+        let facts = ReplicaFacts { broker: cluster.broker_state(NodeId(2)), ..ReplicaFacts::default() };
         let finding = PartitionFinding { broker: Some(NodeId(2)), cause: Reason::of(&facts) };
         (fenced(&cluster, NodeId(2), None).last().unwrap().text.clone(), finding.describe())
     };

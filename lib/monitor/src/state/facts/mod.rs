@@ -287,7 +287,7 @@ impl Broker {
 
 impl Quorum {
     /// Returns the quorum as the client describes it.
-    fn status(&self) -> QuorumStatus {
+    pub(super) fn status(&self) -> QuorumStatus {
         let replica = |replica: &QuorumReplica| admin::QuorumReplica {
             id: replica.id,
             directory: replica.directory.as_deref().and_then(parse_uuid_text).map(DirectoryId),

@@ -4,29 +4,29 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_client::{Client, Error};
 use kr_collect::NodeRequest;
 use kr_health::Expectations;
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::MetadataStore;
 use kr_kafka::rules::Rule;
-use kr_monitor::clock::system_time;
-use kr_monitor::cluster_update::ClusterUpdate;
-use kr_monitor::poller::displayed::DisplayedContent;
-use kr_monitor::poller::hedge::Hedge;
-use kr_monitor::poller::{self, PollOptions, PollerCommand, connectors, diagnosis, requests};
-use kr_monitor::requests::Purpose;
-use kr_monitor::snapshot::{
-    Broker, Observation, ObservedValue, Search, Source, TopicConfig, TopicList, UnknownReason,
-};
-use kr_monitor::state::ClusterState;
+use kr_ops::error::{Kind, OpsError};
 use kr_text::duration::show_duration;
 use kr_wire::ids::NodeId;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
-use crate::commands::prelude::*;
-use crate::context::Context;
+use crate::clock::system_time;
+use crate::cluster_update::ClusterUpdate;
+use crate::poller::displayed::DisplayedContent;
+use crate::poller::hedge::Hedge;
+use crate::poller::{self, PollOptions, PollerCommand, connectors, diagnosis, requests};
+use crate::requests::Purpose;
+use crate::snapshot::{
+    Broker, Observation, ObservedValue, Search, Source, TopicConfig, TopicList, UnknownReason,
+};
+use crate::state::ClusterState;
 
 /// Time to wait for the metadata log and missing configs after everything else has arrived.
 const GRACE: Duration = Duration::from_millis(500);
@@ -38,21 +38,19 @@ const SEARCH_WAIT: Duration = Duration::from_secs(16);
 /// Returns the state with everything that alarms depend on.
 ///
 /// The poller collects the basic state. Meanwhile a second client finds a broker that is up to date, and then reads
-/// the rest.
-pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Result<ClusterState, CliError> {
-    if context.global.timeout.is_some() {
-        // The poller would give up before a late broker has started.
-        context.client().await?;
-    }
-
+/// the rest. `connecting` yields that client.
+pub async fn read(
+    mut options: PollOptions,
+    connecting: impl Future<Output = Result<Client, OpsError>>,
+) -> Result<ClusterState, OpsError> {
     options.client.needs.brokers = true;
     let connect = options.connect.take();
     let time_limit = options.client.timeout;
-    let expectations = Arc::clone(&context.config.expectations);
+    let expectations = Arc::clone(&options.expectations);
 
     // Tasks end when this set is dropped.
     let mut early_groups = JoinSet::new();
-    let preparing = prepare_client(context, &mut early_groups);
+    let preparing = prepare_client(connecting, Arc::clone(&expectations), &mut early_groups);
     // Only an error of the second client ends the wait early, so the poller's result is wrapped.
     let polling = async { Ok(poll_until_complete(options, time_limit, expectations).await) };
     let ((client, unfenced_brokers), polled) = tokio::try_join!(biased; preparing, polling)?;
@@ -73,6 +71,7 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
     if let Some(seen) = connectors {
         cluster.observe_unrecorded(cluster.now, seen);
     }
+    cluster.settle();
     Ok(cluster)
 }
 
@@ -80,11 +79,12 @@ pub(super) async fn read(context: &mut Context, mut options: PollOptions) -> Res
 ///
 /// Returns the client, and the unfenced brokers if their request has succeeded.
 async fn prepare_client(
-    context: &mut Context,
+    connecting: impl Future<Output = Result<Client, OpsError>>,
+    expectations: Arc<Expectations>,
     early_groups: &mut JoinSet<[Observation; 3]>,
-) -> Result<(Client, Option<Vec<NodeId>>), CliError> {
+) -> Result<(Client, Option<Vec<NodeId>>), OpsError> {
     // This fails if the cluster is unavailable. The poller would retry forever.
-    let client = context.client().await?;
+    let client = connecting.await?;
     client.catch_up(&[]).await;
     // The topics are requested only to fill the client's metadata cache.
     let (described, _) = tokio::join!(requests::cluster(&client, &[]), client.visible_topics());
@@ -93,7 +93,6 @@ async fn prepare_client(
     if let Ok(described) = &described {
         let client = client.clone();
         let brokers = described.brokers.clone();
-        let expectations = Arc::clone(&context.config.expectations);
         early_groups.spawn(async move {
             diagnosis::all_groups(&client, &brokers, &BTreeSet::new(), &expectations).await
         });
@@ -105,7 +104,7 @@ async fn prepare_client(
 }
 
 /// Reads the minimums that the polls have not reached yet, if even a full ISR can be too small.
-async fn add_minimums(client: &Client, cluster: &mut ClusterState) -> Result<(), CliError> {
+async fn add_minimums(client: &Client, cluster: &mut ClusterState) -> Result<(), Error> {
     if cluster.profile().follows(Rule::CapsMinIsr) {
         return Ok(());
     }
@@ -135,7 +134,7 @@ fn in_service(brokers: &[Broker]) -> Vec<NodeId> {
 }
 
 /// Asks the broker that the client has found to be up to date. The polls may have used one that is cut off.
-async fn replace_if_outdated(client: &Client, cluster: &mut ClusterState) -> Result<(), CliError> {
+async fn replace_if_outdated(client: &Client, cluster: &mut ClusterState) -> Result<(), Error> {
     let current = requests::cluster(client, cluster.brokers()).await?;
     if in_service(&current.brokers) != in_service(cluster.brokers()) {
         let (topics, _) =
@@ -188,7 +187,7 @@ async fn poll_until_complete(
     options: PollOptions,
     time_limit: Duration,
     expectations: Arc<Expectations>,
-) -> Result<ClusterState, CliError> {
+) -> Result<ClusterState, OpsError> {
     let (sender, mut messages) = mpsc::channel(256);
     let (commands, command_receiver) = mpsc::unbounded_channel();
     // Sending cannot fail, because the poller runs until this function ends.
@@ -265,7 +264,7 @@ impl PollProgress {
     }
 
     /// Returns the state if at least the metadata has arrived, even if the controller or a broker does not respond.
-    fn finish(self, time_limit: Duration) -> Result<ClusterState, CliError> {
+    fn finish(self, time_limit: Duration) -> Result<ClusterState, OpsError> {
         let Self { mut cluster, last_failure, quorum_failure, has_metadata_log, .. } = self;
         cluster.traffic.is_exact = has_metadata_log;
         // Set the current time, on which alarms depend.
@@ -273,7 +272,7 @@ impl PollProgress {
         if !has_metadata(&cluster) {
             let why =
                 last_failure.unwrap_or_else(|| format!("no answer within {}", show_duration(time_limit)));
-            return Err(CliError::new(
+            return Err(OpsError::new(
                 Kind::Unreachable,
                 format!("cannot read the state of the cluster: {why}"),
             ));
@@ -283,6 +282,7 @@ impl PollProgress {
             let why = quorum_failure.unwrap_or_else(|| "no answer; see `kr doctor`".to_owned());
             let gap = UnknownReason::Unreachable(why.into());
             cluster.quorum = Some(ObservedValue::new(Err(gap), cluster.now, Source::Quorum));
+            cluster.settle();
         }
         Ok(cluster)
     }

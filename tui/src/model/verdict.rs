@@ -1,0 +1,193 @@
+//! Verdict at the top of the overview: `Healthy` or the worst alarm, the numbers of partitions by state, and what is
+//! unknown. Notes are only counted.
+
+use kr_health::{Cause, Data};
+use kr_monitor::format;
+use kr_monitor::state::ClusterState;
+use kr_monitor::state::health::Counts;
+use unicode_width::UnicodeWidthStr;
+
+use super::page_age::page_age;
+use super::{Model, overview};
+use crate::theme::Tone;
+
+/// Text between two phrases of a line.
+pub const SEPARATOR: &str = ", ";
+/// Columns of the first line that its margins, its mark and the gap after the headline take.
+const FIRST_LINE_PADDING: usize = 6;
+/// Number of alarms after the worst one that are named.
+const FURTHER_ALARMS_MAX: usize = 3;
+
+/// Unescaped text with its meaning.
+pub type Phrase = (String, Tone);
+
+/// Overall state of the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// Everything was checked, and nothing is wrong.
+    Healthy,
+    /// Some partitions have problems that raise no alarm.
+    NoAlarms,
+    /// There is no alarm, but data is missing or outdated.
+    Unknown,
+    /// There is an alarm.
+    Alarm,
+}
+
+/// Content of the first lines of the overview.
+#[derive(Clone, Debug)]
+pub struct Verdict {
+    /// Overall state.
+    pub outcome: Outcome,
+    /// Name of the outcome, or the worst alarm.
+    pub headline: Phrase,
+    /// Numbers of brokers, partitions and notes, most important first.
+    pub counts: Vec<Phrase>,
+    /// Further alarms, and what is unknown. They have a line of their own.
+    pub remarks: Vec<Phrase>,
+}
+
+impl Verdict {
+    /// Returns the verdict for the displayed moment.
+    pub fn new(model: &Model) -> Self {
+        let cluster = model.cluster_state();
+        let causes = model.causes();
+        let (alarms, notes) = causes.split_at(causes.partition_point(Cause::is_alarm));
+        let unknown = unknown(model);
+
+        let (outcome, headline) = match alarms.first() {
+            Some(worst) => (Outcome::Alarm, (worst.title.clone(), worst.severity.into())),
+            None if unknown.is_some() => (Outcome::Unknown, ("Health unknown".to_owned(), Tone::Plain)),
+            None if has_problems(cluster.counts) => {
+                (Outcome::NoAlarms, ("No alarms".to_owned(), Tone::Plain))
+            }
+            None => (Outcome::Healthy, ("Healthy".to_owned(), Tone::Good)),
+        };
+
+        let mut counts = Vec::new();
+        if alarms.is_empty() && cluster.cluster.is_some() {
+            counts.push((format::counted(cluster.brokers().len() as i64, "broker"), Tone::Plain));
+        }
+        if cluster.topics_as_of.is_some() {
+            counts.extend(partition_counts(model));
+        }
+        if !notes.is_empty() {
+            counts.push((format::counted(notes.len() as i64, "note"), Tone::Dim));
+        }
+
+        let further = alarms.iter().skip(1).take(FURTHER_ALARMS_MAX);
+        let mut remarks: Vec<Phrase> =
+            further.map(|alarm| (format!("! {}", alarm.title), alarm.severity.into())).collect();
+        if outcome == Outcome::Unknown && cluster.topics_as_of.is_some() {
+            remarks.push(("no alarms".to_owned(), Tone::Plain));
+        }
+        remarks.extend(unknown);
+        Self { outcome, headline, counts, remarks }
+    }
+
+    /// Returns the number of counts that fit beside the headline. The others continue in the second line.
+    pub fn counts_in_first_line(&self, width: u16) -> usize {
+        let mut used = FIRST_LINE_PADDING + self.headline.0.width();
+        for (index, (text, _)) in self.counts.iter().enumerate() {
+            if used + text.len() > usize::from(width) {
+                return index;
+            }
+            used += text.len() + SEPARATOR.len();
+        }
+        self.counts.len()
+    }
+}
+
+/// Returns the number of lines of the verdict, from 1 to 3.
+pub fn height(model: &Model) -> u16 {
+    let verdict = Verdict::new(model);
+    let counts_continue = verdict.counts_in_first_line(model.size.0) < verdict.counts.len();
+    1 + u16::from(counts_continue) + u16::from(!verdict.remarks.is_empty())
+}
+
+fn has_problems(counts: Counts) -> bool {
+    counts.offline + counts.under_min + counts.under_replicated > 0
+}
+
+/// Returns the main reason why alarms may be missing.
+fn unknown(model: &Model) -> Option<Phrase> {
+    let cluster = model.cluster_state();
+    if cluster.topics_as_of.is_none() {
+        let is_disconnected =
+            cluster.cluster.is_none() && cluster.failures.values().any(|failure| failure.is_total);
+        let reason = if is_disconnected { "no connection" } else { "loading topics" };
+        return Some((reason.to_owned(), Tone::Dim));
+    }
+    if !cluster.are_isrs_current() {
+        return Some(("ISRs may be outdated".to_owned(), Tone::Plain));
+    }
+    if let Some(age) = page_age(model) {
+        return Some((format!("the data is {} old", format::span(age)), Tone::Warn));
+    }
+
+    let gaps = cluster.gaps();
+    let reason = if !gaps.is_empty() {
+        format!("incomplete: {}", gaps.join("; "))
+    } else if !overview::are_states_certain(cluster) {
+        "a broker does not answer".to_owned()
+    } else if cluster.groups.is_none() {
+        "the groups have not been read".to_owned()
+    } else {
+        return None;
+    };
+    Some((reason, Tone::Dim))
+}
+
+/// Returns the numbers of partitions by state, worst first. Each says how many of them have no row, because they belong
+/// to folded internal topics.
+fn partition_counts(model: &Model) -> Vec<Phrase> {
+    let cluster = model.cluster_state();
+    let all = cluster.counts;
+    let folded_topics = model.list().folded_topics.iter().filter_map(|index| cluster.summary(*index));
+    let folded: Counts = folded_topics.map(|summary| summary.counts).sum();
+    let is_certain = overview::are_states_certain(cluster);
+
+    let mut phrases = Vec::new();
+    let states = [
+        (all.offline, folded.offline, "offline", Tone::Bad),
+        (awaiting_failover(cluster), 0, "whose leader does not answer", Tone::Bad),
+        (online_below_min(all), online_below_min(folded), "below min ISR", Tone::Bad),
+        (all.under_replicated, folded.under_replicated, "under-replicated", Tone::Plain),
+        (all.unknown_min, folded.unknown_min, "with unknown min ISR", Tone::Plain),
+    ];
+    for (count, internal, state, tone) in states.into_iter().filter(|(count, ..)| *count > 0) {
+        let count = count as i64;
+        let number =
+            if phrases.is_empty() { format::counted(count, "partition") } else { format::count(count) };
+        phrases.push((format!("{number} {state}{}", internal_share(internal)), tone));
+    }
+
+    if phrases.is_empty() {
+        let are_in_sync = is_certain && all.partitions > 0 && !cluster.excused().contains(Data::Replicas);
+        let state = if are_in_sync { " in sync" } else { "" };
+        let number = format::counted(all.partitions as i64, "partition");
+        phrases.push((format!("{number}{state}{}", internal_share(folded.partitions)), Tone::Plain));
+    } else if is_certain && all.offline == 0 {
+        phrases.push(("none offline".to_owned(), Tone::Plain));
+    }
+
+    let reassigned = cluster.reassignments().len();
+    if reassigned > 0 {
+        phrases.push((format!("{} being reassigned", format::count(reassigned as i64)), Tone::Note));
+    }
+    phrases
+}
+
+/// Returns the number of partitions whose leader does not answer. Without a quorum, they count as offline instead.
+fn awaiting_failover(cluster: &ClusterState) -> usize {
+    if cluster.has_no_controller() { 0 } else { usize::try_from(cluster.led_by_silent()).unwrap_or(0) }
+}
+
+fn internal_share(count: usize) -> String {
+    if count == 0 { String::new() } else { format!(" ({} internal)", format::count(count as i64)) }
+}
+
+/// Returns the number of rows that are marked as below min ISR. The metric also counts the offline ones.
+fn online_below_min(counts: Counts) -> usize {
+    counts.under_min.saturating_sub(counts.offline)
+}

@@ -1,0 +1,79 @@
+//! Last column of the map: the traffic of a row, or its state if it may reject writes.
+
+use kr_monitor::format;
+use kr_monitor::snapshot::UnknownReason;
+use kr_monitor::snapshot::throughput::WriteUnit;
+use kr_monitor::state::health::Health;
+use kr_wire::ids::PartitionId;
+use ratatui::layout::Rect;
+
+use super::painter::{MapPainter, number_within};
+use crate::layout::map::TRAFFIC_WIDTH;
+use crate::model::overview;
+use crate::theme::{Part, Theme, Tone};
+
+/// Width of `99,999` with a blank.
+const NUMBER_WIDTH: u16 = 7;
+/// Blanks between the epoch and the sparkline.
+const GAP: u16 = 2;
+
+/// Draws the heading, unless no traffic is measured. Recordings contain none.
+pub fn draw_heading(painter: &mut MapPainter<'_>) {
+    let model = painter.model;
+    let area = painter.columns.traffic;
+    if overview::measures_rows(model.cluster_state()) && model.playback.replay.is_none() {
+        let title = if usize::from(area.width) > "records/s".len() { "records/s" } else { "rec/s" };
+        painter.right(area, &model.theme.span(title, Part::Head));
+    }
+}
+
+/// Draws the cell of a topic or of one of its partitions.
+pub fn draw(painter: &mut MapPainter<'_>, topic: &str, partition: Option<PartitionId>, health: Health) {
+    let theme = painter.model.theme;
+    let cluster = painter.model.cluster_state();
+    let area = painter.columns.traffic;
+
+    if matches!(health, Health::Offline | Health::UnderMin) {
+        let short = if health == Health::Offline { "offline" } else { "low ISR" };
+        match [health.label(), short].into_iter().find(|label| label.len() < usize::from(area.width)) {
+            Some(label) => painter.right(area, &theme.span(label, Tone::Bad)),
+            None => _ = painter.put(area.x, &theme.span("!", Tone::Bad)),
+        }
+        return;
+    }
+
+    let Some(throughput) = cluster.unrecorded.throughput(topic, cluster.now) else { return };
+    let rate = match partition {
+        Some(partition) => throughput.partition_rate(partition),
+        None => throughput.rate(WriteUnit::Records),
+    };
+    match rate {
+        Ok(rate) => painter
+            .right(area, &theme.span(rate_text(rate), if rate > 0.0 { Tone::Plain } else { Tone::Dim })),
+        Err(UnknownReason::NotAsked) => return,
+        Err(_) => return painter.right(area, &theme.dim("?")),
+    }
+
+    if area.width >= TRAFFIC_WIDTH {
+        let chart = Rect { x: area.x + GAP, width: area.width - GAP - NUMBER_WIDTH, ..area };
+        let rates = throughput.last_record_rates(partition, usize::from(chart.width));
+        painter.right(chart, &theme.dim(bars(theme, &rates)));
+    }
+}
+
+fn rate_text(rate: f64) -> String {
+    let text = format::per_second(rate);
+    let room = usize::from(NUMBER_WIDTH) - 1;
+    if text.len() <= room { text } else { number_within(rate as usize, room) }
+}
+
+/// Returns a bar for each rate, and none without any traffic. The bars stay low, so that rows do not touch.
+fn bars(theme: Theme, rates: &[f64]) -> String {
+    let set = &theme.symbols().bars;
+    let levels = [set.one_eighth, set.one_quarter, set.three_eighths, set.half, set.five_eighths];
+    let highest = rates.iter().copied().fold(0.0, f64::max);
+    if highest <= 0.0 {
+        return String::new();
+    }
+    rates.iter().map(|rate| levels[(rate / highest * (levels.len() - 1) as f64).round() as usize]).collect()
+}

@@ -1,0 +1,91 @@
+//! First lines of the overview.
+//!
+//! ```text
+//!  ● Healthy  3 brokers, 9 partitions in sync, 18 records/s
+//! ```
+
+use kr_monitor::format;
+use kr_monitor::snapshot::throughput::WriteUnit;
+use kr_monitor::state::ClusterState;
+use ratatui::Frame;
+use ratatui::layout::{Margin, Rect};
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use super::widgets::paragraph;
+use crate::model::verdict::{Outcome, Phrase, SEPARATOR, Verdict};
+use crate::model::{Model, overview};
+use crate::theme::Theme;
+
+/// Gap after the headline, and indent of the further lines.
+const GAP: &str = "  ";
+const DETAILS_HINT: &str = "press A for details";
+
+/// Draws the verdict. The traffic and the hint appear only where there is room.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let verdict = Verdict::new(model);
+    let (beside, below) = verdict.counts.split_at(verdict.counts_in_first_line(area.width));
+    let area = area.inner(Margin::new(1, 0));
+    let width = usize::from(area.width);
+
+    let mut lines = vec![Line::from(headline(theme, &verdict))];
+    lines[0].extend(joined(theme, beside));
+    if !below.is_empty() {
+        lines.push(joined(theme, below).into());
+    }
+    let counts = lines.last_mut().expect("there is a headline");
+    for extra in cluster.ignored().into_iter().chain(traffic(cluster)) {
+        let extra = theme.plain(format!("{SEPARATOR}{extra}"));
+        if counts.width() + extra.width() > width {
+            break;
+        }
+        counts.push_span(extra);
+    }
+
+    if !verdict.remarks.is_empty() {
+        lines.push(joined(theme, &verdict.remarks).into());
+    }
+    lines.truncate(usize::from(area.height));
+
+    let has_details = !model.causes().is_empty() || !verdict.remarks.is_empty();
+    let has_room = |line: &&mut Line<'_>| line.width() + GAP.len() + DETAILS_HINT.len() <= width;
+    if has_details && let Some(line) = lines.iter_mut().find(has_room) {
+        let room = width - line.width();
+        line.push_span(theme.dim(format!("{DETAILS_HINT:>room$}")));
+    }
+    paragraph(frame, theme, area, lines, 0);
+}
+
+fn headline(theme: Theme, verdict: &Verdict) -> Span<'static> {
+    let mark = match verdict.outcome {
+        Outcome::Healthy | Outcome::NoAlarms => theme.symbols().bullet,
+        Outcome::Unknown => "?",
+        Outcome::Alarm => "!",
+    };
+    let (text, tone) = &verdict.headline;
+    theme.span(format!("{mark} {text}"), *tone).patch_style(Style::new().bold())
+}
+
+fn joined(theme: Theme, phrases: &[Phrase]) -> Vec<Span<'static>> {
+    let mut spans = Vec::new();
+    for (text, tone) in phrases {
+        let before = if spans.is_empty() { GAP } else { SEPARATOR };
+        spans.extend([theme.plain(before), theme.span(text, *tone)]);
+    }
+    spans
+}
+
+/// Formats the writes of producers as `1,200 records/s` and `600 KiB/s`, as far as they are known.
+fn traffic(cluster: &ClusterState) -> Vec<String> {
+    let bound = |is_complete: bool| if is_complete { "" } else { ">" };
+    let Some(records) = overview::write_rate(cluster, WriteUnit::Records) else { return Vec::new() };
+
+    let mut rates =
+        vec![format!("{}{} records/s", bound(records.is_complete), format::per_second(records.per_second))];
+    if let Some(bytes) = overview::write_rate(cluster, WriteUnit::Bytes) {
+        rates.push(format!("{}{}/s", bound(bytes.is_complete), format::bytes(bytes.per_second as u64)));
+    }
+    rates
+}
