@@ -25,6 +25,9 @@ mod perf;
 mod positions;
 mod procedures;
 mod produce;
+#[expect(dead_code, reason = "the tests in `it` use the rest")]
+#[path = "../it/pty.rs"]
+mod pty;
 mod random_plans;
 mod recipes;
 mod recovery;
@@ -40,6 +43,7 @@ mod run;
 mod running;
 mod saved_plans;
 mod schema_registry;
+mod screen;
 mod secure;
 mod selection;
 mod slow;

@@ -39,6 +39,7 @@ mod partial_rights;
 mod partitions;
 mod printed_commands;
 mod process;
+mod pty;
 mod reassignments;
 mod released;
 mod schema_commands;

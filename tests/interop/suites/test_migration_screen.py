@@ -17,10 +17,10 @@ OVERVIEW, QUORUM = "1", "2"
 LED_BY_BROKER = r"ZooKeeper's controller: broker \d, ZooKeeper epoch \d"
 LED_BY_KRAFT = rf"ZooKeeper's controller: KRaft controller {CONTROLLER}, ZooKeeper epoch \d"
 HANDOVER = rf"handover from broker \d to KRaft controller {CONTROLLER}"
-ACTIVE = rf"ontroller {CONTROLLER}, epoch \d"
+ACTIVE = rf"(ontroller|node) {CONTROLLER}, epoch \d"
 UNDER_WAY = "Migration to KRaft: under way"
 # The disk of this machine may really be full, which is one alarm for each broker.
-NO_FALSE_ALARM = r"no alarms|( 2 alarms|\+1 alarm)(?s:.*)broker 1 is nearly full.*\n.*broker 2 is nearly full"
+NO_FALSE_ALARM = r"Healthy|[Nn]o alarms|( 2 alarms|\+1 alarm)(?s:.*)broker 1 is nearly full(?s:.*)broker 2 is nearly full"
 NO_MIGRATION = r"(?s)\A(?!.*Migration to KRaft)"
 
 
@@ -76,7 +76,7 @@ class MigrationScreenSuite(unittest.TestCase):
 
         self.restart(2, "C")
         taken_over = [LED_BY_KRAFT, HANDOVER, ACTIVE]
-        self.check("E hybrid", "brokers 1,2 in migration mode", taken_over, [UNDER_WAY, "Active controller unknown"])
+        self.check("E hybrid", "brokers 1,2 in migration mode", taken_over, [UNDER_WAY, "unknown: brokers in migration mode"])
         self.assertIsNone(self.info()["controller"])
         self.assertIsNone(json.loads(cluster.admin("pulse", "-o", "json", check=False).stdout)["items"][0]["controller"])
 

@@ -30,7 +30,7 @@ class Views:
         self.url = until("it listens", lambda: exporter.running() and re.search(r"http://\S+", exporter.err.read_text()))[0]
         self._tmux("new", "-d", "-x", 100, "-y", 40, shlex.join([KR, "tui", "--ascii", *self._address]))
         test.addCleanup(self._tmux, "kill-server")
-        until("the screen is drawn", lambda: "Pulse" in self.screen())
+        until("the screen is drawn", lambda: "Overview" in self.screen())
         self.press("A")
 
     def _tmux(self, *words):

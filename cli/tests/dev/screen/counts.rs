@@ -1,0 +1,96 @@
+//! Checks that the counts in a frame equal its rows. The cluster must be small enough for the main list to fit.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::frame::{Frame, Page, Pane, require};
+use super::partitions::{self, DrawnPartition};
+
+static COUNT: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?:  |, )(\d+|none) (?:partitions? )?(offline|below min ISR|under-replicated|in sync)")
+        .unwrap()
+});
+
+/// Headings of the counts of a topic, with the state that each counts.
+const TOPIC_COUNTS: [(&str, &str); 3] =
+    [("OFFLINE", "offline"), ("<MIN", "offline or below min ISR"), ("URP", "under-replicated")];
+
+pub fn check(frame: &Frame) -> Result<(), String> {
+    let Some(main) = frame.panes.first() else { return Ok(()) };
+    let partitions = partitions::parse(frame);
+
+    title(main)?;
+    topics(main, &partitions)?;
+    if main.title.starts_with(&Page::Overview.title()) {
+        summary(&frame.head, &partitions)?;
+        map_totals(main, &partitions)?;
+    }
+    Ok(())
+}
+
+/// Returns the number of rows in a state.
+fn rows_in(state: &str, partitions: &[DrawnPartition]) -> usize {
+    let rows = partitions.iter().filter(|row| match state {
+        "offline" => row.is_offline,
+        "below min ISR" => !row.is_offline && row.is_below_min_isr,
+        "offline or below min ISR" => row.is_offline || row.is_below_min_isr,
+        "under-replicated" => row.lacks_replicas == Some(true),
+        _ => !row.is_offline && row.lacks_replicas == Some(false),
+    });
+    rows.count()
+}
+
+fn compare(count: &str, subject: &str, rows: usize) -> Result<(), String> {
+    let is_equal = count == "?" || count.replace("none", "0").parse() == Ok(rows);
+    require(is_equal, || format!("the frame counts {count} {subject}, but has {rows} such rows"))
+}
+
+/// Checks phrases such as `3 partitions offline, 9 under-replicated`.
+pub fn summary(text: &str, partitions: &[DrawnPartition]) -> Result<(), String> {
+    for found in COUNT.captures_iter(text) {
+        compare(&found[1], &found[2], rows_in(&found[2], partitions))?;
+    }
+
+    let has_problems = rows_in("in sync", partitions) < partitions.len();
+    require(!(has_problems && text.contains("Healthy")), || "a healthy cluster has problems".to_owned())?;
+    let omits_offline = rows_in("offline", partitions) > 0 && !text.contains("offline");
+    require(!omits_offline, || "offline rows are not counted".to_owned())
+}
+
+/// Checks a title such as `Brokers: 3`.
+fn title(list: &Pane) -> Result<(), String> {
+    let Some((subject, rest)) = list.title.split_once(": ") else { return Ok(()) };
+    compare(rest.split(' ').next().unwrap_or_default(), subject, list.rows("STATE").len())
+}
+
+fn map_totals(map: &Pane, partitions: &[DrawnPartition]) -> Result<(), String> {
+    let Some(totals) = map.lines.iter().find_map(|line| line.trim().strip_prefix("leaders ")) else {
+        return Ok(());
+    };
+    let headings: Vec<&str> = map.lines[0].split_whitespace().collect();
+    compare(headings[0], headings[1], partitions.len())?;
+
+    let brokers = headings.windows(2).filter(|pair| pair[0] == "broker").map(|pair| pair[1]);
+    for (broker, total) in brokers.zip(totals.split_whitespace()) {
+        let led = partitions.iter().filter(|row| row.leader.value == broker.parse().ok());
+        compare(total, &format!("leaders on broker {broker}"), led.count())?;
+    }
+    Ok(())
+}
+
+/// Compares the selected topic with its partitions, if all of them are in sight with their replicas.
+fn topics(list: &Pane, partitions: &[DrawnPartition]) -> Result<(), String> {
+    for row in list.rows("PARTS") {
+        let shown = partitions.iter().filter(|partition| partition.name.starts_with(row["TOPIC"]));
+        if row["PARTS"].parse() != Ok(shown.filter(|partition| partition.lacks_replicas.is_some()).count()) {
+            continue;
+        }
+        for (heading, state) in TOPIC_COUNTS {
+            if let Some(count) = row.get(heading) {
+                compare(count, state, rows_in(state, partitions))?;
+            }
+        }
+    }
+    Ok(())
+}
