@@ -47,7 +47,7 @@ pub fn former_leader(cluster: &ClusterState, partition: &TopicPartition) -> Opti
 }
 
 /// Returns true if an event shows the preferred leader in the ISR. A later election would have an event too.
-pub fn saw_preferred_leader_in_sync(cluster: &ClusterState, partition: &TopicPartition) -> bool {
+fn saw_preferred_leader_in_sync(cluster: &ClusterState, partition: &TopicPartition) -> bool {
     let Some(preferred) = cluster.partition(partition).and_then(|known| known.replicas.first()) else {
         return false;
     };
