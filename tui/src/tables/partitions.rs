@@ -169,7 +169,7 @@ pub fn describe_isr(cluster_state: &ClusterState, topic_partition: &TopicPartiti
     })
 }
 
-/// Moves the partitions whose preferred or former leader is out of sync to the front. Rows otherwise keep their order.
+/// Moves the partitions whose former leader is still out of sync to the front. Rows otherwise keep their order.
 pub fn put_moved_first(cluster_state: &ClusterState, rows: &mut Vec<RowId>) {
     if cluster_state.counts.under_replicated == 0 {
         return;
@@ -178,7 +178,13 @@ pub fn put_moved_first(cluster_state: &ClusterState, rows: &mut Vec<RowId>) {
     let mut moved = Vec::new();
     for index in 0..cluster_state.topics.len() {
         let Some(summary) = cluster_state.summary(index) else { continue };
-        moved.extend(summary.failed_over().iter().map(|number| pack(index, *number)));
+        // The events below tell about the partitions whose changes were seen.
+        for number in summary.failed_over() {
+            let partition = TopicPartition::new(summary.name().clone(), *number);
+            if !cluster_state.changed.contains_key(&partition) {
+                moved.push(pack(index, *number));
+            }
+        }
     }
     for (broker, _) in cluster_state.loads.iter().filter(|(_, load)| load.lagging > 0) {
         moved.extend(rows_of(cluster_state, recent::lost_by(cluster_state, *broker).iter()));
