@@ -467,6 +467,10 @@ impl ClusterState {
             self.topics_as_of = self.topics_as_of.max(Some(until));
             self.topics.iter_mut().for_each(|topic| topic.as_of = topic.as_of.max(until));
         }
+        if traffic.is_exact {
+            // The log can return without a change of any topic, which would clear this failure too.
+            self.failures.remove(&Purpose::MetadataLog);
+        }
         self.traffic = traffic;
     }
 

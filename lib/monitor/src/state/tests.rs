@@ -221,3 +221,21 @@ fn internal_topics_come_last() {
         cluster.topics_in_order().map(|index| &*cluster.topics[index].columns.name).collect();
     assert_eq!(names, ["audit", "orders", "__consumer_offsets"]);
 }
+
+#[test]
+fn failure_of_the_metadata_log_ends_when_the_log_is_followed_again() {
+    let mut cluster = ClusterState::default();
+    cluster.fail(Failure {
+        at: Time(1),
+        purpose: Purpose::MetadataLog,
+        node: None,
+        error: "no leader".into(),
+        is_total: false,
+    });
+
+    cluster.record_traffic(TrafficSummary::default());
+    assert_eq!(cluster.failures.len(), 1);
+
+    cluster.record_traffic(TrafficSummary { is_exact: true, ..TrafficSummary::default() });
+    assert!(cluster.failures.is_empty());
+}
