@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_health::{BrokerEvent, BrokerStep, Fact, History, Missing};
+use kr_health::{BrokerStep, Fact, History, Missing, PastEvent};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::ids::{NodeId, Offset};
@@ -81,14 +81,13 @@ async fn read_tail(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> 
         answer = read(log_start.0 + 1).await?;
     }
     let MetadataLogResponse::Part { batches, .. } = answer else { return None };
-    Some(events_in(&batches, topics, Timestamp::now().as_millisecond()))
+    Some(History::from_events(events_in(&batches, topics, Timestamp::now().as_millisecond())))
 }
 
-/// Collects the recent controller changes, broker events and unclean elections from batches of the metadata log. Skips
-/// what cannot be decoded.
-fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> History {
+/// Returns the events in batches of the metadata log, with their ages. Skips what cannot be decoded.
+fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> Vec<(Duration, PastEvent)> {
     let age_of = |timestamp_ms: i64| Duration::from_millis(u64::try_from(now_ms - timestamp_ms).unwrap_or(0));
-    let mut history = History::default();
+    let mut events = Vec::new();
     let mut epoch = None;
 
     // The last batch may be incomplete.
@@ -100,8 +99,8 @@ fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> History {
             .is_some_and(|old| old != header.partition_leader_epoch);
         let Ok(payload) = batch.payload(Limit::default()) else { continue };
         let mut records = payload.records().map_while(Result::ok).peekable();
-        if is_new_epoch && records.peek().is_some_and(|first| age_of(first.timestamp_ms) < History::WINDOW) {
-            history.controller_changes += 1;
+        if is_new_epoch && let Some(first) = records.peek() {
+            events.push((age_of(first.timestamp_ms), PastEvent::ControllerChange));
         }
         if header.attributes.is_control() {
             continue;
@@ -110,22 +109,14 @@ fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> History {
         for record in records {
             let age = age_of(record.timestamp_ms);
             let Ok((record, _)) = MetadataRecord::decode(record.value.unwrap_or_default()) else { continue };
-            if age < History::WINDOW {
-                history.broker_events.extend(step_of(&record).map(|(broker, step)| BrokerEvent {
-                    broker,
-                    step,
-                    age,
-                }));
-            }
-            if age < History::UNCLEAN_FOR {
-                history.unclean_elections.extend(unclean_election(&record, topics));
+            if let Some((broker, step)) = step_of(&record) {
+                events.push((age, PastEvent::Broker(broker, step)));
+            } else if let Some(partition) = unclean_election(&record, topics) {
+                events.push((age, PastEvent::UncleanElection(partition)));
             }
         }
     }
-
-    // The newest election comes first.
-    history.unclean_elections.reverse();
-    history
+    events
 }
 
 /// Returns the partition that a record puts into recovery, as the controller does after an unclean election (KIP-704).

@@ -1,4 +1,7 @@
-//! Recent events in a cluster.
+//! Recent events in a cluster, and what follows from them.
+//!
+//! Commands find the events at the end of the metadata log, and running views collect them over time. Both pass them to
+//! [`History::from_events`], which alone decides which of them still count.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,10 +24,19 @@ pub struct History {
     pub controller_changes: usize,
     /// True if the controller was elected so recently that not every voter can have fetched from it.
     pub is_controller_new: bool,
-    /// Brokers that are fenced after a controlled shutdown.
-    pub shut_down: BTreeSet<NodeId>,
-    /// Events of brokers in [`Self::WINDOW`]. Those of one broker are in chronological order.
+    /// Known events of brokers. Those of one broker are in chronological order.
     pub broker_events: Vec<BrokerEvent>,
+}
+
+/// Event that the diagnosis depends on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PastEvent {
+    /// A controller has replaced an earlier one.
+    ControllerChange,
+    /// The registration of a broker has changed.
+    Broker(NodeId, BrokerStep),
+    /// A replica that was not in sync has become the leader.
+    UncleanElection(TopicPartition),
 }
 
 /// Change of a broker's registration.
@@ -55,8 +67,35 @@ impl History {
     /// Time for which an unclean election is reported.
     pub const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
 
+    /// Returns the history of events with their ages. Those of one broker must be in chronological order.
+    pub fn from_events(events: impl IntoIterator<Item = (Duration, PastEvent)>) -> Self {
+        let mut history = Self::default();
+        let mut unclean = Vec::new();
+        for (age, event) in events {
+            match event {
+                PastEvent::Broker(broker, step) => {
+                    history.broker_events.push(BrokerEvent { broker, step, age })
+                }
+                PastEvent::ControllerChange if age < Self::WINDOW => history.controller_changes += 1,
+                PastEvent::UncleanElection(partition) if age < Self::UNCLEAN_FOR => {
+                    unclean.push((age, partition))
+                }
+                PastEvent::ControllerChange | PastEvent::UncleanElection(_) => {}
+            }
+        }
+
+        unclean.sort();
+        history.unclean_elections = unclean.into_iter().map(|(_, partition)| partition).collect();
+        history
+    }
+
+    /// Returns the events of a broker in [`Self::WINDOW`].
     fn events_of(&self, id: NodeId) -> Vec<BrokerEvent> {
-        self.broker_events.iter().copied().filter(|event| event.broker == id).collect()
+        self.broker_events
+            .iter()
+            .copied()
+            .filter(|event| event.broker == id && event.age < Self::WINDOW)
+            .collect()
     }
 
     /// Counts how often a broker was fenced while it was in service, and not shutting down.
@@ -88,10 +127,12 @@ impl History {
             .unwrap_or(0)
     }
 
-    /// Returns true if a broker is fenced after a controlled shutdown.
-    pub(crate) fn is_shut_down(&self, id: NodeId) -> bool {
-        self.shut_down.contains(&id)
-            || self.steps_of(id).ends_with(&[BrokerStep::ShuttingDown, BrokerStep::Fenced])
+    /// Returns true if a broker is fenced after a controlled shutdown, however long ago.
+    pub fn is_shut_down(&self, id: NodeId) -> bool {
+        let of_broker = self.broker_events.iter().rev().filter(|event| event.broker == id);
+        let mut steps = of_broker.map(|event| event.step);
+        steps.next() == Some(BrokerStep::Fenced)
+            && steps.find(|step| *step != BrokerStep::Fenced) == Some(BrokerStep::ShuttingDown)
     }
 
     /// Returns true if a broker was unfenced so recently that it may not have answered since.
@@ -113,5 +154,44 @@ impl History {
                 self.steps_of(id)[..],
                 [.., ShuttingDown] | [.., ShuttingDown, Fenced] | [.., ShuttingDown, Fenced, Unfenced]
             )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::PartitionId;
+
+    use super::BrokerStep::{Fenced, ShuttingDown, Unfenced};
+    use super::*;
+
+    #[test]
+    fn old_shutdown_still_explains_a_fenced_broker_but_is_no_restart() {
+        let after = |steps: &[BrokerStep]| {
+            History::from_events(
+                steps.iter().map(|step| (History::WINDOW, PastEvent::Broker(NodeId(3), *step))),
+            )
+        };
+
+        let stopped = after(&[ShuttingDown, Fenced]);
+        assert!(stopped.is_shut_down(NodeId(3)) && !stopped.is_restarting(NodeId(3)));
+
+        let crashed = after(&[ShuttingDown, Fenced, Unfenced, Fenced]);
+        assert!(!crashed.is_shut_down(NodeId(3)));
+        assert_eq!(crashed.unplanned_fencings(NodeId(3)), 0);
+    }
+
+    #[test]
+    fn elections_count_until_their_period_ends() {
+        let partition = |id| TopicPartition::new("orders", PartitionId(id));
+        let history = History::from_events([
+            (History::UNCLEAN_FOR, PastEvent::UncleanElection(partition(0))),
+            (History::WINDOW, PastEvent::UncleanElection(partition(1))),
+            (History::WINDOW, PastEvent::ControllerChange),
+            (Duration::ZERO, PastEvent::ControllerChange),
+            (Duration::ZERO, PastEvent::UncleanElection(partition(2))),
+        ]);
+
+        assert_eq!(history.controller_changes, 1);
+        assert_eq!(history.unclean_elections, [partition(2), partition(1)]);
     }
 }

@@ -47,7 +47,7 @@ pub use group::{
     MARKERS_MAX, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance,
     TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
 };
-pub use history::{BrokerEvent, BrokerStep, History};
+pub use history::{BrokerEvent, BrokerStep, History, PastEvent};
 pub use kind::{CauseKind, Family};
 pub use kr_kafka::finding::Severity;
 pub use partition::{

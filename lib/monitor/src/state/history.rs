@@ -1,8 +1,9 @@
 //! Recent events and connection attempts that the diagnosis depends on.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-use kr_health::{BrokerEvent, BrokerStep, History};
+use kr_health::{BrokerStep, History, PastEvent};
 use kr_wire::ids::NodeId;
 
 use super::ClusterState;
@@ -12,54 +13,43 @@ use crate::snapshot::{ObservedValue, Reachability, Source};
 
 /// Returns the recent events.
 pub(super) fn of(cluster: &ClusterState) -> History {
-    History {
-        unclean_elections: unclean_elections(cluster)
-            .filter_map(|event| event.change.topic_partition().cloned())
-            .filter(|partition| cluster.topics_as_of.is_none() || cluster.partition(partition).is_some())
-            .collect(),
-        controller_changes: controller_changes(cluster),
-        // Before the start of the screen, only the leader is known.
-        is_controller_new: cluster.is_before_start()
-            || cluster
-                .known_quorum()
-                .is_some_and(|quorum| is_new_leader(cluster, leader_now(cluster, quorum))),
-        shut_down: cluster
-            .brokers()
-            .iter()
-            .filter(|broker| broker.is_fenced)
-            .map(|broker| broker.id)
-            .filter(|id| is_shut_down(cluster, *id))
-            .collect(),
-        broker_events: cluster
-            .brokers()
-            .iter()
-            .flat_map(|broker| broker_events(cluster, broker.id))
-            .collect(),
+    let mut events = controller_changes(cluster);
+    events.extend(cluster.brokers().iter().flat_map(|broker| broker_events(cluster, broker.id)));
+    for event in unclean_elections(cluster) {
+        let Some(partition) = event.change.topic_partition() else { continue };
+        let is_deleted = cluster.topics_as_of.is_some() && cluster.partition(partition).is_none();
+        if !is_deleted {
+            events.push((
+                cluster.now.since(event.when.latest()),
+                PastEvent::UncleanElection(partition.clone()),
+            ));
+        }
     }
+
+    // Before the start of the screen, only the leader is known.
+    let is_controller_new = cluster.is_before_start()
+        || cluster.known_quorum().is_some_and(|quorum| is_new_leader(cluster, leader_now(cluster, quorum)));
+    History { is_controller_new, ..History::from_events(events) }
 }
 
-/// Returns the recent changes of a broker's registration, oldest first.
-fn broker_events(cluster: &ClusterState, broker: NodeId) -> Vec<BrokerEvent> {
+/// Returns the changes of a broker's registration with their ages, oldest first.
+fn broker_events(cluster: &ClusterState, broker: NodeId) -> Vec<(Duration, PastEvent)> {
     let mut events = Vec::new();
     for event in cluster.registration_events(broker) {
-        let age = cluster.now.since(event.when.latest());
-        if age >= History::WINDOW {
-            break;
-        }
         let step = match event.change {
             Change::Shutdown(_) => BrokerStep::ShuttingDown,
             Change::Fence(_) => BrokerStep::Fenced,
             Change::Unfence(_) => BrokerStep::Unfenced,
             _ => continue,
         };
-        events.push(BrokerEvent { broker, step, age });
+        events.push((cluster.now.since(event.when.latest()), PastEvent::Broker(broker, step)));
     }
     events.reverse();
     events
 }
 
-/// Counts each recent controller once. A replaced one can answer again for a moment, and an election can fail.
-fn controller_changes(cluster: &ClusterState) -> usize {
+/// Returns one change for each controller. A replaced one can answer again for a moment, and an election can fail.
+fn controller_changes(cluster: &ClusterState) -> Vec<(Duration, PastEvent)> {
     let mut epochs = BTreeSet::new();
     let led = cluster.terms.iter().rev().filter(|term| term.leader.is_some());
     // ZooKeeper's controllers say nothing about the quorum, and a migration replaces them with each round of restarts.
@@ -67,7 +57,7 @@ fn controller_changes(cluster: &ClusterState) -> usize {
     let led = led.filter(|term| term.epoch.is_some() || (is_zookeeper_only && !term.has_unknown_start()));
     // The oldest known controller is not a change.
     let changes = led.filter(|term| term.epoch.is_none_or(|epoch| epochs.insert(epoch))).skip(1);
-    changes.filter(|term| cluster.now.since(term.since.latest()) < History::WINDOW).count()
+    changes.map(|term| (cluster.now.since(term.since.latest()), PastEvent::ControllerChange)).collect()
 }
 
 /// Returns the recent unclean elections, newest first.
@@ -95,7 +85,7 @@ pub fn fence_of(cluster: &ClusterState, id: NodeId) -> Option<&Event> {
 
 /// Returns true if a broker is fenced after a controlled shutdown.
 pub(super) fn is_shut_down(cluster: &ClusterState, id: NodeId) -> bool {
-    fence_of(cluster, id).is_some_and(|fence| shutdown_before(cluster, fence).is_some())
+    History::from_events(broker_events(cluster, id)).is_shut_down(id)
 }
 
 /// Returns the controlled shutdown that preceded a fence, in which the broker handed over its leaderships. Only the
