@@ -246,3 +246,18 @@ fn peek_shows_records_around_the_position_without_joining() {
     assert_eq!(ran.code, 1, "{}", ran.page());
     assert!(ran.stderr.contains("has no committed offsets for this selection"), "{}", ran.stderr);
 }
+
+#[test]
+fn filter_by_a_missing_topic_fails_but_one_by_an_unread_topic_does_not() {
+    let cluster = FakeCluster::start(1);
+    cluster.state().add_topic("orders", 1);
+    cluster.state().add_topic("unread", 1);
+    cluster.state().groups.entry("g".to_owned()).or_default().committed.insert(("orders".to_owned(), 0), 0);
+
+    for line in ["group lag g -t", "group list -t", "offset export g -t", "offset list --group g"] {
+        let run = |topic| super::kr_on(&cluster, &line.split(' ').chain([topic]).collect::<Vec<_>>());
+        let ran = run("typo");
+        assert!(ran.code == 1 && ran.stderr.contains("topic \"typo\""), "{line}: {}", ran.page());
+        assert_eq!(run("unread").code, 0, "{line}");
+    }
+}

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use kr_client::ErrorCode;
 use kr_client::admin::{Offsets, TopicPartition};
 use kr_ops::group::topics::{self, TopicChoice};
+use kr_ops::topic::lookup::missing_topics;
 use kr_text::spreadsheet::is_formula;
 
 use super::offsets_file;
@@ -91,6 +92,10 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         offsets.retain(|topic_partition, _| wants(topic_partition));
         exported.insert(group, offsets);
     }
+
+    let filter: Vec<&str> = args.topics.iter().map(|choice| choice.topic.as_str()).collect();
+    let matched: Vec<_> = exported.values().flat_map(Offsets::keys).collect();
+    report.failures.extend(missing_topics(&client, &filter, matched).await?);
 
     // The default output is the CSV file of `kafka-consumer-groups`, not a table.
     if !args.json && context.view.format == Format::Table {

@@ -11,6 +11,7 @@ use kr_client::admin::{
 };
 use kr_maps::CollectMap;
 use kr_ops::group::record_times::record_times;
+use kr_ops::topic::lookup::missing_topics;
 use kr_text::duration::{millis, show_duration};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -242,6 +243,9 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
     let consumed = consumed.into_iter().filter(is_wanted).collect_map();
     let shows_time = args.time || context.view.asks_for(TIME_NAMES);
     let groups = client.positions(consumed, if shows_time { Bounds::All } else { Bounds::OfLag }).await;
+    let matched: Vec<_> = groups.values().flat_map(Positions::keys).collect();
+    report.failures.extend(missing_topics(&client, &topics, matched).await?);
+
     let times = if shows_time { Times::look_up(&client, &groups).await } else { Times::default() };
     for (group, positions) in groups {
         let lag = group_lag(group, &positions, &times);

@@ -6,6 +6,7 @@
 use kr_client::admin::Bounds;
 use kr_client::admin::GroupListing;
 use kr_maps::CollectMap;
+use kr_ops::topic::lookup::missing_topics;
 use kr_wire::ids::NodeId;
 
 use super::select::Pattern;
@@ -231,6 +232,9 @@ async fn learn_lag(
         client.consumed_partitions(&subscriptions, topic.as_ref().map(std::slice::from_ref)).await?;
     let consumed = successes(consumed, failures).into_iter().collect_map();
     let positions = client.positions(consumed, Bounds::OfLag).await;
+    let matched: Vec<_> = positions.values().flatten().map(|(partition, _)| partition).collect();
+    failures.extend(missing_topics(client, topic.as_slice(), matched).await?);
+
     rows.retain_mut(|row| {
         let Some(positions) = positions.get(&row.group) else { return topic.is_none() };
         row.total = positions.iter().collect();

@@ -12,6 +12,7 @@ use kr_ops::change::{GroupOffsets, OffsetEdit};
 use kr_ops::group::changeable::ChangeableGroup;
 use kr_ops::group::reset::changes;
 use kr_ops::send::Target;
+use kr_ops::topic::lookup::missing_topics;
 use kr_wire::ids::PartitionId;
 
 use super::reset::TopicArgs;
@@ -118,6 +119,12 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         offsets.into_iter().filter(|(topic_partition, _)| is_selected(topic_partition)).collect_map();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let mut report = Report { applied: None, failures, items };
+
+    // Kafka deletes offsets with their topic, so a clean-up after that must still succeed.
+    let filter: Vec<&str> = topics.iter().map(|choice| choice.topic.as_str()).collect();
+    for missing in missing_topics(&client, &filter, selected.keys()).await? {
+        context.warn(&format!("warning: topic \"{}\" does not exist", missing.target));
+    }
 
     // An edit without a new offset is a deletion.
     let deletions = selected

@@ -1,14 +1,15 @@
 //! Tells topics that do not exist from those that cannot be described.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::NewTopic;
+use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorCode, Route};
 use kr_kafka::profile::MetadataStore;
 use kr_kafka::topic_name;
 
 use crate::error::{Kind, OpsError, SLOW_OR_BROKEN};
+use crate::report::Failure;
 
 /// Returns true if the error means that the topic does not exist.
 pub fn is_unknown(error: &Error) -> bool {
@@ -20,6 +21,27 @@ pub async fn existing_topics(client: &Client, names: &[&str]) -> Result<BTreeMap
     let described = client.describe_topics(names).await?.into_iter();
     let existing = described.filter(|(_, topic)| !topic.as_ref().is_err_and(is_unknown));
     existing.map(|(name, topic)| Ok((name, topic?))).collect()
+}
+
+/// Returns a failure for each topic of a filter that does not exist. Topics with `matched` partitions are not checked, because
+/// committed offsets can outlive their topic.
+pub async fn missing_topics<'a>(
+    client: &Client,
+    filter: &[&str],
+    matched: impl IntoIterator<Item = &'a TopicPartition>,
+) -> Result<Vec<Failure>, OpsError> {
+    let mut unmatched: BTreeSet<&str> = filter.iter().copied().collect();
+    for partition in matched {
+        unmatched.remove(&*partition.topic);
+    }
+    if unmatched.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let described = client.describe_topics(&Vec::from_iter(unmatched)).await?.into_iter();
+    Ok(described
+        .filter_map(|(name, topic)| Some(Failure::of(name, &topic.err().filter(is_unknown)?)))
+        .collect())
 }
 
 /// Checks the unknown topics among these results again, and replaces those that exist. Fails if the brokers are known to be
