@@ -206,35 +206,45 @@ pub fn break_ties(layout: &mut Layout) {
         let changed: Vec<usize> =
             all.iter().copied().filter(|index| layout.placements[*index].is_changed()).collect();
         for &partition in &changed {
-            let placement = layout.placements[partition].clone();
-            for from in placement.givers() {
-                // Another broker gives or gets this replica.
-                for to in 0..layout.brokers.len() {
-                    if layout.brokers[to].count + 1 == layout.brokers[from].count
-                        && placement.needs_copy(from) == placement.needs_copy(to)
-                    {
-                        try_tie(layout, share, Shift { partition, from, to }, None);
-                    }
-                }
-                if !placement.needs_copy(from) {
-                    continue;
-                }
+            reconsider(layout, share, partition, &held, &changed);
+        }
+    }
+}
 
-                // This replica stays where it was, and another one moves instead.
-                for to in placement.former_holders() {
-                    for &partner in neighbours(&held[to], partition) {
-                        try_tie(layout, share, Shift { partition, from, to }, Some(partner));
-                    }
-                }
+/// Tries the alternatives to the planned change of one partition. `held` has the partitions of each broker.
+fn reconsider(
+    layout: &mut Layout,
+    share: FairShare,
+    partition: usize,
+    held: &[Vec<usize>],
+    changed: &[usize],
+) {
+    let placement = layout.placements[partition].clone();
+    for from in placement.givers() {
+        let shift_to = |to| Shift { partition, from, to };
 
-                // Two copies exchange their receivers.
-                for &partner in neighbours(&changed, partition) {
-                    let receiver = layout.placements[partner].copies().next();
-                    if let Some(to) = receiver {
-                        try_tie(layout, share, Shift { partition, from, to }, Some(partner));
-                    }
-                }
+        // Another broker gives or gets this replica.
+        for to in 0..layout.brokers.len() {
+            let exchanges_counts = layout.brokers[to].count + 1 == layout.brokers[from].count;
+            if exchanges_counts && placement.needs_copy(from) == placement.needs_copy(to) {
+                try_tie(layout, share, shift_to(to), None);
             }
+        }
+        if !placement.needs_copy(from) {
+            continue;
+        }
+
+        // This replica stays where it was, and another one moves instead.
+        for to in placement.former_holders() {
+            for &partner in neighbours(&held[to], partition) {
+                try_tie(layout, share, shift_to(to), Some(partner));
+            }
+        }
+
+        // Two copies exchange their receivers.
+        for &partner in neighbours(changed, partition) {
+            let Some(to) = layout.placements[partner].copies().next() else { continue };
+            try_tie(layout, share, shift_to(to), Some(partner));
         }
     }
 }
