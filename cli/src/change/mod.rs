@@ -16,6 +16,7 @@ pub mod journal;
 mod permission;
 pub mod reassignment;
 pub mod resource_configs;
+pub mod throttles;
 pub mod topic_deletion;
 
 use std::pin::Pin;
@@ -56,6 +57,7 @@ pub async fn review(context: &mut Context, intent: Intent) -> Result<Reviewed, C
     let reviewed = verdict(context, intent).await?;
     reviewed.review().warnings.iter().for_each(|warnings| print_warnings(context, warnings));
     reviewed.check().inspect_err(|_| context.review = Some(document(reviewed.review())))?;
+    throttles::warn_if_ignored(context, reviewed.intent()).await?;
     Ok(reviewed)
 }
 

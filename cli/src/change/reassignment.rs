@@ -1,28 +1,21 @@
 //! Parts of `kr reassign` that other commands share: the option `--by`, and the elections and the environment of an
 //! execution.
 
-use std::path::PathBuf;
-
 use clap::ValueEnum;
 use kr_client::Client;
 use kr_client::safety::Operation;
 use kr_ops::change::ReplicaMoves;
+use kr_ops::error::Kind;
 use kr_ops::reassign::execution::ExecutionEnvironment;
 use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanError, PlanRequest, Strategy};
 use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
+use kr_text::list::comma_separated;
+use kr_text::shell::option;
 
+use super::throttles;
 use crate::context::Context;
-use crate::context::cluster_identity::cluster_identity;
 use crate::error::CliError;
 use crate::process::signals;
-
-/// Returns the file for the previous throttles of a cluster, or `None` without a home directory.
-fn throttle_file(context: &Context, client: &Client) -> Option<PathBuf> {
-    let cluster = cluster_identity(client, &context.environment)?;
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    let name: String = cluster.chars().filter(|c| is_plain(*c)).collect();
-    Some(context.environment.state_dir()?.join("throttles").join(format!("{name}.json")))
-}
 
 /// `--by`
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -46,7 +39,8 @@ impl From<BalanceArg> for BalanceMeasure {
 /// Returns an environment that stops waiting at Ctrl-C, and stores the previous throttles next to the journal.
 pub fn environment(client: &Client, context: &Context) -> ExecutionEnvironment {
     ExecutionEnvironment {
-        throttle_file: throttle_file(context, client),
+        throttle_file: throttles::store_file(context, client),
+        may_restore_throttles: throttles::may_restore(context),
         interrupted: || Box::pin(signals::interrupted()),
     }
 }
@@ -95,6 +89,31 @@ fn why_not_to_elect(step: &ReplicaMoves, context: &Context) -> Option<&'static s
     }
 }
 
+/// Returns the advice for an impossible plan, with the options that would make it possible.
+fn plan_hint(error: &PlanError, request: &PlanRequest) -> String {
+    /// Maximum number of topics that the hint names.
+    const NAMED_TOPICS_MAX: usize = 20;
+
+    let PlanError::TooFew { blocking_topics, .. } = error else { return error.hint().to_owned() };
+    let more_brokers = if !request.targets.is_empty() {
+        "name more brokers with --to, or leave that option out"
+    } else if !request.exclusions.brokers.is_empty() {
+        "name fewer brokers with --exclude-broker, add a broker, or use a lower replication factor"
+    } else {
+        error.hint()
+    };
+    if blocking_topics.is_empty() || !matches!(request.strategy, Strategy::Drain { .. }) {
+        return more_brokers.to_owned();
+    }
+
+    let exclusion = if blocking_topics.len() <= NAMED_TOPICS_MAX {
+        option("--exclude-topic", &comma_separated(blocking_topics))
+    } else {
+        format!("--exclude-topic for the {} topics that need more brokers", blocking_topics.len())
+    };
+    format!("add {exclusion} to move the other topics; otherwise {more_brokers}")
+}
+
 /// Makes a plan, and prints its warnings. The caveats that remain only say how even it is.
 pub fn make_plan(
     cluster: &PlanCluster,
@@ -102,17 +121,9 @@ pub fn make_plan(
     context: &mut Context,
 ) -> Result<Plan, CliError> {
     let mut plan = plan::plan(cluster, request).map_err(|error| {
-        let names_targets = matches!(&request.strategy, Strategy::Drain { to, .. } if !to.is_empty());
-        let hint = match error {
-            PlanError::UnknownBroker(_) => "list the brokers with `kr broker list`",
-            PlanError::TooFew { .. } if names_targets => {
-                "name more brokers with --to, or leave that option out"
-            }
-            PlanError::TooFew { .. } => {
-                "start or add a broker, or use a lower replication factor; see `kr broker list`"
-            }
-        };
-        CliError::failed("cannot create the plan").caused_by(error).hint(hint)
+        let kind = if error.is_contradiction() { Kind::Usage } else { Kind::Failed };
+        let hint = plan_hint(&error, request);
+        CliError::new(kind, "cannot create the plan").caused_by(error).hint(hint)
     })?;
     for warning in plan.caveats.extract_if(.., |caveat| caveat.is_warning()) {
         context.warn(&format!("warning: {warning}"));

@@ -7,8 +7,10 @@
 use clap::{Arg, Command};
 
 /// Long options, each with its other spellings.
-pub const OPTIONS: [(&str, &[&str]); 11] = [
+pub const OPTIONS: [(&str, &[&str]); 13] = [
     ("topic", &["topics"]),
+    ("exclude-topic", &["exclude-topics"]),
+    ("exclude-broker", &["exclude-brokers"]),
     ("partition", &["partitions"]),
     ("transactional-id", &["txn"]),
     ("transaction-timeout", &["txn-timeout"]),

@@ -49,6 +49,7 @@ mod selection;
 mod slow;
 mod snapshots;
 mod stalls;
+mod throttle_cleanup;
 mod throttled_move;
 mod trace;
 mod waiting;

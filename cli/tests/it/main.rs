@@ -12,6 +12,7 @@ mod conventions;
 mod declarations;
 mod diagnosis;
 mod diff;
+mod disk_space;
 mod everyday;
 mod examples;
 mod files;

@@ -1,9 +1,6 @@
 //! Tests of `kr reassign run` and `cancel` with different responses of the brokers.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
-
-use kr_test_support::fake::Reply;
+use kr_test_support::fake::{Reply, Seen};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
 use kr_wire::messages::*;
@@ -76,7 +73,7 @@ fn cancelled_reassignment_is_a_failure() {
     assert_eq!(ran.code, 1, "{}{}", ran.stdout, ran.stderr);
     assert!(ran.stdout.contains("NOT_REASSIGNED"), "{}", ran.stdout);
     // The remaining waves are not started either.
-    assert!(ran.stdout.contains("1 more partitions were not started"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("did not start 1 more partition,"), "{}", ran.stdout);
 }
 
 /// Two reassignments are in progress. The second one completes before it can be cancelled.
@@ -134,9 +131,8 @@ fn cancelling_a_completed_reassignment_is_not_a_failure() {
     );
 }
 
-/// Broker 7 is down, and broker 3 accepts config requests without responding.
-#[test]
-fn dead_and_silent_brokers_do_not_delay_reassignments() {
+/// Moves a partition from broker 1 and the dead broker 7 to brokers 2 and 3, with a throttle. `fault` may answer any request.
+fn run_with_throttle(fault: fn(&Seen<'_>) -> Option<Reply>) -> (super::Ran, FakeCluster) {
     let directory = tempfile::tempdir().unwrap();
     let plan = directory.path().join("plan.json");
     std::fs::write(&plan, r#"{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2,3]}]}"#)
@@ -148,34 +144,45 @@ fn dead_and_silent_brokers_do_not_delay_reassignments() {
     }
     cluster.state().add_topic("t", 1);
     cluster.state().partition("t", 0).replicas = vec![1, 7];
-    let throttled = Arc::new(Mutex::new(BTreeSet::new()));
-    let seen_throttled = Arc::clone(&throttled);
-    cluster.script(move |seen, _| match seen.header.api_key {
-        32 if seen.node == 3 => Some(Reply::Silence),
-        44 => {
-            let RequestKind::IncrementalAlterConfigs(request) = request(seen) else { unreachable!() };
-            let mut changed = request.resources.into_iter().filter(|_| !request.validate_only);
-            let resource = changed.find(|resource| resource.resource_type == 4)?;
-            seen_throttled.lock().unwrap().insert(resource.resource_name.to_string());
-            let result = incremental_alter_configs_response::AlterConfigsResourceResponse::default()
-                .with_error_message(None)
-                .with_resource_type(4)
-                .with_resource_name(resource.resource_name);
-            let done = IncrementalAlterConfigsResponse::default().with_responses(vec![result]);
-            Some(respond(seen, done.into()))
-        }
-        46 => {
-            let none = ListPartitionReassignmentsResponse::default().with_error_message(None);
-            Some(respond(seen, none.into()))
-        }
-        _ => None,
-    });
+    cluster.script(move |seen, _| fault(seen));
+
     let plan = plan.to_str().unwrap();
     let ran = kr_on(&cluster, &["reassign", "run", plan, "--throttle", "1MiB/s", "--yes", "--timeout", "1s"]);
-    assert_eq!(ran.code, 0, "{}{}", ran.stdout, ran.stderr);
-    assert!(ran.stderr.contains("broker 7 does not answer, so it is not throttled"), "{}", ran.stderr);
-    assert!(ran.stderr.contains("warning: broker 3 is not throttled"), "{}", ran.stderr);
-    let throttled: Vec<String> = throttled.lock().unwrap().iter().cloned().collect();
-    assert_eq!(throttled, ["1", "2"]);
+    assert!(cluster.state().broker_configs.values().all(|configs| configs.is_empty()), "{}", ran.page());
+    (ran, cluster)
+}
+
+#[test]
+fn dead_broker_is_drained_with_a_throttle() {
+    let (ran, cluster) = run_with_throttle(|_| None);
+
+    assert_eq!(ran.code, 0, "{}", ran.page());
+    assert!(ran.stderr.contains("broker 7 does not answer, so it is not throttled"), "{}", ran.page());
     assert_eq!(cluster.state().partition("t", 0).replicas, [2, 3]);
+}
+
+#[test]
+fn nothing_moves_if_a_broker_does_not_take_its_throttle() {
+    let silent = |seen: &Seen<'_>| (seen.header.api_key == 32 && seen.node == 3).then_some(Reply::Silence);
+    for fault in [
+        silent,
+        |seen: &Seen<'_>| answer_for_broker_3(seen, ErrorCode::POLICY_VIOLATION),
+        |seen: &Seen<'_>| answer_for_broker_3(seen, ErrorCode::NONE),
+    ] {
+        let (ran, cluster) = run_with_throttle(fault);
+
+        assert!(ran.code != 0 && ran.stderr.contains("started no move"), "{}", ran.page());
+        assert_eq!(cluster.state().partition("t", 0).replicas, [1, 7]);
+    }
+}
+
+/// Answers a change of the configs of broker 3 without making it.
+fn answer_for_broker_3(seen: &Seen<'_>, code: ErrorCode) -> Option<Reply> {
+    let RequestKind::IncrementalAlterConfigs(request) = request(seen) else { return None };
+    let resource = request.resources.into_iter().find(|resource| &*resource.resource_name == "3")?;
+    let result = incremental_alter_configs_response::AlterConfigsResourceResponse::default()
+        .with_error_code(code.0)
+        .with_resource_type(resource.resource_type)
+        .with_resource_name(resource.resource_name);
+    Some(respond(seen, IncrementalAlterConfigsResponse::default().with_responses(vec![result]).into()))
 }

@@ -202,6 +202,7 @@ fn set_rf_drops_dead_replicas_first() {
     orders          1  9,1,2  1,2        -  started
     [stderr]
     warning: broker 9 is down, so the plan takes partitions from it; if it will return, plan again then
+    warning: broker 2 only follows now, and becomes a leader; if it was demoted, use --exclude-broker 2
     the planned leader is not elected for 1 partition: this command does not wait for the moves; later, run `kr partition leaders elect --preferred --topic orders`
     warning: afterwards, topic orders: replication factor equals min.insync.replicas (replication factor 2, min.insync.replicas 2; check P07)
     "#);

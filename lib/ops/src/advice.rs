@@ -39,9 +39,9 @@ fn reviewed_step(facts: &Facts, Proposal { purpose, remedy, .. }: &Proposal) -> 
         return None;
     }
 
-    let mut state = State { facts: sample(facts, remedy), ..State::default() };
-    // A cancelled move leaves its throttle behind. The advice includes its removal, so the review does not count it.
-    let leaves_throttle = *remedy == Remedy::CancelStalledMoves && remove_throttles(&mut state.facts);
+    let state = State { facts: sample(facts, remedy), ..State::default() };
+    // The throttle stays if another tool or machine has set it.
+    let leaves_throttle = *remedy == Remedy::CancelStalledMoves && has_throttles(&state.facts);
     let cleanup = if leaves_throttle { ", then `kr throttle clear --stale`" } else { "" };
 
     let Plan { changes, caveat } = plan(&state.facts, remedy)?;
@@ -52,15 +52,12 @@ fn reviewed_step(facts: &Facts, Proposal { purpose, remedy, .. }: &Proposal) -> 
     is_advisable.then(|| format!("{purpose}{caveat}: `{}`{cleanup}", remedy.command()))
 }
 
-/// Removes the replication throttles from the configs. Returns true if there were any.
-fn remove_throttles(facts: &mut Facts) -> bool {
-    let mut is_throttled = facts.nodes.throttled.values().any(|replicas| !replicas.is_empty());
-    for settings in facts.topic_configs.values_mut().chain(facts.nodes.configs.values_mut()) {
-        for key in REPLICAS.into_iter().chain(RATES) {
-            is_throttled |= settings.remove(key).is_some_and(|setting| setting.is_own);
-        }
-    }
-    is_throttled
+fn has_throttles(facts: &Facts) -> bool {
+    let settings = facts.topic_configs.values().chain(facts.nodes.configs.values());
+    let mut throttles =
+        settings.flat_map(|settings| REPLICAS.into_iter().chain(RATES).filter_map(|key| settings.get(key)));
+    facts.nodes.throttled.values().any(|replicas| !replicas.is_empty())
+        || throttles.any(|setting| setting.is_own)
 }
 
 /// Returns false if the cluster would not take the requests of a remedy.
@@ -85,14 +82,14 @@ fn plan(facts: &Facts, remedy: &Remedy) -> Option<Plan> {
     let mut caveat = "";
     let changes = match remedy {
         Remedy::Demote(id) => {
-            let planned = demote(&facts.topics, &facts.reassignments(), &[*id]);
+            let planned = demote(&facts.topics, &facts.reassignments(), &[*id], &plan::Exclusions::default());
             if !planned.failures.is_empty() {
                 caveat = " (some partitions cannot change their leader, and are listed as errors)";
             }
             Change::reorder_and_elect(&planned.items)
         }
         Remedy::Drain(id) => {
-            let drain = Strategy::Drain { from: [*id].into(), to: BTreeSet::new() };
+            let drain = Strategy::Drain { from: [*id].into() };
             vec![plan::plan(&PlanCluster::from(facts), &drain.into()).ok()?.moves.into()]
         }
         Remedy::CancelStalledMoves => {

@@ -43,6 +43,10 @@ pub struct Intent {
     pub is_unsafe: bool,
     /// True if the user asks for a state, so that it is no failure if someone else creates or deletes an object first.
     pub wants_state: bool,
+    /// True if moves and cancellations leave the throttles that are no longer needed.
+    pub keeps_throttles: bool,
+    /// True if the configs are throttles, which may only change while no running move needs them.
+    pub clears_stale_throttles: bool,
     /// Id of the journal entry that the changes undo.
     pub undoes: Option<String>,
 }

@@ -64,7 +64,7 @@ pub struct ApplyArgs {
     #[arg(long, value_name = "FILE")]
     #[arg(conflicts_with_all = ["files", "prune", "sections", "reset_passwords", "throttle", "plan_out"])]
     plan: Option<PathBuf>,
-    /// Apply the files even if that locks out this user or the brokers
+    /// Apply the files even if that fills a disk, or locks out this user or the brokers
     #[arg(long = "unsafe", alias = "allow-lockout")]
     allow_lockout: bool,
     #[command(flatten)]

@@ -2,14 +2,18 @@
 
 use kr_client::ErrorCode;
 use kr_client::admin::Listing;
+use kr_client::cluster_view::Topic;
 use kr_ops::reassign::ids;
 use kr_ops::reassign::order::demote;
+use kr_ops::reassign::plan::{Exclusions, PlanError, reused_brokers};
 use kr_ops::report::hidden_failure;
 use kr_ops::send::Target;
 use kr_text::list::comma_separated;
+use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
+use crate::inputs::selection::exclusions::ExclusionArgs;
 
 declare!("broker demote", selects: Cluster, needs: [], rights: [AlterCluster]);
 
@@ -19,6 +23,8 @@ pub struct DemoteArgs {
     /// Brokers that should lead nothing: 3, 1-3 or 0,2-4
     #[arg(value_name = "BROKER", required = true, add = Names::BROKERS, add = Dash::PipedNames)]
     brokers: Vec<BrokerSet>,
+    #[command(flatten)]
+    exclusions: ExclusionArgs,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -55,19 +61,18 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client_to_change().await?;
     let brokers = BrokerSet::ids(&args.brokers);
     let topics = client.list_topics().await?;
-    let is_listed = |id| client.view().brokers().any(|broker| broker.id == id);
-    let has_replicas = |id| {
-        topics.iter().flat_map(|topic| &topic.partitions).any(|partition| partition.replicas.contains(id))
-    };
-    // A broker that is down is not listed, but still has replicas.
-    if let Some(id) = brokers.iter().find(|id| !is_listed(**id) && !has_replicas(id)) {
-        return Err(CliError::failed(format!("there is no broker {id}"))
-            .hint("list the brokers with `kr broker list`"));
-    }
+    let exclusions = Exclusions::from(&args.exclusions);
+    check_selection(&client, &topics, &brokers, &exclusions)
+        .map_err(|error| CliError::failed(error.to_string()).hint(error.hint()))?;
 
     let Report { items: planned, mut failures, .. } =
-        demote(&topics, &client.reassignments_of(&topics).await, &brokers);
+        demote(&topics, &client.reassignments_of(&topics).await, &brokers, &exclusions);
     failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
+
+    let reorders = planned.iter().map(|(reorder, _)| reorder);
+    for warning in reused_brokers(replica_lists(&topics), reorders, &exclusions.brokers) {
+        context.warn(&format!("warning: {warning}"));
+    }
 
     let intent = Intent {
         changes: Change::reorder_and_elect(&planned),
@@ -96,4 +101,24 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
     })
     .await?;
     context.show(&report)
+}
+
+/// Fails if a named broker or an excluded topic does not exist.
+fn check_selection(
+    client: &Client,
+    topics: &[Topic],
+    brokers: &[NodeId],
+    exclusions: &Exclusions,
+) -> Result<(), PlanError> {
+    let is_listed = |id| client.view().brokers().any(|broker| broker.id == id);
+    // A broker that is down is not listed, but still has replicas.
+    let is_broker = |id| is_listed(id) || replica_lists(topics).any(|list| list.contains(&id));
+    if let Some(unknown) = brokers.iter().find(|id| !is_broker(**id)) {
+        return Err(PlanError::UnknownBroker(*unknown));
+    }
+    exclusions.check(is_broker, &topics.iter().map(|topic| topic.name.as_str()))
+}
+
+fn replica_lists(topics: &[Topic]) -> impl Iterator<Item = &[NodeId]> {
+    topics.iter().flat_map(|topic| &topic.partitions).map(|partition| &partition.replicas[..])
 }

@@ -30,7 +30,6 @@ pub enum LogdirCommand {
     /// Returns once the move has started; follow it with `kr logdir describe`. To cancel a move, name the
     /// directory that the replica is still in. To move replicas to another broker, use `kr reassign`.
     #[command(alias = "mv")]
-    #[command(after_help = "Examples:\n  kr logdir move orders-0@1:/data/disk2 --dry-run")]
     Move(move_replicas::MoveArgs),
 }
 

@@ -8,6 +8,7 @@ use std::str::FromStr;
 use kr_client::admin::{LogDirs, TopicPartition};
 use kr_ops::change::DirectoryMove;
 use kr_ops::cluster::log_dirs::check_directory;
+use kr_ops::reassign::directory_plan;
 use kr_ops::send::Target;
 use kr_ops::topic::partition_set::parse_partition;
 use kr_text::size::human_bytes;
@@ -19,12 +20,29 @@ use crate::commands::prelude::*;
 
 declare!("logdir move", selects: Cluster, needs: [], rights: [DescribeTopic, AlterCluster]);
 
+const EXAMPLES: &str = "\
+Examples:
+  kr logdir move orders-0@1:/data/disk2 --dry-run
+  kr logdir move --drain 1:/data/disk2
+  kr logdir move --rebalance 1";
+
 /// Arguments of `kr logdir move`.
 #[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
 pub struct MoveArgs {
     /// Replica and its new directory: TOPIC-PARTITION@BROKER:/DIR
-    #[arg(value_name = "MOVE", required = true, add = Names::PARTITIONS, add = Dash::AsTyped)]
+    #[arg(value_name = "MOVE", required_unless_present_any = ["drain", "rebalance"])]
+    #[arg(add = Names::PARTITIONS, add = Dash::AsTyped)]
     moves: Vec<ReplicaMove>,
+    /// Move all replicas out of this directory, into the others of its broker
+    #[arg(long, value_name = "BROKER:/DIR", conflicts_with_all = ["moves", "rebalance"], add = Names::FreeText)]
+    drain: Option<BrokerDirectory>,
+    /// Balance the bytes in the directories of this broker
+    #[arg(long, value_name = "BROKER", conflicts_with = "moves", add = Names::BROKERS)]
+    rebalance: Option<i32>,
+    /// Move the replicas even if a disk has too little space
+    #[arg(long = "unsafe")]
+    is_unsafe: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -44,12 +62,27 @@ impl FromStr for ReplicaMove {
         let wrong = || format!("`{text}` is not TOPIC-PARTITION@BROKER:/DIR, for example orders-0@2:/data/b");
         let (partition, destination) = text.rsplit_once('@').ok_or_else(wrong)?;
         let partition = parse_partition(partition).map_err(|_| wrong())?;
-        let (broker, dir) = destination.split_once(':').ok_or_else(wrong)?;
+        let BrokerDirectory { broker, dir } = destination.parse().map_err(|_| wrong())?;
+        Ok(Self { partition, broker, dir })
+    }
+}
+
+/// Log directory of a broker.
+#[derive(Clone, Debug)]
+struct BrokerDirectory {
+    broker: NodeId,
+    dir: String,
+}
+
+impl FromStr for BrokerDirectory {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let wrong = || format!("`{text}` is not BROKER:/DIR, for example 2:/data/b");
+        let (broker, path) = text.split_once(":/").ok_or_else(wrong)?;
         let broker = broker.parse().ok().filter(|broker| *broker >= 0).ok_or_else(wrong)?;
-        if !dir.starts_with('/') {
-            return Err(wrong());
-        }
-        Ok(Self { partition, broker: NodeId(broker), dir: dir.to_owned() })
+        // Brokers report their directories without a slash at the end.
+        Ok(Self { broker: NodeId(broker), dir: format!("/{}", path.trim_end_matches('/')) })
     }
 }
 
@@ -76,6 +109,7 @@ impl Item for LogdirMoveRow {
         ("SIZE", |row| Cell::number(human_bytes(u64::try_from(row.bytes).unwrap_or(0)))),
         ("OUTCOME", |row| Cell::text(row.outcome)),
     ];
+    const IF_EMPTY: &str = "nothing to move";
 
     fn name(&self) -> String {
         format!("{}-{}@{}:{}", self.topic, self.partition, self.broker, self.to)
@@ -87,15 +121,13 @@ published!(LogdirMoveRow, "logdir move");
 /// Runs `kr logdir move`.
 pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    refuse_duplicates(&args.moves)?;
-    let brokers: BTreeSet<NodeId> = args.moves.iter().map(|wanted| wanted.broker).collect();
-    let dirs = describe_directories(&client, &Vec::from_iter(brokers), None).await?;
+    let (wanted_moves, dirs) = select_moves(args, &client).await?;
     let locations = locations(&dirs);
 
     let mut report = Report::default();
     let mut moves = Vec::new();
     let move_outcome = if args.change.dry_run { "would be moved" } else { "started" };
-    for wanted in &args.moves {
+    for wanted in &wanted_moves {
         let broker_dirs = match dirs.get(&wanted.broker) {
             Some(Ok(broker_dirs)) => broker_dirs,
             Some(Err(error)) => {
@@ -142,7 +174,8 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
         report.items.push(row);
     }
 
-    let reviewed = change::review(context, Change::MoveDirectories(moves).into()).await?;
+    let intent = Intent { is_unsafe: args.is_unsafe, ..Change::MoveDirectories(moves).into() };
+    let reviewed = change::review(context, intent).await?;
     change::send_rows(context, &reviewed, &args.change, report, |row| {
         Target::Replica(
             TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),
@@ -150,6 +183,26 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
         )
     })
     .await
+}
+
+/// Returns the named or the planned moves, and the directories of their brokers.
+async fn select_moves(args: &MoveArgs, client: &Client) -> Result<(Vec<ReplicaMove>, LogDirs), CliError> {
+    let drained_broker = args.drain.as_ref().map(|drained| drained.broker);
+    let Some(broker) = drained_broker.or(args.rebalance.map(NodeId)) else {
+        refuse_duplicates(&args.moves)?;
+        let brokers: BTreeSet<NodeId> = args.moves.iter().map(|wanted| wanted.broker).collect();
+        let dirs = describe_directories(client, &Vec::from_iter(brokers), None).await?;
+        return Ok((args.moves.clone(), dirs));
+    };
+
+    let mut described = describe_directories(client, &[broker], None).await?;
+    let dirs = described.remove(&broker).expect("each requested broker has a result")?;
+    let plan = match &args.drain {
+        Some(drained) => directory_plan::drain(broker, &drained.dir, &dirs)?,
+        None => directory_plan::rebalance(&dirs),
+    };
+    let moves = plan.into_iter().map(|(partition, dir)| ReplicaMove { partition, broker, dir });
+    Ok((moves.collect(), LogDirs::from([(broker, Ok(dirs))])))
 }
 
 fn refuse_duplicates(moves: &[ReplicaMove]) -> Result<(), CliError> {

@@ -1,11 +1,9 @@
 //! `kr quota set` and `kr quota unset`: change quotas, and show the old and new values.
 
-use kr_client::admin::{
-    CLIENT_KEYS, ConfigDetail, ConfigTarget, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues,
-};
+use kr_client::admin::{CLIENT_KEYS, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues};
 use kr_client::undo::QuotaBefore;
-use kr_kafka::quota::ENFORCE_QUOTAS;
 use kr_maps::CollectMap;
+use kr_ops::cluster::quotas::dev_cluster_enforces;
 use kr_ops::send::Target;
 use kr_text::size::parse_bytes;
 
@@ -124,18 +122,6 @@ pub async fn set(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
         Some(true) | None => {}
     }
     apply(context, &entity, &known, &edits, args.change).await
-}
-
-/// Returns true if a cluster of `kr dev` enforces quotas. `None` for other clusters, or if the config is not readable.
-async fn dev_cluster_enforces(client: &Client) -> Option<bool> {
-    let broker = ConfigTarget::Broker(client.view().brokers().next()?.id);
-    let detail = ConfigDetail { keys: Some(&[ENFORCE_QUOTAS]), ..ConfigDetail::default() };
-    let described = client.describe_all_configs(&[broker], detail).await;
-    // Only a secured cluster hides its configs, and it enforces quotas by default. So nothing is missing.
-    client.take_hidden();
-    let configs = described.ok()?.pop()?.1.ok()?;
-    let config = configs.into_iter().find(|config| config.name == ENFORCE_QUOTAS)?;
-    Some(config.value?.trim().eq_ignore_ascii_case("true"))
 }
 
 /// Runs `kr quota unset`.

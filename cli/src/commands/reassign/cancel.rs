@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Reassignment, TopicPartition};
-use kr_ops::reassign::active_throttles::find_throttles;
 use kr_ops::reassign::ids;
 use kr_ops::send::Target;
 use kr_text::list::comma_separated;
@@ -93,8 +92,10 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     for name in under_way.keys().filter(|name| finished.contains(&Target::Partition((*name).clone()))) {
         context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
     }
-    let is_throttled = async || find_throttles(&client).await.is_ok_and(|(found, _)| !found.is_empty());
-    if !args.change.dry_run && !under_way.is_empty() && is_throttled().await {
+    if under_way.is_empty() {
+        let topics = chosen.iter().flatten().map(|(name, _)| &*name.topic).collect();
+        report.failures.extend(change::throttles::restore_earlier(context, &topics, &args.change).await?);
+    } else if !args.change.dry_run && change::throttles::has_leftovers(context, &client).await {
         context.note("replication is still throttled; see `kr throttle list`, and end that with `kr throttle clear --stale`");
     }
     context.show(&report)

@@ -42,8 +42,8 @@ pub enum ReassignCommand {
     Status,
     /// Cancel reassignments; partitions return to their previous replicas
     ///
-    /// The new replicas are deleted, but moves that have finished are not reverted. This command leaves
-    /// throttles in place; remove them with `kr throttle clear --stale`.
+    /// The new replicas are deleted, but moves that have finished are not reverted. The throttles of
+    /// `kr reassign run` return to their earlier values. Remove those of other tools with `kr throttle clear --stale`.
     #[command(after_help = "Examples:\n  kr reassign cancel plan.json\n  kr reassign cancel --all --dry-run")]
     Cancel(cancel::CancelArgs),
 }

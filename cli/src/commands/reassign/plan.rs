@@ -13,6 +13,7 @@ use super::plan_view::PlanView;
 use crate::change::reassignment::{BalanceArg, make_plan};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
+use crate::inputs::selection::exclusions::ExclusionArgs;
 
 declare!(
     "reassign plan drain"
@@ -28,6 +29,7 @@ declare!(
 
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json
+  kr reassign plan drain 4 --exclude-broker 5 --exclude-topic 'logs-*'
   kr reassign plan add 4 5 --by bytes --out plan.json
   kr reassign plan rebalance --out plan.json
   kr reassign plan racks --out plan.json
@@ -47,9 +49,6 @@ pub enum PlanCommand {
         /// Brokers to empty: 3, 1-3 or 0,2-4
         #[arg(value_name = "BROKER", required = true, add = Names::BROKERS, add = Dash::PipedNames)]
         brokers: Vec<BrokerSet>,
-        /// Brokers that may receive replicas [default: all others]
-        #[arg(long, value_name = "IDS", add = Names::BROKERS)]
-        to: Vec<BrokerSet>,
         #[command(flatten)]
         options: PlanOptions,
     },
@@ -113,6 +112,11 @@ pub struct PlanOptions {
     /// Only plan for these topics
     #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',', add = Names::TOPICS)]
     topics: Vec<String>,
+    /// Brokers that may receive replicas [default: all]
+    #[arg(long, value_name = "IDS", add = Names::BROKERS)]
+    to: Vec<BrokerSet>,
+    #[command(flatten)]
+    exclusions: ExclusionArgs,
     /// Balance the number of replicas, or their bytes
     #[arg(long, value_enum, default_value_t)]
     by: BalanceArg,
@@ -153,7 +157,7 @@ impl PlanCommand {
     fn request(&self) -> PlanRequest {
         let nodes = |sets: &[BrokerSet]| BrokerSet::ids(sets).into_iter().collect();
         let strategy = match self {
-            Self::Drain { brokers, to, .. } => Strategy::Drain { from: nodes(brokers), to: nodes(to) },
+            Self::Drain { brokers, .. } => Strategy::Drain { from: nodes(brokers) },
             Self::Add { brokers, .. } => Strategy::Add(nodes(brokers)),
             Self::Rebalance { .. } => Strategy::Rebalance,
             Self::SetRf { factor, .. } => Strategy::SetReplicationFactor(usize::from(*factor)),
@@ -163,7 +167,14 @@ impl PlanCommand {
 
         let options = self.options();
         let topics = (!options.topics.is_empty()).then(|| options.topics.iter().cloned().collect());
-        PlanRequest { strategy, topics, measure: options.by.into(), max_bytes: options.max_move }
+        PlanRequest {
+            strategy,
+            topics,
+            targets: nodes(&options.to),
+            exclusions: (&options.exclusions).into(),
+            measure: options.by.into(),
+            max_bytes: options.max_move,
+        }
     }
 }
 
@@ -175,8 +186,9 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     check_selection(&client, command, &plan_cluster).await?;
 
-    let Plan { mut moves, caveats } = make_plan(&plan_cluster, &command.request(), context)?;
-    warn_of_running_moves(options, &plan_cluster, context);
+    let request = command.request();
+    let Plan { mut moves, caveats } = make_plan(&plan_cluster, &request, context)?;
+    warn_of_running_moves(&request, &plan_cluster, context);
 
     // Moves that an offline partition or a cordoned broker prevents leave the plan, and become failures.
     let mut failures = plan_cluster::without_offline(&client, &mut moves);
@@ -226,10 +238,9 @@ async fn check_selection(
 }
 
 /// Warns if partitions of the selected topics are being reassigned.
-fn warn_of_running_moves(options: &PlanOptions, plan_cluster: &PlanCluster, context: &mut Context) {
-    let is_selected =
-        |topic: &str| options.topics.is_empty() || options.topics.iter().any(|name| name == topic);
-    let moving = plan_cluster.reassignments.under_way.keys().filter(|name| is_selected(&name.topic)).count();
+fn warn_of_running_moves(request: &PlanRequest, plan_cluster: &PlanCluster, context: &mut Context) {
+    let moving =
+        plan_cluster.reassignments.under_way.keys().filter(|name| request.selects(&name.topic)).count();
     if moving > 0 {
         let partitions = counted(moving, "partition");
         context.warn(&format!(
@@ -248,6 +259,10 @@ fn check_options(command: &PlanCommand) -> Result<(), CliError> {
         PlanCommand::Leaders { .. } if weighs_data => Err(CliError::usage(
             "--by bytes, --max-move and --throttle have no effect: this plan moves no data",
         )),
+        PlanCommand::Add { .. } | PlanCommand::Leaders { .. } if !options.to.is_empty() => {
+            Err(CliError::usage("--to has no effect on this plan")
+                .hint("leave brokers out with --exclude-broker"))
+        }
         _ => Ok(()),
     }
 }

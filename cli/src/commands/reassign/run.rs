@@ -9,9 +9,11 @@ use kr_client::admin::Listing;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionOptions;
 use kr_ops::reassign::plan::Move;
-use kr_ops::reassign::requested::{check, check_directories, done_before, remaining_moves};
+use kr_ops::reassign::planned_leaders::not_elected;
+use kr_ops::reassign::requested::{check, check_directories, done_before, left_behind, remaining_moves};
 use kr_ops::reassign::{ids, plan_cluster};
 use kr_ops::send::Target;
+use kr_text::count::counted;
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
 use kr_text::size::parse_bytes;
@@ -56,7 +58,7 @@ pub struct RunArgs {
     /// Time between two checks
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration)]
     interval: Duration,
-    /// Run a plan that is out of date, or that endangers the records of an offline partition
+    /// Run a plan that is out of date, that does not fit on a disk, or that endangers the records of an offline partition
     #[arg(long = "unsafe")]
     is_unsafe: bool,
     #[command(flatten)]
@@ -132,6 +134,14 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
 
     let under_way = client.list_reassignments(None).await?;
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
+    for (broker, left) in left_behind(&moves, &wanted, &plan_cluster) {
+        context.note(&format!(
+            "note: broker {broker} keeps {} outside this plan, such as {}; to empty it, use `kr reassign plan drain {broker}` afterwards",
+            counted(left.len(), "replica"),
+            left[0]
+        ));
+    }
+
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
     let already_done = done_before(&wanted, &moves);
     report.items.extend(already_done.map(|change| ReassignmentRow::of(&change, "was already done")));
@@ -143,6 +153,9 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
         ..ReplicaMoves::default()
     };
     change::reassignment::add_elections(&client, &mut step, context).await;
+    if moves.is_empty() {
+        finish_earlier_run(&mut step, &args.change, &mut report, context).await?;
+    }
     let reviewed =
         change::review(context, Intent { is_unsafe: args.is_unsafe, ..Change::MoveReplicas(step).into() })
             .await?;
@@ -160,4 +173,29 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     })
     .await?;
     context.show(&report)
+}
+
+/// Completes a plan whose replicas are all in place: ends its throttle, and keeps its elections only if the user can agree.
+async fn finish_earlier_run(
+    step: &mut ReplicaMoves,
+    args: &ChangeArgs,
+    report: &mut Report<ReassignmentRow>,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    // Someone may have moved the leaders on purpose since the plan ended.
+    let can_agree = args.confirm.yes || args.dry_run || context.io.is_interactive();
+    if !can_agree && !step.elections.is_empty() {
+        context.warn(&format!(
+            "warning: {}",
+            not_elected(&step.elections, "a finished plan elects only with --yes")
+        ));
+        step.elections.clear();
+    }
+
+    // Otherwise the throttle ends after the elections.
+    if step.elections.is_empty() {
+        let topics = step.requested.keys().map(|name| &*name.topic).collect();
+        report.failures.extend(change::throttles::restore_earlier(context, &topics, args).await?);
+    }
+    Ok(())
 }

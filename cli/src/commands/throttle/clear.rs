@@ -5,6 +5,7 @@ use kr_client::admin::{ConfigEdit, ConfigTarget};
 use kr_ops::config::edit::by_target;
 use kr_ops::config::key_change::KeyChange;
 use kr_ops::reassign::active_throttles::find_throttles;
+use kr_ops::reassign::throttle::Leftovers;
 
 use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::commands::prelude::*;
@@ -20,7 +21,7 @@ declare!(
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["stale", "all"]).required(true)))]
 pub struct ClearArgs {
-    /// Only remove throttles that no reassignment uses
+    /// Only remove throttles that no reassignment uses, and restore the earlier values
     #[arg(long)]
     stale: bool,
     /// Remove all throttles, even those that a reassignment uses
@@ -37,6 +38,8 @@ struct ThrottleClearRow {
     key: String,
     /// Previous value.
     was: String,
+    /// Earlier value that was restored; null if the config was removed.
+    restored: Option<String>,
 }
 
 impl Item for ThrottleClearRow {
@@ -45,6 +48,7 @@ impl Item for ThrottleClearRow {
         ("TARGET", |row| Cell::text(&row.target)),
         ("CONFIG", |row| Cell::text(&row.key)),
         ("BEFORE|WAS", |row| Cell::text(&row.was)),
+        ("RESTORED", |row| Cell::text(row.restored.as_deref().unwrap_or_default())),
     ];
     const IF_EMPTY: &str = "no throttles to remove";
 
@@ -61,6 +65,7 @@ impl ConfigChangeRow for ThrottleClearRow {
             target: Self::name_of(&change.target),
             key: change.key.clone(),
             was: change.own_before.clone().unwrap_or_default(),
+            restored: change.own_after.clone(),
         }
     }
 
@@ -71,9 +76,17 @@ impl ConfigChangeRow for ThrottleClearRow {
 
 /// Runs `kr throttle clear`.
 pub async fn run(args: &ClearArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let client = context.client().await?;
-    let (mut found, failures) = find_throttles(&client).await?;
-    found.retain(|throttle| args.all || throttle.is_stale);
+    if args.stale {
+        let Report { items, failures, applied } =
+            change::throttles::clear_stale(context, Leftovers::All, &args.change).await?;
+        return context.show(&Report {
+            items: items.iter().map(ThrottleClearRow::of).collect(),
+            failures,
+            applied,
+        });
+    }
+
+    let (found, failures) = find_throttles(&context.client().await?, None).await?;
     let edits =
         by_target(found.into_iter().map(|throttle| (throttle.target, ConfigEdit::unset(throttle.key))));
     edit::run::<ThrottleClearRow>(edits, failures, &args.change, context).await

@@ -75,7 +75,7 @@ published!(ThrottleRow, "throttle list");
 /// Runs `kr throttle list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let (found, failures) = find_throttles(&client).await?;
+    let (found, failures) = find_throttles(&client, None).await?;
     let found = found.iter().filter(|throttle| throttle.is_stale || !args.stale);
     let report = Report { items: found.map(ThrottleRow::of).collect(), failures, applied: None };
     context.show(&report)

@@ -17,7 +17,8 @@ pub enum ThrottleCommand {
     List(list::ListArgs),
     /// Remove replication throttles
     ///
-    /// Use --stale to clean up after an interrupted or cancelled reassignment. With --all, running
+    /// Use --stale to clean up after an interrupted reassignment; it keeps what was set before `kr reassign run`.
+    /// With --all, running
     /// reassignments continue at full speed. `kr throttle list` shows what is set.
     #[command(alias = "rm")]
     #[command(after_help = "Examples:\n  kr throttle clear --stale")]

@@ -19,6 +19,7 @@ use kr_wire::ids::NodeId;
 
 use crate::change::reassignment::{BalanceArg, add_elections, make_plan};
 use crate::commands::prelude::*;
+use crate::inputs::selection::exclusions::BrokerExclusionArgs;
 
 declare!(
     "topic set-rf",
@@ -47,12 +48,17 @@ pub struct SetRfArgs {
     /// Another topic; may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
+    #[command(flatten)]
+    exclusions: BrokerExclusionArgs,
     /// Balance the number of replicas per broker, or their bytes
     #[arg(long, value_enum, default_value_t)]
     by: BalanceArg,
     /// Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
     #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]
     throttle: Option<u64>,
+    /// Change the replicas even if a disk has too little space, or if that endangers the records of an offline partition
+    #[arg(long = "unsafe")]
+    is_unsafe: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -120,6 +126,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     let factor = usize::from(args.replicas);
     let request = PlanRequest {
         topics: Some(names.clone()),
+        exclusions: (&args.exclusions).into(),
         measure: args.by.into(),
         ..Strategy::SetReplicationFactor(factor).into()
     };
@@ -136,6 +143,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     let intent = Intent {
         action: Some(format!("give {} {}", counted(moves.len(), "partition"), counted(factor, "replica"))),
         targets: Some(Vec::from_iter(changed_topics)),
+        is_unsafe: args.is_unsafe,
         ..Change::MoveReplicas(planned).into()
     };
     let reviewed = change::review(context, intent).await?;

@@ -38,7 +38,7 @@ pub struct ApplyArgs {
     /// Id of the change or its first characters, or `last` [default: the last change, after confirmation]
     #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
     pub(super) id: Option<String>,
-    /// Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
+    /// Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
     #[arg(long = "unsafe", alias = "anyway")]
     anyway: bool,
     /// Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated

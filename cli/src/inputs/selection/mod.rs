@@ -1,6 +1,7 @@
 //! Arguments that select topics, groups, brokers and partitions, for all commands that take them.
 
 pub mod brokers;
+pub mod exclusions;
 pub mod health;
 pub mod names;
 pub mod topics;

@@ -1,4 +1,4 @@
-//! Output of `kr reassign plan` for people.
+//! Output of `kr reassign plan` for people, and the exclusions that it shares with other commands.
 
 use super::Fixture;
 
@@ -49,4 +49,61 @@ fn long_list_of_moves_appears_only_on_request() {
     for options in [" -o wide", " -o csv", " --columns topic,size"] {
         assert_eq!(listed(&long, options), 11, "{options}");
     }
+}
+
+#[test]
+fn warning_about_an_empty_broker_names_the_option_that_keeps_it_empty() {
+    let fixture = on_one_broker(6);
+    for command in ["reassign plan drain 1", "reassign plan rebalance", "topic set-rf orders 2 --dry-run"] {
+        let ran = fixture.line(command);
+        assert!(ran.stderr.contains("if they were drained, use --exclude-broker 2,3"), "{}", ran.page());
+
+        let ran = fixture.line(&format!("{command} --exclude-brokers 3"));
+        assert!(ran.stderr.contains("warning: broker 2 is empty and gets replicas"), "{}", ran.page());
+    }
+}
+
+#[test]
+fn refused_drain_names_the_topics_to_exclude() {
+    let fixture = on_one_broker(2);
+    fixture.cluster.state().add_topic("wide", 1);
+    fixture.cluster.state().partition("wide", 0).replicas = vec![1, 2, 3];
+
+    let refused = fixture.line("reassign plan drain 1");
+    assert!(refused.stderr.contains("add --exclude-topic wide to move the other"), "{}", refused.page());
+    assert!(!fixture.line("reassign plan drain 1 -t wide").stderr.contains("--exclude-topic"));
+
+    let ran = fixture.line("reassign plan drain 1 --exclude-topic wide");
+    assert_eq!(ran.code, 0);
+    assert!(ran.stderr.contains("broker 1 keeps 1 replica of excluded topics"), "{}", ran.page());
+}
+
+#[test]
+fn typos_and_contradictions_in_exclusions_fail() {
+    let fixture = on_one_broker(1);
+    for (command, code, message) in [
+        ("reassign plan racks --exclude-broker 9", 1, "there is no broker 9"),
+        ("reassign plan racks --exclude-topics order", 1, "no topic matches the exclusion"),
+        ("broker demote 1 --exclude-topic order", 1, "no topic matches the exclusion"),
+        ("reassign plan add 2 --exclude-broker 2", 2, "is also excluded"),
+        ("reassign plan drain 1 --to 2 --exclude-broker 2", 2, "is also excluded"),
+        ("reassign plan leaders --exclude-broker 1-3", 2, "all brokers are excluded"),
+        ("reassign plan leaders --to 2", 2, "--to has no effect"),
+        ("reassign plan rebalance -t orders --exclude-topic o*", 2, "all selected topics are excluded"),
+    ] {
+        let ran = fixture.line(command);
+        assert!(ran.code == code && ran.stderr.contains(message), "{command}: {}", ran.page());
+    }
+}
+
+#[test]
+fn demotion_leaves_out_excluded_brokers_and_topics() {
+    let fixture = on_one_broker(1);
+    fixture.cluster.state().partition("orders", 0).replicas = vec![1, 2, 3];
+    fixture.cluster.state().partition("orders", 0).isr = vec![1, 2, 3];
+    let demote = |options: &str| fixture.line(&format!("broker demote 1 --dry-run {options}"));
+
+    assert!(demote("--exclude-broker 2").stdout.contains("3,2,1"));
+    assert!(demote("--exclude-broker 2,3").stderr.contains("are on excluded brokers"));
+    assert!(!demote("--exclude-topic orders").stdout.contains("orders"));
 }

@@ -30,10 +30,12 @@ fn repeated_run_elects_only_the_leaders_of_the_plan() {
 
     let preview = fixture.line(&format!("{run} --dry-run"));
     assert!(preview.stderr.contains("would elect the planned leader of 2 partitions"), "{}", preview.page());
+    // Without a terminal, nobody can be asked.
+    assert_only_warns(&fixture, &run);
     assert_eq!(leaders(&fixture), [2, 2, 2]);
 
     for _ in 0..2 {
-        let ran = fixture.line(&run);
+        let ran = fixture.line(&format!("{run} --yes"));
         assert!(ran.code == 0 && !ran.stderr.contains(ADVICE), "{}", ran.page());
         assert_eq!(leaders(&fixture), [1, 1, 2]);
         assert_eq!(fixture.cluster.count(ELECT_LEADERS), 1);
@@ -44,7 +46,7 @@ fn repeated_run_elects_only_the_leaders_of_the_plan() {
 fn safety_rules_prevent_the_election_without_failing_the_run() {
     for rule in ["max_blast = 1", "read_only = true", r#"protected = ["partition.elect"]"#] {
         let (fixture, run) = moved_without_election(rule);
-        assert_only_warns(&fixture, &run);
+        assert_only_warns(&fixture, &format!("{run} --yes"));
         assert_eq!(leaders(&fixture), [2, 2, 2], "{rule}");
     }
 }
@@ -55,7 +57,7 @@ fn cluster_without_elections_gets_a_warning() {
     fixture.cluster.state().apis.remove(&ELECT_LEADERS);
 
     assert_only_warns(&fixture, &format!("{run} --dry-run"));
-    assert_only_warns(&fixture, &run);
+    assert_only_warns(&fixture, &format!("{run} --yes"));
 }
 
 #[test]
@@ -63,6 +65,6 @@ fn planned_leader_out_of_sync_does_not_prevent_the_other_elections() {
     let (fixture, run) = moved_without_election("");
     fixture.cluster.state().partition("orders", 0).isr = vec![2, 3];
 
-    assert_only_warns(&fixture, &run);
+    assert_only_warns(&fixture, &format!("{run} --yes"));
     assert_eq!(leaders(&fixture), [2, 1, 2]);
 }

@@ -24,8 +24,11 @@ pub struct ActiveThrottle {
 }
 
 /// Returns the throttles of brokers and topics where they are set, and the failures of resources that could not be
-/// read.
-pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec<Failure>), OpsError> {
+/// read. With `among`, only those resources are read.
+pub async fn find_throttles(
+    client: &Client,
+    among: Option<&BTreeSet<ConfigTarget>>,
+) -> Result<(Vec<ActiveThrottle>, Vec<Failure>), OpsError> {
     let under_way = match client.list_reassignments(None).await {
         // Before Kafka 2.4, reassignments cannot be listed, so no throttle is considered unnecessary.
         Err(kr_client::Error::Unsupported { .. }) => None,
@@ -36,10 +39,11 @@ pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec
 
     let brokers = client.describe_cluster().await?.brokers;
     let live = brokers.iter().filter(|broker| broker.is_fenced != Some(true)).map(|broker| broker.id);
-    let live: Vec<NodeId> = live.collect();
     let mut targets = vec![ConfigTarget::BrokerDefault];
-    targets.extend(live.iter().copied().map(ConfigTarget::Broker));
-    targets.extend(client.list_topics().await?.into_iter().map(|topic| ConfigTarget::Topic(topic.name)));
+    targets.extend(live.map(ConfigTarget::Broker));
+    let topics = if among.is_some() { client.visible_topics().await? } else { client.list_topics().await? };
+    targets.extend(topics.into_iter().map(|topic| ConfigTarget::Topic(topic.name)));
+    targets.retain(|target| among.is_none_or(|among| among.contains(target)));
 
     let mut found = Vec::new();
     let mut failures = Vec::new();
@@ -55,24 +59,22 @@ pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec
         found.extend(throttles(&target, entries, is_stale));
     }
 
-    report_stale_directory_rates(client, &live, &mut found).await;
+    for throttle in found.iter_mut().filter(|throttle| throttle.key == DIRECTORY_RATE) {
+        throttle.is_stale = are_directories_idle(client, &throttle.target).await;
+    }
     Ok((found, failures))
 }
 
-/// Determines whether throttles between directories are needed by a replica that is moving between them.
-async fn report_stale_directory_rates(client: &Client, live: &[NodeId], found: &mut [ActiveThrottle]) {
-    for throttle in found.iter_mut().filter(|throttle| throttle.key == DIRECTORY_RATE) {
-        let answers = match &throttle.target {
-            ConfigTarget::Broker(broker) => client.describe_log_dirs(&[*broker], None).await,
-            _ => client.describe_log_dirs(live, None).await,
-        };
-        throttle.is_stale = !answers.is_empty()
-            && answers.into_iter().all(|(_, dirs)| {
-                dirs.is_ok_and(|dirs| {
-                    !dirs.iter().flat_map(|dir| &dir.replicas).any(|replica| replica.is_future)
-                })
-            });
-    }
+/// Returns true if the brokers of a resource are known to copy no replica between their log directories.
+pub(super) async fn are_directories_idle(client: &Client, target: &ConfigTarget) -> bool {
+    let brokers: Vec<NodeId> = match target {
+        ConfigTarget::Broker(broker) => vec![*broker],
+        _ => client.view().brokers().map(|broker| broker.id).collect(),
+    };
+    let answers = client.describe_log_dirs(&brokers, None).await;
+    answers.into_values().all(|dirs| {
+        dirs.is_ok_and(|dirs| !dirs.iter().flat_map(|dir| &dir.replicas).any(|replica| replica.is_future))
+    })
 }
 
 fn throttles(target: &ConfigTarget, entries: Vec<ConfigEntry>, is_stale: bool) -> Vec<ActiveThrottle> {

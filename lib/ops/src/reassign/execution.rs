@@ -22,6 +22,11 @@ pub struct ExecutionOptions {
 }
 
 impl ExecutionOptions {
+    /// Returns true if the user has asked for any throttle.
+    pub fn is_throttled(&self) -> bool {
+        self.throttle.is_some() || self.directory_throttle.is_some()
+    }
+
     /// Moves all partitions at once. With a throttle it waits for them, because the throttle must be removed afterwards.
     pub fn with(throttle: Option<u64>) -> Self {
         Self {
@@ -46,6 +51,8 @@ impl Default for ExecutionOptions {
 pub struct ExecutionEnvironment {
     /// File that keeps the previous throttles until they are restored.
     pub throttle_file: Option<PathBuf>,
+    /// False if the safety rules allow no change of configs that the user has not confirmed.
+    pub may_restore_throttles: bool,
     /// Function whose future completes when the user interrupts the wait.
     pub interrupted: fn() -> Pin<Box<dyn Future<Output = ()>>>,
 }

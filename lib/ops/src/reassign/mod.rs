@@ -4,6 +4,8 @@ pub mod active_throttles;
 pub mod broker_totals;
 pub mod cancellation;
 pub mod cost;
+pub mod directory_plan;
+pub mod disk_demand;
 pub mod execution;
 pub mod order;
 pub mod plan;

@@ -10,7 +10,7 @@ use kr_wire::ids::NodeId;
 
 use crate::partition::election::{ExpectedResult, predict_result};
 use crate::partition::observe;
-use crate::reassign::plan::Move;
+use crate::reassign::plan::{Exclusions, Move};
 use crate::report::{Failure, Report};
 
 /// Returns the moves that put the most complete replica of offline partitions first. An unclean election picks the first
@@ -49,6 +49,7 @@ pub fn demote(
     topics: &[Topic],
     reassignments: &Reassignments,
     brokers: &[NodeId],
+    exclusions: &Exclusions,
 ) -> Report<(Move, Option<NodeId>)> {
     let all =
         || topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)));
@@ -61,7 +62,7 @@ pub fn demote(
     for (topic, partition) in all() {
         let preferred = partition.replicas.first();
         let is_affected = partition.leader.iter().chain(preferred).any(|id| brokers.contains(id));
-        if !is_affected {
+        if !is_affected || exclusions.has_topic(&topic.name) {
             continue;
         }
 
@@ -73,8 +74,12 @@ pub fn demote(
             report.failures.push(failure("it is being reassigned"));
             continue;
         }
-        let Some(next) = next_leader(partition, brokers, &leaderships) else {
-            report.failures.push(failure("no other replica is in sync"));
+        let Some(next) = next_leader(partition, brokers, exclusions, &leaderships) else {
+            let reason = match next_leader(partition, brokers, &Exclusions::default(), &leaderships) {
+                Some(_) => "the other in-sync replicas are on excluded brokers",
+                None => "no other replica is in sync",
+            };
+            report.failures.push(failure(reason));
             continue;
         };
 
@@ -89,15 +94,17 @@ pub fn demote(
 }
 
 /// Chooses among the in-sync replicas that are not on `demoted` brokers: the current leader, or else the preferred one, or
-/// else the one with the fewest leaderships.
+/// else the one with the fewest leaderships. An excluded broker can only remain the leader.
 fn next_leader(
     partition: &Partition,
     demoted: &[NodeId],
+    exclusions: &Exclusions,
     leaderships: &BTreeMap<NodeId, usize>,
 ) -> Option<NodeId> {
     let candidates =
         partition.isr.iter().copied().filter(|id| !demoted.contains(id) && !partition.offline.contains(id));
-    candidates.min_by_key(|id| {
+    let may_lead = |id: &NodeId| !exclusions.brokers.contains(id) || partition.leader == Some(*id);
+    candidates.filter(may_lead).min_by_key(|id| {
         let is_leader = partition.leader == Some(*id);
         let is_preferred = partition.replicas.first() == Some(id);
         (!is_leader, !is_preferred, leaderships.get(id).copied(), *id)

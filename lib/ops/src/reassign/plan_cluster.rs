@@ -11,6 +11,7 @@ use kr_wire::ids::NodeId;
 
 use super::plan::{CORDON_HINT, Move};
 use super::plan::{PlanBroker, PlanCluster, PlanPartition};
+use crate::cluster::disks::{online, room_bytes};
 use crate::error::{Kind, OpsError};
 use crate::observer::Observer;
 use crate::report::Failure;
@@ -134,7 +135,7 @@ async fn read_log_dirs(
         };
         let broker = plan_cluster.brokers.entry(id).or_default();
         broker.is_cordoned = LogDir::are_cordoned(&dirs);
-        broker.room_bytes = room_bytes(&dirs);
+        broker.room_bytes = room_bytes(&online(&dirs));
 
         for replica in dirs.into_iter().flat_map(|dir| dir.replicas).filter(|replica| !replica.is_future) {
             let bytes = u64::try_from(replica.bytes).unwrap_or(0);
@@ -143,23 +144,6 @@ async fn read_log_dirs(
         }
     }
     sizes
-}
-
-/// Returns the bytes that may be copied to the directories that take new replicas. `None` if their space is unknown.
-fn room_bytes(dirs: &[LogDir]) -> Option<u64> {
-    /// Part of a disk that stays free.
-    const RESERVE_PERCENT: u64 = 10;
-    /// Part of the free space that even a fuller disk can spare, so that small plans work on a full laptop.
-    const NEGLIGIBLE_PERCENT: u64 = 1;
-
-    let mut room: Option<u64> = None;
-    for dir in dirs.iter().filter(|dir| dir.failure.is_none() && !dir.is_cordoned) {
-        let total = u64::try_from(dir.total_bytes?).ok()?;
-        let free = u64::try_from(dir.usable_bytes?).ok()?;
-        let spare = free.saturating_sub(total / 100 * RESERVE_PERCENT).max(free / 100 * NEGLIGIBLE_PERCENT);
-        room = Some(room.unwrap_or(0).saturating_add(spare));
-    }
-    room
 }
 
 /// Takes the moves out of a plan that would give an offline partition empty replicas, or delete one that runs. They could
@@ -198,28 +182,4 @@ pub fn without_cordoned(plan_cluster: &PlanCluster, moves: &mut Vec<Move>) -> Ve
         false
     });
     failures
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn dir(usable_bytes: Option<i64>) -> LogDir {
-        LogDir {
-            path: String::new(),
-            failure: None,
-            total_bytes: Some(10_000),
-            usable_bytes,
-            is_cordoned: false,
-            replicas: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn room_leaves_a_tenth_of_each_disk_free() {
-        assert_eq!(room_bytes(&[dir(Some(5000)), dir(Some(2000))]), Some(5000));
-        assert_eq!(room_bytes(&[dir(Some(500)), LogDir { is_cordoned: true, ..dir(Some(9000)) }]), Some(5));
-        assert_eq!(room_bytes(&[dir(None)]), None);
-        assert_eq!(room_bytes(&[]), None);
-    }
 }

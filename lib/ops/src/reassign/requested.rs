@@ -114,6 +114,30 @@ pub fn done_before<'a>(
     })
 }
 
+/// Returns the partitions that stay on the brokers which a plan seems to drain, such as those of a newer topic.
+///
+/// A plan does not state its purpose. It seems to drain a broker that it never names, and that loses most of its replicas.
+pub fn left_behind<'a>(
+    moves: &[Move],
+    wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
+    plan_cluster: &'a PlanCluster,
+) -> BTreeMap<NodeId, Vec<&'a TopicPartition>> {
+    let named: BTreeSet<&NodeId> = wanted.values().flat_map(|wanted| &wanted.replicas).collect();
+    let mut losses = BTreeMap::<NodeId, usize>::new();
+    for broker in moves.iter().flat_map(|change| &change.from).filter(|broker| !named.contains(broker)) {
+        *losses.entry(*broker).or_default() += 1;
+    }
+
+    let mut left = BTreeMap::<NodeId, Vec<_>>::new();
+    for (name, partition) in plan_cluster.partitions.iter().filter(|(name, _)| !wanted.contains_key(name)) {
+        for broker in partition.replicas.iter().filter(|broker| losses.contains_key(broker)) {
+            left.entry(*broker).or_default().push(name);
+        }
+    }
+    left.retain(|broker, partitions| partitions.len() < losses[broker]);
+    left
+}
+
 /// Returns the moves that give topics these replication factors.
 pub(crate) fn to_factors(
     topics: impl Iterator<Item = (String, usize)>,
@@ -140,6 +164,25 @@ mod tests {
 
     use super::*;
     use crate::reassign::plan::PlanPartition;
+
+    #[test]
+    fn replicas_are_left_behind_only_by_a_plan_that_nearly_drains_a_broker() {
+        let name = |id| TopicPartition::new("orders", PartitionId(id));
+        let on_broker_1 =
+            |id| (name(id), PlanPartition { replicas: vec![NodeId(1)], isr: vec![NodeId(1)], bytes: None });
+        let plan_cluster =
+            PlanCluster { partitions: (0..4).map(on_broker_1).collect(), ..PlanCluster::default() };
+
+        for (moved, left) in [(2, 0), (3, 1), (4, 0)] {
+            let wanted = (0..moved).map(|id| (name(id), vec![NodeId(2)].into())).collect();
+            let moves = remaining_moves(&wanted, &plan_cluster, &BTreeMap::new());
+            assert_eq!(
+                left_behind(&moves, &wanted, &plan_cluster).values().flatten().count(),
+                left,
+                "{moved}"
+            );
+        }
+    }
 
     #[test]
     fn current_reassignment_keeps_its_original_replicas() {

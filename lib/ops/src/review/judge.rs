@@ -198,8 +198,11 @@ fn new_causes(before: &Facts, after: &Facts) -> Vec<Cause> {
 
 /// Returns the new warnings and errors of each check that these causes do not explain, those of the user's topics first.
 fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<CheckId, Vec<Finding>> {
-    let serious_checks: Vec<_> =
+    let mut serious_checks: Vec<_> =
         checks::checks().filter(|check| check.severity >= Severity::Warning).collect();
+    // The sender restores the throttles of the moves that end.
+    let ends_moves = before.under_way.keys().any(|name| !after.under_way.contains_key(name));
+    serious_checks.retain(|check| !ends_moves || check.id != CheckId::StaleThrottle);
     let found_before: BTreeSet<_> = checks::run(before, &serious_checks)
         .into_iter()
         .map(|old| (old.check.id, old.symptom.subject))

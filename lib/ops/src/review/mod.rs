@@ -12,6 +12,7 @@ mod acls;
 mod configs;
 mod connectors;
 pub mod copies;
+mod disk_space;
 mod elections;
 pub mod features;
 pub mod groups;
@@ -38,8 +39,8 @@ use kr_client::safety::Operation;
 
 pub use self::access::check_password;
 use self::state::State;
+use self::verdict::Step;
 pub use self::verdict::{Review, Risk};
-use self::verdict::{Step, Warning};
 use crate::change::{Change, Intent, Source};
 use crate::error::OpsError;
 use crate::identity::Identities;
@@ -101,6 +102,9 @@ fn review(before: &State, intent: &Intent) -> Review {
 
     judge.check_end(&mut state, &mut review);
     moves::warn_of_stalled(&state, &mut review);
+    if let Some(disks) = &before.disks {
+        disk_space::check(&intent.changes, disks, &mut review);
+    }
 
     review.action = intent.action.clone().unwrap_or_else(|| actions.join(", "));
     if let Some(targets) = &intent.targets {
@@ -112,7 +116,7 @@ fn review(before: &State, intent: &Intent) -> Review {
     if intent.is_unsafe {
         // With `--unsafe`, refusals become warnings.
         let overridden = std::mem::take(&mut review.refusals).into_iter();
-        review.warn(overridden.map(|refusal| Warning::from(refusal.reason)));
+        review.warn(overridden.map(|refusal| refusal.if_overridden));
     }
     review
 }

@@ -72,7 +72,7 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
     }
 
     warn(wanted, state, review);
-    check_age(wanted, review);
+    check_age(wanted, state, review);
     check_possible(moves, state, review);
 
     for Move { partition: name, to, bytes, .. } in moves {
@@ -129,10 +129,19 @@ fn onto_dead_broker(change: &Move, state: &State) -> Option<String> {
 }
 
 /// Reports the partitions that have changed since their plan was written. Kafka's own plans do not tell.
-fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, review: &mut Review) {
+fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, state: &State, review: &mut Review) {
     let mut warnings = Vec::new();
     for Move { partition: name, from, to, .. } in moves {
         let Some(planned) = requested.get(name) else { continue };
+        // If a running move has replaced another one, its origin includes the new replicas of that one.
+        let target = match predict::reassignment(&state.facts, name) {
+            Some(moving) => Some(moving.target()),
+            None => predict::partition(&state.facts, name).map(|partition| partition.replicas.clone()),
+        };
+        if target.as_ref() == Some(to) {
+            continue;
+        }
+
         let now = comma_separated(from);
         let shrinks = to.len() < from.len();
         let text = match &planned.planned_from {
@@ -184,12 +193,47 @@ fn warn(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State, review: &
     review.warn(
         replaced.map(|partitions| format!("{partitions} already being reassigned: see `kr reassign status`")),
     );
-    let is_large = how.throttle.is_none() && CostSummary::from(&cost(moves)).is_known_to_be_large();
-    review.warn(is_large.then(|| {
-        Warning::advice("replicas are copied without a throttle, which can slow down clients".to_owned())
-    }));
+    if how.throttle.is_none() {
+        warn_of_speed(moves, state, review);
+    }
     let resized = moves.iter().filter(|change| change.adding().chain(change.removing()).next().is_some());
     judge::warn_of_unknown(resized.map(|change| &*change.partition.topic), &state.facts, review);
+}
+
+/// Warns of large copies at full speed, and of copies that an existing throttle slows down.
+fn warn_of_speed(moves: &[Move], state: &State, review: &mut Review) {
+    let (throttled, free): (Vec<Move>, Vec<Move>) =
+        moves.iter().cloned().partition(|change| existing_throttle(change, state).is_some());
+    if CostSummary::from(&cost(&free)).is_known_to_be_large() {
+        review.warn([Warning::advice(
+            "replicas are copied without a throttle, which can slow down clients".to_owned(),
+        )]);
+    }
+
+    let Some(rate) = throttled.iter().filter_map(|change| existing_throttle(change, state)).max() else {
+        return;
+    };
+    let time = match CostSummary::from(&cost(&throttled)).seconds_at(rate) {
+        Some(0) => return,
+        Some(seconds) => {
+            format!(", so copying takes at least {}", show_seconds(Duration::from_secs(seconds)))
+        }
+        None => String::new(),
+    };
+    review.warn([Warning::advice(format!(
+        "without --throttle, an existing throttle limits {} to {}/s{time}; see `kr throttle list`",
+        counted(throttled.len(), "move"),
+        human_bytes(rate)
+    ))]);
+}
+
+/// Returns the rate that already limits the new replicas of a move.
+fn existing_throttle(change: &Move, state: &State) -> Option<u64> {
+    let leader = predict::partition(&state.facts, &change.partition)?.leader;
+    change
+        .adding()
+        .filter_map(|follower| state.facts.replica_throttle(&change.partition, follower, leader))
+        .min()
 }
 
 /// Returns true if a move deletes a replica that is in use, or leaves a single one. Giving up a replica that is dead

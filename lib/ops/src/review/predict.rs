@@ -81,11 +81,9 @@ impl Placement {
         if self.profile.store != MetadataStore::ZooKeeper {
             removing.sort_unstable();
         }
-        // The new replicas of a replaced reassignment still count as being added.
-        if adding.is_empty()
-            && let Some(earlier) = &self.moving
-        {
-            adding.clone_from(&earlier.adding);
+        // The new replicas of a replaced reassignment go on catching up, even if the controller no longer lists them.
+        if let Some(earlier) = &self.moving {
+            adding.extend(earlier.adding.iter().filter(|id| target.contains(id)));
         }
 
         partition.replicas = [target, &removing].concat();

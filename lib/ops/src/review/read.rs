@@ -36,6 +36,7 @@ use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
 use crate::identity::Identities;
 use crate::partition::observe;
+use crate::reassign::disk_demand::Disks;
 use crate::reassign::throttle;
 use crate::topic::lookup::existing_topics;
 use crate::topic::measure::{self, Ends};
@@ -104,6 +105,8 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
                 state.cordoned.extend(optional(client, client.cordoned_brokers(targets)).await);
                 if let Some(rate) = moves.how.throttle {
                     throttle::check_rights(client, &throttle::limits(&moves.moves, rate)).await?;
+                } else {
+                    read_throttles(client, &mut state.facts).await;
                 }
             }
             Change::DeleteGroups(groups) if !groups.is_empty() => {
@@ -112,6 +115,9 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
             _ => {}
         }
     }
+
+    let silent = state.facts.unreachable.keys().copied().collect();
+    state.disks = client.without_gaps(Box::pin(Disks::read(client, changes, &silent))).await;
 
     identities.add_known_topics(client, changes);
     Ok(State { identities, ..state })
@@ -247,6 +253,22 @@ async fn read_fenced_brokers(client: &Client, topics: &[NewTopic], state: &mut S
 /// Reads data that only adds warnings. A change needs neither the right to it nor the brokers that have it.
 async fn optional<T: Default>(client: &Client, read: impl Future<Output = T>) -> T {
     client.without_gaps(timeout(client.patience(OPTIONAL_WAIT), read)).await.unwrap_or_default()
+}
+
+/// Adds the throttled replicas of the touched topics. If there are any, it reads the rates of the brokers.
+async fn read_throttles(client: &Client, facts: &mut Facts) {
+    let [leaders, followers] = REPLICAS.map(|key| {
+        let lists = facts
+            .topic_configs
+            .iter()
+            .filter_map(|(topic, all)| Some((topic.clone(), all.get(key)?.value.clone())));
+        lists.filter(|(_, list)| !list.is_empty()).collect_map()
+    });
+    if !leaders.is_empty() || !followers.is_empty() {
+        facts.nodes.throttled_leaders = leaders;
+        facts.nodes.throttled = followers;
+        read_broker_configs(client, facts).await;
+    }
 }
 
 async fn read_broker_configs(client: &Client, facts: &mut Facts) {

@@ -15,6 +15,7 @@ use kr_wire::ids::NodeId;
 use crate::acl::right::Right;
 use crate::identity::Identities;
 use crate::partition::observe::Replicas;
+use crate::reassign::disk_demand::Disks;
 use crate::topic::readers::Reader;
 
 /// State of a cluster, as far as the changes need it.
@@ -32,6 +33,8 @@ pub struct State {
     pub logs: Replicas,
     /// Cordoned brokers among the targets of moves.
     pub cordoned: BTreeSet<NodeId>,
+    /// Disks of the targets of moves. They are read only if data is copied.
+    pub disks: Option<Disks>,
     /// Reassignments that the changes start, each with true if it is known to end within moments.
     pub own_moves: BTreeMap<TopicPartition, bool>,
     /// Partitions whose preferred leaders the changes elect when their reassignments have ended.
@@ -61,6 +64,7 @@ impl Default for State {
             cluster_min_isr: None,
             logs: Replicas::default(),
             cordoned: BTreeSet::new(),
+            disks: None,
             own_moves: BTreeMap::new(),
             elections_after_moves: Vec::new(),
             expiring_records: BTreeMap::new(),

@@ -110,6 +110,11 @@ impl Warning {
         Self { text, keys: Vec::new(), is_advice: true }
     }
 
+    /// Creates a warning of harm that comes and goes by itself, so that a saved plan need not have it.
+    pub(super) fn unsaved(text: String) -> Self {
+        Self { text, keys: Vec::new(), is_advice: false }
+    }
+
     /// Creates a warning that release 0.4.0 did not know, so that the plans which it saved need not have it.
     pub(super) fn predicted(text: String) -> Self {
         Self::predicted_as(&text.clone(), text)
@@ -138,6 +143,8 @@ pub struct Refusal {
     pub reason: String,
     /// Advice for the user.
     pub hints: Vec<&'static str>,
+    /// Warning that replaces it with `--unsafe`.
+    pub(super) if_overridden: Warning,
 }
 
 /// Description of one step.
@@ -167,7 +174,7 @@ impl Step {
 impl Review {
     /// Returns the first refusal as an error with exit code 6.
     pub fn check(&self) -> Result<(), OpsError> {
-        let Some(Refusal { reason, hints }) = self.refusals.first() else { return Ok(()) };
+        let Some(Refusal { reason, hints, .. }) = self.refusals.first() else { return Ok(()) };
         Err(hints.iter().fold(self.refused(reason), |error, hint| error.hint(*hint)))
     }
 
@@ -251,8 +258,14 @@ impl Review {
     }
 
     pub(super) fn refuse(&mut self, reason: String, hints: &[&'static str]) {
+        self.refuse_as(reason.into(), hints);
+    }
+
+    /// Refuses with the text of a warning.
+    pub(super) fn refuse_as(&mut self, if_overridden: Warning, hints: &[&'static str]) {
+        let reason = if_overridden.text.clone();
         if self.refusals.iter().all(|known| known.reason != reason) {
-            self.refusals.push(Refusal { reason, hints: hints.to_vec() });
+            self.refusals.push(Refusal { reason, hints: hints.to_vec(), if_overridden });
         }
     }
 }

@@ -16,6 +16,7 @@ pub(crate) mod offsets;
 mod planned_leaders;
 mod requests;
 mod sent;
+mod throttles;
 mod undo;
 
 use kr_client::undo::{TopicBefore, UndoData};
@@ -81,7 +82,7 @@ pub async fn send(
             observer.notify(Event::Intent(UndoData::Parts { parts }));
         }
 
-        Box::pin(requests::send(client, change, reviewed.identities(), options, &mut sent, observer)).await?;
+        Box::pin(throttles::send_step(client, change, reviewed, options, &mut sent, observer)).await?;
         // The undo is derived again, now without the objects that have failed.
         undo.parts = undo.with_step(change, &sent, &deleted);
         if !sent.failures.is_empty() {

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::Partition;
-use kr_client::undo::ConfigsBefore;
 use kr_client::{Client, Error, ErrorCode};
 use kr_health::Replication;
 use kr_maps::CollectMap;
@@ -22,7 +21,7 @@ use crate::observer::{Event, Observer, StepProgress};
 use crate::reassign::execution::ExecutionEnvironment;
 use crate::reassign::plan::{Move, RequestedReplicas};
 use crate::reassign::progress::{self, MoveProgress};
-use crate::reassign::throttle;
+use crate::reassign::throttle::Throttler;
 use crate::reassign::throttle_alarm::ThrottleAlarm;
 use crate::report::{Failure, Report, failures};
 
@@ -42,49 +41,11 @@ pub(crate) struct PlanExecution<'a> {
 }
 
 impl PlanExecution<'_> {
-    /// Runs the plan, and returns the moves that are done or started, with the failures. Throttles are removed even if waves
-    /// failed. After an interrupt they remain, because the reassignment continues.
-    pub async fn carry_out(&self, observer: &mut dyn Observer) -> Result<Report<Move>, OpsError> {
-        let store = self.environment.throttle_file.as_deref();
-        let mut limits = throttle::Limits::default();
-        if let Some(rate) = self.step.how.throttle {
-            let under_way = self.client.list_reassignments(None).await?;
-            // A move that replaces a running one copies from the original replicas.
-            let from_origin = |change: &Move| match under_way.get(&change.partition) {
-                Some(moving) => Move { from: moving.origin(), ..change.clone() },
-                None => change.clone(),
-            };
-            limits = throttle::limits(&self.step.moves.iter().map(from_origin).collect::<Vec<_>>(), rate);
-        }
-        if let Some(rate) = self.step.how.directory_throttle {
-            let moved =
-                self.step.moves.iter().filter_map(|change| self.step.requested.get(&change.partition));
-            limits.add_directories(moved.flat_map(|wanted| wanted.directories.keys().copied()), rate);
-        }
-
-        let mut throttles = Vec::new();
-        if !limits.is_empty() {
-            let live = self.client.view().brokers().map(|broker| broker.id).collect();
-            throttles = throttle::set(self.client, &limits, &live, store, observer).await?;
-        }
-
-        let mut report = Report::default();
-        let outcome = self.waves(&throttles, &mut report, observer).await;
-        if !throttles.is_empty() && !is_interrupted(&outcome) {
-            let left = throttle::restore(self.client, &throttles, store, observer).await;
-            if !left.is_empty() {
-                observer.warn(format!("throttles remain at {}", left.join(", ")));
-                observer.notify(Event::Hint("remove them with `kr throttle clear --stale`".to_owned()));
-            }
-        }
-        outcome.map(|()| report)
-    }
-
     /// Starts the moves wave by wave, and adds their results to the report. Waits for each wave unless the step only starts
     /// the moves.
-    async fn waves(
+    pub async fn carry_out(
         &self,
-        throttles: &[ConfigsBefore],
+        mut throttler: Throttler<'_>,
         report: &mut Report<Move>,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
@@ -100,12 +61,10 @@ impl PlanExecution<'_> {
                 let names: Vec<&str> = wave.iter().map(|change| &*change.partition.topic).collect();
                 self.identities.check_topics(self.client, &names).await?;
             }
-            // Another run may have removed the throttles since the previous wave.
-            if !report.items.is_empty() {
-                throttle::renew(self.client, throttles, observer).await;
-            }
 
+            let lock = Box::pin(throttler.throttle(wave, observer)).await?;
             let started = self.start(wave, report).await?;
+            drop(lock);
             observer.notify(Event::PartCompleted(undo::of_moves(started.iter().copied())));
             if self.step.how.only_starts {
                 report.items.extend(started.into_iter().cloned());
@@ -329,24 +288,33 @@ impl PlanExecution<'_> {
             () = tokio::time::sleep(self.step.how.interval) => Ok(()),
             () = (self.environment.interrupted)() => Err(OpsError::new(Kind::Interrupted, "interrupted")
                 .hint("the cluster continues with running reassignments; see `kr reassign status`")
-                .hint("run the same command again to wait for them, or cancel them with `kr reassign cancel`")),
+                .hint("run the same command again to wait for them, or cancel them with `kr reassign cancel FILE`")),
         }
     }
 
     /// Returns the replicas of a wave's partitions. Waits for the expected ones up to a time limit, because brokers
-    /// learn of a completed reassignment with a delay.
+    /// learn of a completed reassignment with a delay. A partition that was deleted has `None`.
     async fn shown(&self, wave: &[&Move]) -> Result<Vec<Option<Vec<NodeId>>>, OpsError> {
         let mut names: Vec<&str> = wave.iter().map(|change| &*change.partition.topic).collect();
         names.dedup();
         let deadline = Instant::now() + self.client.options().lengthened(SHOWN_WITHIN);
         loop {
-            let topics = self.client.describe_topics(&names).await?.into_iter().collect_map();
+            let mut topics = BTreeMap::new();
+            for (name, described) in self.client.describe_topics(&names).await? {
+                if !described
+                    .as_ref()
+                    .is_err_and(|error| error.code() == Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION))
+                {
+                    topics.insert(name, described?);
+                }
+            }
             let replicas = |change: &&Move| {
-                let topic = topics.get(&*change.partition.topic)?.as_ref().ok()?;
+                let topic = topics.get(&*change.partition.topic)?;
                 Some(topic.partition(change.partition.partition)?.replicas.clone())
             };
             let seen: Vec<Option<Vec<NodeId>>> = wave.iter().map(replicas).collect();
-            let is_done = wave.iter().zip(&seen).all(|(change, now)| now.as_ref() == Some(&change.to));
+            let is_done =
+                wave.iter().zip(&seen).all(|(change, now)| now.as_ref().is_none_or(|now| *now == change.to));
             if is_done || Instant::now() >= deadline {
                 return Ok(seen);
             }
@@ -360,9 +328,14 @@ impl PlanExecution<'_> {
         for (change, now) in wave.iter().zip(self.shown(wave).await?) {
             match now {
                 Some(now) if now == change.to => report.items.push(Move::clone(change)),
-                now => {
-                    is_stopped |= now.is_some();
-                    let now = now.map_or("none".to_owned(), |now| comma_separated(&now));
+                None => {
+                    let name = change.partition.to_string();
+                    let message = format!("{name} was not moved, because its topic was deleted");
+                    report.failures.push(Failure::new("NOT_REASSIGNED", name, message));
+                }
+                Some(now) => {
+                    is_stopped = true;
+                    let now = comma_separated(&now);
                     let to = comma_separated(&change.to);
                     let name = &change.partition;
                     report.failures.push(not_reassigned(
@@ -382,11 +355,9 @@ fn not_reassigned(target: String, message: String) -> Failure {
 
 /// Returns a failure for the waves after a cancelled one.
 fn not_started(partitions: usize) -> Failure {
-    let message =
-        format!("{partitions} more partitions were not started, because the reassignment was cancelled");
+    let message = format!(
+        "did not start {}, because the reassignment was cancelled",
+        counted(partitions, "more partition")
+    );
     not_reassigned("later waves".to_owned(), message)
-}
-
-fn is_interrupted(result: &Result<(), OpsError>) -> bool {
-    matches!(result, Err(error) if error.kind == Kind::Interrupted)
 }

@@ -15,16 +15,16 @@ use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves
 use crate::config::edit::by_target;
 use crate::credentials::new_credential;
 use crate::error::OpsError;
-use crate::identity::Identities;
 use crate::observer::Observer;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::requested::to_factors;
+use crate::reassign::throttle::Throttler;
+use crate::report::Report;
 
 /// Sends one step, and adds the answers.
 pub async fn send(
     client: &Client,
     change: &Change,
-    identities: &Identities,
     options: &SendOptions,
     sent: &mut Sent,
     observer: &mut dyn Observer,
@@ -39,10 +39,6 @@ pub async fn send(
         Change::DeleteTopics(topics) => {
             let topics: Vec<_> = topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect();
             sent.record(client.delete_topics(&topics).await?, Target::Topic);
-        }
-        Change::MoveReplicas(step) => {
-            let execution = PlanExecution { client, step, identities, environment: &options.moves };
-            move_replicas(execution, sent, observer).await?
         }
         Change::CancelMoves(under_way) => {
             let wanted = under_way.keys().map(|name| (name.clone(), None)).collect_map();
@@ -118,7 +114,7 @@ async fn send_to_groups_and_nodes(client: &Client, change: &Change, sent: &mut S
         Change::UnregisterController(id) => {
             sent.record([(*id, client.unregister_controller(*id).await)], Target::Node)
         }
-        _ => return Err(OpsError::internal("records and schemas have their own senders")),
+        _ => return Err(OpsError::internal("moves, records and schemas have their own senders")),
     }
     Ok(())
 }
@@ -202,12 +198,16 @@ async fn trim(client: &Client, trims: &[Trim], sent: &mut Sent) {
     sent.starts.extend(starts);
 }
 
-async fn move_replicas(
+/// Runs a plan, and elects its leaders.
+pub(super) async fn move_replicas(
     execution: PlanExecution<'_>,
+    throttler: Throttler<'_>,
     sent: &mut Sent,
     observer: &mut dyn Observer,
 ) -> Result<(), OpsError> {
-    let report = execution.carry_out(observer).await?;
+    let mut report = Report::default();
+    execution.carry_out(throttler, &mut report, observer).await?;
+
     let done: BTreeSet<_> = report.items.iter().map(|one| &one.partition).collect();
     let left = execution.step.moves.iter().filter(|one| !done.contains(&one.partition));
     let left =

@@ -1,16 +1,19 @@
 //! Goals that a finished plan misses, and the reasons.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use kr_placement::disks;
 use kr_placement::layout::{BrokerIndex, BrokerLoad};
 use kr_text::count::counted;
+use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
+use super::exclusions::reused_brokers;
+use super::leaders;
 use super::moves::{Move, cost};
-use super::request::{BalanceMeasure, Strategy};
+use super::request::{BalanceMeasure, PlanRequest, Strategy};
 use super::scope::Scope;
 
 /// Fact about a plan that its user should know before running it.
@@ -28,6 +31,16 @@ pub enum Caveat {
     UnknownRack(NodeId),
     /// So many partitions end on fewer racks than they had.
     FewerRacks(usize),
+    /// These brokers get replicas, although they have none and were not named.
+    FillsEmpty(BTreeSet<NodeId>),
+    /// These brokers become preferred leaders, although they only follow and were not named.
+    PromotesDemoted(BTreeSet<NodeId>),
+    /// An excluded broker becomes a preferred leader, because the other replicas are dead or out of sync.
+    ExcludedLeader(NodeId),
+    /// A drained broker keeps so many replicas of excluded topics.
+    NotEmptied { broker: NodeId, replicas: usize },
+    /// Brokers differ by so many preferred leaders, in a topic or in total, and a plan for leaders would lower that.
+    UnevenLeaders(usize),
     /// The brokers or some topics are not even afterwards.
     Uneven(Obstacle),
 }
@@ -47,6 +60,8 @@ pub enum Obstacle {
     PartitionSizes,
     /// A drain moves only the replicas of its brokers.
     DrainOnly,
+    /// Some brokers are excluded, or are not among the targets.
+    BrokerSelection,
     /// The strategy, or the selection of topics, excludes the moves that would help.
     AllowedMoves,
 }
@@ -54,7 +69,7 @@ pub enum Obstacle {
 impl Caveat {
     /// Returns true if the plan may do harm or is not what was asked for, rather than being imperfect.
     pub fn is_warning(&self) -> bool {
-        !matches!(self, Self::Shortened { .. } | Self::Uneven(_))
+        !matches!(self, Self::Shortened { .. } | Self::Uneven(_) | Self::UnevenLeaders(_))
     }
 }
 
@@ -88,6 +103,35 @@ impl fmt::Display for Caveat {
                 "{} will be on fewer racks: no broker in another rack can take the replicas",
                 counted(partitions, "partition")
             ),
+            Self::FillsEmpty(ref ids) => {
+                let list = comma_separated(ids);
+                if ids.len() == 1 {
+                    write!(f, "broker {list} is empty and gets replicas; if it was drained")?;
+                } else {
+                    write!(f, "brokers {list} are empty and get replicas; if they were drained")?;
+                }
+                write!(f, ", use --exclude-broker {list}")
+            }
+            Self::PromotesDemoted(ref ids) => {
+                let list = comma_separated(ids);
+                if ids.len() == 1 {
+                    write!(f, "broker {list} only follows now, and becomes a leader; if it was demoted")?;
+                } else {
+                    write!(f, "brokers {list} only follow now, and become leaders; if they were demoted")?;
+                }
+                write!(f, ", use --exclude-broker {list}")
+            }
+            Self::ExcludedLeader(id) => {
+                write!(f, "broker {id} is excluded, but must lead where no other replica is in sync")
+            }
+            Self::NotEmptied { broker, replicas } => {
+                write!(f, "broker {broker} keeps {} of excluded topics", counted(replicas, "replica"))
+            }
+            Self::UnevenLeaders(spread) => write!(
+                f,
+                "brokers will differ by up to {spread} leaders, because this plan reorders only the partitions that it moves; \
+                 after the run, use `kr reassign plan leaders` with the same selection"
+            ),
             Self::Uneven(obstacle) => write!(f, "the result is not even: {obstacle}"),
         }
     }
@@ -102,8 +146,9 @@ impl fmt::Display for Obstacle {
             Self::UnequalRacks => f.write_str("the racks have unequal numbers of brokers, and separate racks come first"),
             Self::PartitionSizes => f.write_str("the partitions are too large or too few to divide the bytes evenly"),
             Self::DrainOnly => f.write_str(
-                "a drain moves only the replicas of its brokers; once they are removed, use `kr reassign plan rebalance`",
+                "a drain moves only the replicas of its brokers; after the run, use `kr reassign plan rebalance`, and name them in --exclude-broker",
             ),
+            Self::BrokerSelection => f.write_str("--to or --exclude-broker limits the moves"),
             Self::AllowedMoves => f.write_str("that needs moves which this plan does not allow; see `kr reassign plan rebalance`"),
         }
     }
@@ -113,10 +158,9 @@ impl fmt::Display for Obstacle {
 pub fn warnings(scope: &Scope<'_>, moves: &[Move]) -> Vec<Caveat> {
     let cluster = scope.cluster;
     let mut caveats = Vec::new();
-    if let Strategy::Add(targets) | Strategy::Drain { to: targets, .. } = &scope.request.strategy {
-        let unavailable = targets.iter().filter(|id| !scope.is_usable(**id) || scope.is_cordoned(**id));
-        caveats.extend(unavailable.map(|id| Caveat::UnavailableTarget(*id)));
-    }
+    let targets = scope.request.named_receivers();
+    let unavailable = targets.iter().filter(|id| !scope.is_usable(**id) || scope.is_cordoned(**id));
+    caveats.extend(unavailable.map(|id| Caveat::UnavailableTarget(*id)));
 
     for &id in
         scope.broker_ids.iter().filter(|id| !scope.is_usable(**id) && !scope.request.strategy.drains(**id))
@@ -150,13 +194,57 @@ pub fn warnings(scope: &Scope<'_>, moves: &[Move]) -> Vec<Caveat> {
     caveats
 }
 
+/// Returns the effects of the exclusions that may surprise, and the exclusions that may be missing.
+pub fn selection_warnings(scope: &Scope<'_>, moves: &[Move]) -> Vec<Caveat> {
+    let request = scope.request;
+    let lists = scope.partitions.iter().map(|partition| &partition.state.replicas[..]);
+    let named = request.named_receivers() | &request.exclusions.brokers;
+    let mut caveats = reused_brokers(lists, moves.iter(), &named);
+
+    for &id in &request.exclusions.brokers {
+        if moves.iter().any(|one| one.to.first() == Some(&id) && !scope.may_lead(&one.from, id)) {
+            caveats.push(Caveat::ExcludedLeader(id));
+        }
+    }
+
+    for &broker in scope.broker_ids.iter().filter(|id| request.strategy.drains(**id)) {
+        let held = scope.partitions.iter().filter(|partition| partition.state.replicas.contains(&broker));
+        let replicas = held.filter(|partition| request.exclusions.has_topic(&partition.name.topic)).count();
+        if replicas > 0 {
+            caveats.push(Caveat::NotEmptied { broker, replicas });
+        }
+    }
+    caveats
+}
+
+/// Returns a caveat if reordering the partitions that do not move would make the leaders more even.
+pub fn uneven_leaders(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]) -> Option<Caveat> {
+    if matches!(scope.request.strategy, Strategy::Add(_) | Strategy::Rebalance | Strategy::Leaders) {
+        return None;
+    }
+    let request = PlanRequest { strategy: Strategy::Leaders, ..scope.request.clone() };
+    let scope = Scope::new(scope.cluster, &request);
+    let sharing = sharing_brokers(brokers);
+    let spread = widest_spread(&scope, lists, &sharing);
+    if spread <= 1 {
+        return None;
+    }
+
+    let mut reordered = lists.to_vec();
+    leaders::spread_leaders(&scope, &mut reordered);
+    (widest_spread(&scope, &reordered, &sharing) < spread).then_some(Caveat::UnevenLeaders(spread))
+}
+
+fn sharing_brokers(brokers: &[BrokerLoad]) -> Vec<BrokerIndex> {
+    (0..brokers.len()).filter(|broker| brokers[*broker].takes_share).collect()
+}
+
 /// Returns the reason why the planned lists are not even, or `None` if they are.
 pub fn obstacle(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]) -> Option<Obstacle> {
     let request = scope.request;
-    let sharing: Vec<BrokerIndex> =
-        (0..brokers.len()).filter(|broker| brokers[*broker].takes_share).collect();
+    let sharing = sharing_brokers(brokers);
     let is_even = |among: &[BrokerIndex]| match request.measure {
-        BalanceMeasure::Count => are_counts_even(scope, lists, among),
+        BalanceMeasure::Count => widest_spread(scope, lists, among) <= 1,
         BalanceMeasure::Bytes => disks::are_even(among.iter().map(|broker| brokers[*broker].bytes)),
     };
     if is_even(&sharing) {
@@ -191,11 +279,13 @@ pub fn obstacle(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]
     if let Some(id) = dead {
         return Some(Obstacle::DeadBroker(*id));
     }
+    let limits_brokers = !request.targets.is_empty() || request.exclusions.brokers.iter().any(has_replicas);
     Some(match (&request.strategy, request.measure) {
         (Strategy::Drain { .. }, _) => Obstacle::DrainOnly,
+        (Strategy::Rebalance, _) if limits_brokers => Obstacle::BrokerSelection,
         (Strategy::Rebalance, BalanceMeasure::Count) => Obstacle::UnequalRacks,
         (Strategy::Rebalance | Strategy::Add(_), BalanceMeasure::Bytes)
-            if request.topics.is_none() && sharing.iter().all(|broker| brokers[*broker].is_receiver) =>
+            if request.selects_all_topics() && sharing.iter().all(|broker| brokers[*broker].is_receiver) =>
         {
             Obstacle::PartitionSizes
         }
@@ -203,24 +293,25 @@ pub fn obstacle(scope: &Scope<'_>, brokers: &[BrokerLoad], lists: &[Vec<NodeId>]
     })
 }
 
-/// Returns true if these brokers differ by at most one in each selected topic, and in total unless topics are selected.
-fn are_counts_even(scope: &Scope<'_>, lists: &[Vec<NodeId>], among: &[BrokerIndex]) -> bool {
+/// Returns the largest difference between these brokers: in a selected topic, or in total if all topics are selected.
+fn widest_spread(scope: &Scope<'_>, lists: &[Vec<NodeId>], among: &[BrokerIndex]) -> usize {
     let counted_replicas = if scope.request.strategy == Strategy::Leaders { 1 } else { usize::MAX };
-    let is_even = |lists: &[Vec<NodeId>]| {
+    let spread = |lists: &[Vec<NodeId>]| {
         let mut counts = vec![0; scope.broker_ids.len()];
         for id in lists.iter().flat_map(|list| list.iter().take(counted_replicas)) {
             counts[scope.index_of(*id)] += 1;
         }
         let fewest = among.iter().map(|broker| counts[*broker]).min().unwrap_or(0);
-        among.iter().all(|broker| counts[*broker] <= fewest + 1)
+        among.iter().map(|broker| counts[*broker] - fewest).max().unwrap_or(0)
     };
 
+    let mut widest: usize = if scope.request.selects_all_topics() { spread(lists) } else { 0 };
     let mut start = 0;
     for topic in scope.partitions.chunk_by(|one, next| one.topic == next.topic) {
-        if topic.len() > 1 && topic[0].is_selected && !is_even(&lists[start..start + topic.len()]) {
-            return false;
+        if topic.len() > 1 && topic[0].is_selected {
+            widest = widest.max(spread(&lists[start..start + topic.len()]));
         }
         start += topic.len();
     }
-    scope.request.topics.is_some() || is_even(lists)
+    widest
 }

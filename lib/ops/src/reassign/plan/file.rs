@@ -40,7 +40,8 @@ pub enum FileError {
 
 #[derive(Serialize, Deserialize)]
 struct Document {
-    version: Whole<i32>,
+    /// Optional, as in Kafka's tool.
+    version: Option<Whole<i32>>,
     partitions: Vec<PartitionInFile>,
 }
 
@@ -52,7 +53,7 @@ struct PartitionInFile {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     log_dirs: Vec<String>,
     /// Replicas when the plan was written. Kafka's tool ignores this field.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     planned_from: Option<Vec<i32>>,
 }
 
@@ -80,8 +81,10 @@ const PROPOSED: &str = "Proposed partition reassignment configuration";
 pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, RequestedReplicas>, FileError> {
     let text = text.split_once(PROPOSED).map_or(text, |(_, proposed)| proposed);
     let document: Document = kr_text::document::json(text)?;
-    if document.version.0 != 1 {
-        return Err(FileError::Version(document.version.0));
+    if let Some(Whole(version)) = document.version
+        && version != 1
+    {
+        return Err(FileError::Version(version));
     }
     let mut wanted = BTreeMap::new();
     for row in document.partitions {
@@ -113,13 +116,32 @@ pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, RequestedReplica
 
 /// Returns the content of a file that Apache Kafka's tool accepts.
 pub fn write_file(moves: &[Move]) -> String {
-    let row = |Move { partition: name, from, to: replicas, .. }: &Move| PartitionInFile {
+    let entry = |Move { partition, from, to, .. }: &Move| {
+        partition_in_file(
+            partition,
+            &RequestedReplicas { planned_from: Some(from.clone()), ..to.clone().into() },
+        )
+    };
+    write_document(moves.iter().map(entry).collect())
+}
+
+/// Like [`write_file`], for replicas that may name their log directories.
+pub fn write_assignment(assignment: &BTreeMap<TopicPartition, RequestedReplicas>) -> String {
+    write_document(assignment.iter().map(|(name, wanted)| partition_in_file(name, wanted)).collect())
+}
+
+fn partition_in_file(name: &TopicPartition, wanted: &RequestedReplicas) -> PartitionInFile {
+    let directory = |node| wanted.directories.get(node).map_or("any", String::as_str).to_owned();
+    PartitionInFile {
         topic: name.topic.to_string(),
         partition: Whole(name.partition.0),
-        replicas: replicas.iter().map(|node| Whole(node.0)).collect(),
-        log_dirs: vec!["any".to_owned(); replicas.len()],
-        planned_from: Some(ids(from)),
-    };
-    let document = Document { version: Whole(1), partitions: moves.iter().map(row).collect() };
+        replicas: wanted.replicas.iter().map(|node| Whole(node.0)).collect(),
+        log_dirs: wanted.replicas.iter().map(directory).collect(),
+        planned_from: wanted.planned_from.as_deref().map(ids),
+    }
+}
+
+fn write_document(partitions: Vec<PartitionInFile>) -> String {
+    let document = Document { version: Some(Whole(1)), partitions };
     serde_json::to_string(&document).unwrap_or_default()
 }

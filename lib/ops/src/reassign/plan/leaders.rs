@@ -3,7 +3,9 @@
 //! The first replica is the preferred leader. The second is its successor, which Kafka elects when the leader fails.
 
 use kr_placement::chains;
-use kr_placement::layout::{BrokerLoad, CHANGE, Layout, PREFERENCE, Penalty, Placement, UNAVAILABLE};
+use kr_placement::layout::{
+    BrokerLoad, CHANGE, Layout, PREFERENCE, Penalty, Placement, UNAVAILABLE, UNWANTED,
+};
 use kr_wire::ids::NodeId;
 
 use super::request::Strategy;
@@ -15,8 +17,13 @@ const SUCCESSOR: usize = 1;
 /// Spreads the preferred leaders of each topic, and then the successors of each broker. `lists` has the planned
 /// replicas of all partitions of the scope.
 pub fn order(scope: &Scope<'_>, lists: &mut [Vec<NodeId>]) {
-    fill_position(scope, lists, LEADER, leader_placement);
+    spread_leaders(scope, lists);
     fill_position(scope, lists, SUCCESSOR, successor_placement);
+}
+
+/// Spreads only the preferred leaders.
+pub fn spread_leaders(scope: &Scope<'_>, lists: &mut [Vec<NodeId>]) {
+    fill_position(scope, lists, LEADER, leader_placement);
 }
 
 /// Chooses the replica for one position of all lists.
@@ -46,9 +53,12 @@ fn fill_position(
 
 fn leader_placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>, list: &[NodeId]) -> Placement {
     let before = &partition.state.replicas;
+    let candidates: Vec<NodeId> = list.iter().copied().filter(|id| scope.may_lead(before, *id)).collect();
+    let leader = candidates.first().copied().unwrap_or(list[LEADER]);
+
     let is_in_plan = list != before;
     // A broker that is down may only be restarting, so it stays preferred unless the plan is about leaders.
-    let is_leader_live = scope.is_usable(list[LEADER]);
+    let is_leader_live = scope.is_usable(leader);
     let is_allowed = match scope.request.strategy {
         Strategy::Leaders => true,
         Strategy::Add(_) | Strategy::Rebalance => is_leader_live,
@@ -56,14 +66,14 @@ fn leader_placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>, list: &[
             is_leader_live && is_in_plan
         }
     };
-    if !is_allowed || !may_reorder(scope, partition, list) {
-        return fixed(scope, partition.topic, list[LEADER]);
+    if !is_allowed || scope.is_excluded(leader) || !may_reorder(scope, partition, list) {
+        return fixed(scope, partition.topic, leader);
     }
 
     // Changes go to partitions that are in the plan anyway, which keeps it short.
     let lengthens_plan = if is_in_plan { 0 } else { PREFERENCE };
     let penalty = |id| if before.first() == Some(&id) { 0 } else { CHANGE + lengthens_plan };
-    choice(scope, partition.topic, list, penalty)
+    choice(scope, partition.topic, &candidates, penalty)
 }
 
 /// Groups partitions by their leader. A better successor alone adds no partition to the plan.
@@ -72,7 +82,7 @@ fn successor_placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>, list:
     if list == partition.state.replicas || !may_reorder(scope, partition, list) {
         return fixed(scope, group, list[SUCCESSOR]);
     }
-    choice(scope, group, &list[SUCCESSOR..], |_| 0)
+    choice(scope, group, &list[SUCCESSOR..], |id| if scope.is_excluded(id) { UNWANTED } else { 0 })
 }
 
 /// The order of an offline partition decides an unclean election. Kafka rejects a new list with a cordoned broker.

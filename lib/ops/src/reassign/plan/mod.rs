@@ -12,6 +12,7 @@
 
 mod caveats;
 mod cluster;
+mod exclusions;
 mod file;
 mod leaders;
 mod limit;
@@ -26,7 +27,8 @@ use self::scope::Scope;
 
 pub use caveats::{Caveat, Obstacle};
 pub use cluster::{PlanBroker, PlanCluster, PlanPartition};
-pub use file::{FileError, RequestedReplicas, read_file, write_file};
+pub use exclusions::{Exclusions, reused_brokers};
+pub use file::{FileError, RequestedReplicas, read_file, write_assignment, write_file};
 pub use moves::{CORDON_HINT, Cost, Move, cost};
 pub use request::{BalanceMeasure, PlanError, PlanRequest, Strategy};
 
@@ -41,11 +43,7 @@ pub struct Plan {
 
 /// Returns the plan that comes closest to the goals with the moves that the request allows.
 pub fn plan(cluster: &PlanCluster, request: &PlanRequest) -> Result<Plan, PlanError> {
-    if let Some(unknown) =
-        request.strategy.named_brokers().into_iter().find(|id| !cluster.brokers.contains_key(id))
-    {
-        return Err(PlanError::UnknownBroker(unknown));
-    }
+    request.check(cluster)?;
     let scope = Scope::new(cluster, request);
 
     let Layout { brokers, placements, .. } = replicas::place(&scope)?;
@@ -56,6 +54,7 @@ pub fn plan(cluster: &PlanCluster, request: &PlanRequest) -> Result<Plan, PlanEr
     let shortened = request.max_bytes.and_then(|max_bytes| limit::shorten(&scope, &mut lists, max_bytes));
     leaders::order(&scope, &mut lists);
     let shortfall = shortened.or_else(|| caveats::obstacle(&scope, &brokers, &lists).map(Caveat::Uneven));
+    let uneven_leaders = caveats::uneven_leaders(&scope, &brokers, &lists);
 
     let mut moves = Vec::new();
     for (partition, to) in scope.partitions.iter().zip(lists) {
@@ -65,7 +64,9 @@ pub fn plan(cluster: &PlanCluster, request: &PlanRequest) -> Result<Plan, PlanEr
         }
     }
     let mut caveats = caveats::warnings(&scope, &moves);
+    caveats.extend(caveats::selection_warnings(&scope, &moves));
     caveats.extend(shortfall);
+    caveats.extend(uneven_leaders.filter(|_| !moves.is_empty()));
     Ok(Plan { moves, caveats })
 }
 

@@ -1,6 +1,7 @@
 //! Chooses the brokers of each partition. This is the only place that knows which moves a strategy allows.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use kr_placement::layout::{
     BrokerIndex, BrokerLoad, CHANGE, Layout, PREFERENCE, Penalty, Placement, UNAVAILABLE, UNWANTED,
@@ -22,23 +23,52 @@ pub fn place(scope: &Scope<'_>) -> Result<Layout, PlanError> {
         let_old_brokers_receive(scope, &mut layout);
     }
 
+    optimise(scope, &mut layout);
+    // No partition returns to a cordoned broker, so this ends.
+    while unpin_after_cordon(scope, &mut layout) {
+        optimise(scope, &mut layout);
+    }
+    Ok(layout)
+}
+
+fn optimise(scope: &Scope<'_>, layout: &mut Layout) {
     let is_for_racks = scope.request.strategy == Strategy::Racks;
     let copy_penalty = if is_for_racks { UNWANTED } else { CHANGE };
     match scope.request.measure {
         BalanceMeasure::Count => {
             layout.copy_penalty = copy_penalty;
-            chains::minimise_penalty(&mut layout);
-            disks::break_ties(&mut layout);
+            chains::minimise_penalty(layout);
+            disks::break_ties(layout);
         }
         BalanceMeasure::Bytes => {
             // Uneven counts justify no copy. They only spread the copies that are needed anyway.
             layout.copy_penalty = UNWANTED;
-            chains::minimise_penalty(&mut layout);
+            chains::minimise_penalty(layout);
             layout.copy_penalty = copy_penalty;
-            disks::balance(&mut layout);
+            disks::balance(layout);
         }
     }
-    Ok(layout)
+}
+
+/// Lets the other replicas of a partition move, once it has left its cordoned broker. Returns false if there are none.
+fn unpin_after_cordon(scope: &Scope<'_>, layout: &mut Layout) -> bool {
+    let is_cordoned = |broker: BrokerIndex| scope.is_cordoned(scope.broker_ids[broker]);
+    let mut has_unpinned = false;
+    for (partition, placement) in scope.partitions.iter().zip(&mut layout.placements) {
+        if !placement.former_holders().any(is_cordoned) {
+            continue;
+        }
+
+        let list = replica_list(scope, &partition.state.replicas, placement);
+        let is_free = |broker: &mut BrokerIndex| may_move(scope, partition, &list, scope.broker_ids[*broker]);
+        let freed: Vec<BrokerIndex> = placement.pinned.extract_if(.., is_free).collect();
+        if !freed.is_empty() {
+            placement.homes.retain(|(home, _)| !is_cordoned(*home));
+            placement.homes.extend(freed.into_iter().map(|broker| (broker, 0)));
+            has_unpinned = true;
+        }
+    }
+    has_unpinned
 }
 
 /// Lets the other brokers get copies too, because an even result can need that. By count, they only exchange replicas.
@@ -57,12 +87,12 @@ fn let_old_brokers_receive(scope: &Scope<'_>, layout: &mut Layout) {
 
 fn broker_load(scope: &Scope<'_>, id: NodeId) -> BrokerLoad {
     let broker = &scope.cluster.brokers[&id];
-    let takes_share = broker.is_usable && !scope.request.strategy.drains(id);
+    let takes_share = broker.is_usable && !scope.request.strategy.drains(id) && !scope.is_excluded(id);
+    let is_selected = scope.request.targets.is_empty() || scope.request.targets.contains(&id);
     let is_target = match &scope.request.strategy {
-        Strategy::Drain { to, .. } => to.is_empty() || to.contains(&id),
         Strategy::Add(new) => new.contains(&id),
         Strategy::Racks => broker.rack.is_some(),
-        Strategy::Rebalance | Strategy::SetReplicationFactor(_) => true,
+        Strategy::Drain { .. } | Strategy::Rebalance | Strategy::SetReplicationFactor(_) => true,
         Strategy::Leaders => false,
     };
 
@@ -72,7 +102,7 @@ fn broker_load(scope: &Scope<'_>, id: NodeId) -> BrokerLoad {
     BrokerLoad {
         rack,
         takes_share,
-        is_receiver: is_target && takes_share && !broker.is_cordoned,
+        is_receiver: is_selected && is_target && takes_share && !broker.is_cordoned,
         room: broker.room_bytes.map(i128::from),
         ..BrokerLoad::default()
     }
@@ -100,7 +130,7 @@ fn placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>) -> Placement {
         let preference = if position == 0 { -PREFERENCE } else { 0 };
         if is_shrinking {
             placement.homes.push((broker, preference + penalty_of_keeping(scope, partition, id)));
-        } else if may_move(scope, partition, id) {
+        } else if may_move(scope, partition, replicas, id) {
             placement.homes.push((broker, preference));
         } else {
             placement.pinned.push(broker);
@@ -113,17 +143,20 @@ fn placement(scope: &Scope<'_>, partition: &ScopedPartition<'_>) -> Placement {
 }
 
 /// Returns true if a replica that could stay may move to another broker.
-fn may_move(scope: &Scope<'_>, partition: &ScopedPartition<'_>, id: NodeId) -> bool {
+fn may_move(scope: &Scope<'_>, partition: &ScopedPartition<'_>, replicas: &[NodeId], id: NodeId) -> bool {
     if !partition.is_selected {
         return false;
     }
-    let mut others = partition.state.replicas.iter().filter(|other| **other != id);
+    let mut others = replicas.iter().filter(|other| **other != id);
     match scope.request.strategy {
         Strategy::Drain { .. } | Strategy::SetReplicationFactor(_) | Strategy::Leaders => false,
         Strategy::Racks => true,
         // A broker that is down may only be restarting. Kafka rejects a new list that keeps a cordoned broker.
         Strategy::Add(_) | Strategy::Rebalance => {
-            partition.is_online && scope.is_usable(id) && !others.any(|other| scope.is_cordoned(*other))
+            partition.is_online
+                && scope.is_usable(id)
+                && !scope.is_excluded(id)
+                && !others.any(|other| scope.is_cordoned(*other))
         }
     }
 }
@@ -140,6 +173,13 @@ fn penalty_of_keeping(scope: &Scope<'_>, partition: &ScopedPartition<'_>, id: No
     if scope.is_cordoned(id) {
         penalty += UNWANTED;
     }
+
+    // If only excluded followers remained, one of them would lead.
+    let replicas = &partition.state.replicas;
+    let excluded_followers = replicas.iter().filter(|other| !scope.may_lead(replicas, **other));
+    if !scope.may_lead(replicas, id) && excluded_followers.count() >= scope.wanted_replicas(partition) {
+        penalty += 2 * UNWANTED;
+    }
     penalty
 }
 
@@ -153,18 +193,28 @@ fn add_missing_replicas(scope: &Scope<'_>, layout: &mut Layout) -> Result<(), Pl
     }
     missing.sort_unstable();
 
-    for (_, index) in missing {
-        let Some(broker) = best_receiver(scope, layout, index) else {
-            let partition = &scope.partitions[index];
-            return Err(PlanError::TooFew {
-                partition: partition.name.clone(),
-                wanted: scope.wanted_replicas(partition),
-                usable: layout.placements[index].holders.len(),
-            });
-        };
-        layout.assign(index, broker);
+    let mut blocked = Vec::new();
+    for &(_, index) in &missing {
+        match best_receiver(scope, layout, index) {
+            Some(broker) => layout.assign(index, broker),
+            None => blocked.push(index),
+        }
     }
-    Ok(())
+    let Some(&first) = blocked.first() else { return Ok(()) };
+
+    let topic = |index: usize| &*scope.partitions[index].name.topic;
+    let mut blocking_topics: BTreeSet<String> =
+        blocked.iter().map(|index| topic(*index).to_owned()).collect();
+    if missing.iter().all(|(_, index)| blocking_topics.contains(topic(*index))) {
+        blocking_topics.clear();
+    }
+    let partition = &scope.partitions[first];
+    Err(PlanError::TooFew {
+        partition: partition.name.clone(),
+        wanted: scope.wanted_replicas(partition),
+        usable: layout.placements[first].holders.len(),
+        blocking_topics,
+    })
 }
 
 /// Returns the best broker for one more replica. It lacks the room only if all do.

@@ -45,7 +45,7 @@ impl<'a> Scope<'a> {
             if partitions.last().is_some_and(|previous| previous.name.topic != name.topic) {
                 topic += 1;
             }
-            let is_selected = request.topics.as_ref().is_none_or(|topics| topics.contains(&*name.topic));
+            let is_selected = request.selects(&name.topic);
             let is_online = state.isr.iter().any(|id| !dead.contains(id));
             partitions.push(ScopedPartition { name, state, topic, is_selected, is_online });
         }
@@ -62,6 +62,15 @@ impl<'a> Scope<'a> {
 
     pub fn is_cordoned(&self, id: NodeId) -> bool {
         self.cordoned.contains(&id)
+    }
+
+    pub fn is_excluded(&self, id: NodeId) -> bool {
+        self.request.exclusions.brokers.contains(&id)
+    }
+
+    /// Returns true if the broker may be the preferred leader of a partition that had these replicas.
+    pub fn may_lead(&self, before: &[NodeId], id: NodeId) -> bool {
+        !self.is_excluded(id) || before.first() == Some(&id)
     }
 
     /// Returns the number of replicas that a partition has after the plan.

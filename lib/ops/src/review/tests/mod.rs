@@ -1,5 +1,6 @@
 //! Tests of the review on states that are written by hand.
 
+mod disk_space;
 mod partitions;
 
 use std::collections::BTreeSet;

@@ -6,10 +6,11 @@ use kr_client::admin::{
 };
 use kr_client::undo::QuotaBefore;
 use kr_health::Fact;
-use kr_health::nodes::Settings;
+use kr_health::nodes::{Setting, Settings};
 use kr_health::partition::ReplicaRow;
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::{ClusterProfile, MetadataStore};
+use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::{of, refusal, warnings};
@@ -455,4 +456,52 @@ fn move_beside_a_dead_replica_ends_only_in_some_releases() {
             "{release}"
         );
     }
+}
+
+#[test]
+fn replica_that_a_replaced_move_still_copies_is_not_blamed_on_the_network() {
+    let state = moving(cluster(&[1, 2], &[1, 2], 1), &[1, 4]);
+
+    let review = of(&state, [moved(&[1, 4], &[3, 4], LARGE)]);
+
+    assert_eq!(warnings(&review), ["1 partition already being reassigned: see `kr reassign status`"]);
+}
+
+#[test]
+fn resumed_move_that_has_replaced_another_is_not_out_of_date() {
+    let state = moving(moving(cluster(&[1, 2], &[1, 2], 1), &[1, 3]), &[1, 4]);
+    let Change::MoveReplicas(mut step) = moved(&[1, 2, 3], &[1, 4], LARGE) else { unreachable!() };
+    step.requested.insert(
+        partition(),
+        RequestedReplicas { planned_from: Some(nodes(&[1, 3])), ..nodes(&[1, 4]).into() },
+    );
+
+    assert!(of(&state, [Change::MoveReplicas(step)]).refusals.is_empty());
+}
+
+fn own_setting(value: &str) -> Setting {
+    Setting { value: value.to_owned(), is_own: true }
+}
+
+#[test]
+fn existing_throttle_is_named_if_it_covers_a_move() {
+    for (list, is_named) in [("0:4", true), ("1:4", false)] {
+        let mut state = cluster(&[1, 2], &[1, 2], 1);
+        state.facts.nodes.throttled.insert("t".to_owned(), list.to_owned());
+        state.facts.nodes.configs.insert(NodeId(4), [(RATES[1].to_owned(), own_setting("1048576"))].into());
+
+        let text = warnings(&of(&state, [moved(&[1, 2], &[1, 4], LARGE)])).concat();
+
+        assert_eq!(text.contains("copying takes at least 5s"), is_named, "{text}");
+    }
+}
+
+#[test]
+fn cancellation_of_a_stalled_move_does_not_warn_of_its_throttle() {
+    let mut state = moving(cluster(&[1, 2], &[1, 2], 1), &[1, 9]);
+    state.facts.topic_configs.get_mut("t").unwrap().insert(REPLICAS[1].to_owned(), own_setting("0:9"));
+
+    let review = of(&state, [Change::CancelMoves((*state.facts.under_way).clone())]);
+
+    assert!(warnings(&review).is_empty(), "{:?}", warnings(&review));
 }

@@ -11,7 +11,7 @@ use super::*;
 const MAX_ASSIGNMENTS: usize = 8_000;
 
 /// Generates 3 to 6 brokers, in unequal racks or in none, of which one may be dead. Replication factors are mixed.
-fn any_cluster(max_partitions: usize) -> impl Generator<Value = PlanCluster> {
+pub fn any_cluster(max_partitions: usize) -> impl Generator<Value = PlanCluster> {
     (3..=6i32, 0..=3usize, prop_oneof![Just(1), Just(3), Just(100)], 0..=2i32).prop_flat_map(
         move |(brokers, racks, topics, empty)| {
             let replicas = subsequence(Vec::from_iter(1..=(brokers - empty).max(3)), 1..=3).prop_shuffle();
@@ -36,7 +36,7 @@ fn any_cluster(max_partitions: usize) -> impl Generator<Value = PlanCluster> {
     )
 }
 
-fn strategies(cluster: &PlanCluster) -> Vec<Strategy> {
+pub fn strategies(cluster: &PlanCluster) -> Vec<Strategy> {
     let last = cluster.brokers.len() as i32;
     let resized = (1..=3).map(SetReplicationFactor);
     [Rebalance, Racks, Leaders, Add(set(&[last])), Add(set(&[last - 1, last])), drain(&[1]), drain(&[1, 2])]
@@ -169,6 +169,32 @@ proptest! {
     }
 
     #[test]
+    fn no_assignment_is_better_without_the_excluded_broker(cluster in any_cluster(6), excluded in 2..=3i32) {
+        let before = replica_lists(&cluster);
+        let topics = topic_names(&cluster);
+        let racks = rack_names(&cluster);
+        let score = |assignment: &[&[NodeId]]| {
+            let shared: usize = assignment.iter().map(|replicas| pairs_in_a_rack(&racks, replicas)).sum();
+            (shared, squares(&topics, assignment))
+        };
+
+        for strategy in [Rebalance, drain(&[1]), SetReplicationFactor(3)] {
+            let mut choices = Vec::new();
+            for old in &before {
+                let mut sets = allowed_sets(&cluster, &strategy, old);
+                sets.retain(|new| new.contains(&NodeId(excluded)) == old.contains(&NodeId(excluded)));
+                choices.push(sets);
+            }
+
+            let planned = plan(&cluster, &selection::excluding(strategy, &[excluded], &[]));
+            prop_assert_eq!(planned.is_err(), choices.iter().any(Vec::is_empty));
+            if let (Ok(planned), Some(best)) = (planned, lowest(&choices, score)) {
+                prop_assert_eq!(score(&replica_lists(&executed(&cluster, &planned.moves))), best);
+            }
+        }
+    }
+
+    #[test]
     fn no_order_has_better_leaders(cluster in any_cluster(8)) {
         let before = replica_lists(&cluster);
         let topics = topic_names(&cluster);
@@ -193,7 +219,7 @@ proptest! {
         let racks = rack_names(&cluster);
         for strategy in strategies(&cluster) {
             let measure = if is_by_bytes { BalanceMeasure::Bytes } else { BalanceMeasure::Count };
-            let request = PlanRequest { strategy, measure, topics: has_topics.then(|| ["t0".to_owned()].into()), max_bytes: None };
+            let request = PlanRequest { measure, topics: has_topics.then(|| ["t0".to_owned()].into()), ..strategy.into() };
             let Ok(planned) = plan(&cluster, &request) else { continue };
 
             for Move { partition, from, to, .. } in &planned.moves {

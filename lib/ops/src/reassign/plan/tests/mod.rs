@@ -1,6 +1,7 @@
 //! Examples of each strategy, goal and caveat.
 
 mod exhaustive;
+mod selection;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +20,7 @@ fn set(ids: &[i32]) -> BTreeSet<NodeId> {
 }
 
 fn drain(ids: &[i32]) -> Strategy {
-    Drain { from: set(ids), to: BTreeSet::new() }
+    Drain { from: set(ids) }
 }
 
 fn by_bytes(strategy: Strategy) -> PlanRequest {
@@ -30,8 +31,11 @@ fn moves(cluster: &PlanCluster, request: impl Into<PlanRequest>) -> Vec<Move> {
     plan(cluster, &request.into()).unwrap().moves
 }
 
+/// Returns the caveats without the one about empty brokers, which most examples have.
 fn caveats(cluster: &PlanCluster, request: impl Into<PlanRequest>) -> Vec<Caveat> {
-    plan(cluster, &request.into()).unwrap().caveats
+    let mut caveats = plan(cluster, &request.into()).unwrap().caveats;
+    caveats.retain(|caveat| !matches!(caveat, Caveat::FillsEmpty(_)));
+    caveats
 }
 
 /// Returns the cluster after the moves.
@@ -372,10 +376,11 @@ fn no_new_list_keeps_a_cordoned_broker() {
     let mut cluster = grown_cluster(|_| 100);
     broker(&mut cluster, 1).is_cordoned = true;
 
-    let moves = moves(&cluster, Rebalance);
+    let planned = moves(&cluster, Rebalance);
 
-    assert_eq!(moves.len(), 24);
-    assert!(moves.iter().all(|one| !one.to.contains(&NodeId(1))));
+    assert_eq!(moves(&executed(&cluster, &planned), Rebalance), []);
+    assert_eq!(planned.len(), 24);
+    assert!(planned.iter().all(|one| !one.to.contains(&NodeId(1))));
 }
 
 /// The last change of leader pays only after another chain has relieved its taker.

@@ -1,0 +1,233 @@
+//! Restores the earlier value of each throttle that no running move needs. Whatever cannot be read stays as it is.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::Client;
+use kr_client::admin::ConfigTarget;
+use kr_text::causes::with_causes;
+
+use super::requests::{self, NewValues};
+use super::saved::SavedValue;
+use super::{Needs, ThrottleKey, ThrottleStore};
+use crate::config::edit::Edits;
+use crate::config::key_change::KeyChange;
+use crate::error::{Kind, OpsError};
+use crate::observer::{Event, Observer, warn_each};
+use crate::reassign::active_throttles::find_throttles;
+use crate::report::Failure;
+
+/// Unneeded throttles to remove besides those that `kr` has set on this machine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Leftovers {
+    /// No others.
+    None,
+    /// Those of these brokers and topics.
+    Among(BTreeSet<ConfigTarget>),
+    /// Those of the whole cluster.
+    All,
+}
+
+/// Changes that end the unneeded throttles, with the throttles that stay.
+#[derive(Debug, Default)]
+pub struct Restoration {
+    values: NewValues,
+    /// Saved configs that no move needs, each with its value after the restoration.
+    unneeded: NewValues,
+    /// Resources that keep a throttle of `kr` for a running move.
+    needed: BTreeSet<ConfigTarget>,
+    /// Brokers that keep a throttle of `kr` because they are down.
+    down: BTreeSet<ConfigTarget>,
+    /// Resources that keep a throttle from before a reassignment.
+    standing: BTreeSet<ConfigTarget>,
+    /// Resources that could not be read.
+    pub failures: Vec<Failure>,
+}
+
+impl Restoration {
+    /// Compares the saved throttles with the cluster and its running moves.
+    pub async fn read(
+        client: &Client,
+        store: &ThrottleStore,
+        leftovers: &Leftovers,
+    ) -> Result<Self, OpsError> {
+        let mut restoration = Self::default();
+        if store.changed().next().is_some() {
+            restoration.add_saved(client, store).await?;
+        }
+        if *leftovers != Leftovers::None {
+            restoration.add_leftovers(client, store, leftovers).await?;
+        }
+        Ok(restoration)
+    }
+
+    async fn add_saved(&mut self, client: &Client, store: &ThrottleStore) -> Result<(), OpsError> {
+        requests::wait_for_brokers(client).await;
+        let changed = store.changed().map(|(key, _)| key);
+        let (down, keys): (Vec<_>, Vec<_>) =
+            changed.partition(|(target, _)| requests::is_down(client, target));
+        let present = requests::read(client, requests::targets(keys.iter().copied())).await;
+        let needs = Needs::read(client, &keys).await?;
+
+        for key in keys.into_iter().filter(|(target, _)| !present.unread.contains_key(target)) {
+            let now = present.get(key);
+            if now.is_some() && needs.contains(key) {
+                self.needed.insert(key.0.clone());
+                continue;
+            }
+
+            let restored = store.values[key].without_own(now);
+            if restored.as_deref() != now {
+                self.values.insert(key.clone(), restored.clone());
+            }
+            self.unneeded.insert(key.clone(), restored);
+        }
+        self.down = requests::targets(down.into_iter());
+        self.failures.extend(present.unread.into_values());
+        Ok(())
+    }
+
+    async fn add_leftovers(
+        &mut self,
+        client: &Client,
+        store: &ThrottleStore,
+        leftovers: &Leftovers,
+    ) -> Result<(), OpsError> {
+        let among = if let Leftovers::Among(targets) = leftovers { Some(targets) } else { None };
+        let (found, mut failures) = find_throttles(client, among).await?;
+        failures.retain(|new| self.failures.iter().all(|known| known.target != new.target));
+        self.failures.extend(failures);
+
+        for throttle in found.into_iter().filter(|throttle| throttle.is_stale) {
+            let key = (throttle.target, throttle.key);
+            let standing = store.values.get(&key).and_then(SavedValue::standing);
+            if standing == Some(&throttle.value) {
+                self.standing.insert(key.0);
+            } else {
+                self.values.insert(key, standing.map(str::to_owned));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the edits of the configs.
+    pub fn edits(&self) -> Edits {
+        requests::edits(&self.values)
+    }
+
+    /// Says which throttles stay, and why.
+    pub fn explain(&self, observer: &mut dyn Observer) {
+        if !self.needed.is_empty() {
+            observer.note(format!(
+                "running moves keep the throttle of {}; afterwards, see `kr throttle list`",
+                names(&self.needed)
+            ));
+        }
+        for broker in &self.down {
+            observer.note(format!(
+                "{broker} is down and keeps its throttle; if it returns, run `kr throttle clear --stale`"
+            ));
+        }
+        if !self.standing.is_empty() {
+            observer.note(format!(
+                "kept the throttle of {}, which was set before a reassignment; `kr throttle clear --all` removes it too",
+                names(&self.standing)
+            ));
+        }
+    }
+}
+
+/// Restores the unneeded throttles of `kr`. A failure is only a warning, because a later command can try again.
+pub(crate) async fn restore(client: &Client, store: &mut ThrottleStore, observer: &mut dyn Observer) {
+    let reasons = match try_restore(client, store, observer).await {
+        Ok(failures) => failures.into_iter().map(|failure| failure.message).collect(),
+        Err(error) => vec![with_causes(&error)],
+    };
+    if !reasons.is_empty() {
+        warn_each(observer, reasons.iter().map(|reason| format!("a throttle may remain: {reason}")));
+        observer
+            .notify(Event::Hint("restore the earlier values with `kr throttle clear --stale`".to_owned()));
+    }
+}
+
+async fn try_restore(
+    client: &Client,
+    store: &mut ThrottleStore,
+    observer: &mut dyn Observer,
+) -> Result<Vec<Failure>, OpsError> {
+    let _lock = store.lock().await?;
+    let mut restoration = Restoration::read(client, store, &Leftovers::None).await?;
+    let failed: BTreeMap<_, _> = requests::write(client, &restoration.values).await;
+    restoration.unneeded.retain(|(target, _), _| !failed.contains_key(target));
+
+    let restored =
+        requests::targets(restoration.values.keys().filter(|(target, _)| !failed.contains_key(target)));
+    if !restored.is_empty() {
+        observer.note(format!("ended the throttle of {}", names(&restored)));
+    }
+    restoration.explain(observer);
+    let foreign = restoration
+        .unneeded
+        .iter()
+        .filter(|(key, value)| value.is_some() && value.as_deref() != store.values[*key].standing());
+    let foreign = requests::targets(foreign.map(|(key, _)| key));
+    if !foreign.is_empty() {
+        observer.warn(format!(
+            "someone else has set the throttle of {}, so it stays; `kr throttle clear --stale` ends it",
+            names(&foreign)
+        ));
+    }
+
+    forget(store, &restoration.unneeded)?;
+    Ok(restoration.failures.into_iter().chain(failed.into_values()).collect())
+}
+
+/// Fails if a move has started that needs one of these configs. The caller holds the lock of the store.
+pub(crate) async fn check_still_unneeded(client: &Client, changes: &[KeyChange]) -> Result<(), OpsError> {
+    let keys: Vec<ThrottleKey> =
+        changes.iter().map(|change| (change.target.clone(), change.key.clone())).collect();
+    let needs = Needs::read(client, &Vec::from_iter(&keys)).await?;
+    let Some((target, _)) = keys.iter().find(|key| needs.contains(key)) else { return Ok(()) };
+
+    let message = format!("changed no throttle: a move may now need that of {target}");
+    Err(OpsError::new(Kind::Refused, message).hint("see `kr reassign status`, and run the command again"))
+}
+
+/// Updates the store after these configs were changed by request. The caller holds its lock.
+pub(crate) fn forget_restored<'a>(
+    store: &mut ThrottleStore,
+    changes: impl Iterator<Item = &'a KeyChange>,
+) -> Result<(), OpsError> {
+    let mut values = NewValues::new();
+    for change in changes {
+        let key = (change.target.clone(), change.key.clone());
+        let Some(saved) = store.values.get(&key) else { continue };
+        // Any other value adjusts the throttle of a move, which must still be restored.
+        if !saved.is_changed() || change.own_after.is_none() || change.own_after == saved.original {
+            values.insert(key, change.own_after.clone());
+        }
+    }
+    forget(store, &values)
+}
+
+/// Records that these present values contain no change of `kr`.
+fn forget(store: &mut ThrottleStore, values: &NewValues) -> Result<(), OpsError> {
+    for (key, value) in values {
+        let Some(saved) = store.values.get_mut(key) else { continue };
+        if value.is_none() || !saved.is_changed() {
+            saved.original.clone_from(value);
+        }
+        saved.written.clear();
+    }
+    store.save()
+}
+
+/// Names a few resources, and counts the others.
+fn names(targets: &BTreeSet<ConfigTarget>) -> String {
+    const NAMED_MAX: usize = 4;
+
+    let named = targets.iter().take(NAMED_MAX).map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    match targets.len().saturating_sub(NAMED_MAX) {
+        0 => named,
+        more => format!("{named} and {more} more"),
+    }
+}
