@@ -40,15 +40,24 @@ impl From<CliError> for ScriptError {
     }
 }
 
-#[derive(Deserialize)]
-struct Document {
-    items: serde_json::Value,
-    errors: Vec<DocumentError>,
+impl From<kr_client::Error> for ScriptError {
+    fn from(error: kr_client::Error) -> Self {
+        Self::Unreported(error.into())
+    }
 }
 
+/// JSON output of a command of `kr`.
 #[derive(Deserialize)]
-struct DocumentError {
-    message: String,
+pub(super) struct Document<T> {
+    pub(super) items: Vec<T>,
+    pub(super) errors: Vec<DocumentError>,
+}
+
+/// Failure that a command has already printed.
+#[derive(Deserialize)]
+pub(super) struct DocumentError {
+    pub(super) target: String,
+    pub(super) message: String,
 }
 
 /// Options and environment of a running script.
@@ -154,8 +163,8 @@ impl Call {
 
     /// Runs a command of `kr`, and returns its items instead of printing them.
     pub(super) async fn items<T: DeserializeOwned>(&mut self, words: &[&str]) -> Result<Vec<T>, ScriptError> {
-        let items = self.document(words).await?.items;
-        serde_json::from_value(items).map_err(|error| unreadable(error).into())
+        let Document { items, errors } = self.document(words).await?;
+        errors.into_iter().next().map_or(Ok(items), |error| Err(ScriptError::Reported(error.message)))
     }
 
     /// Runs a command of `kr` that changes something, and prints only its warnings and errors.
@@ -192,7 +201,11 @@ impl Call {
         if self.consent.is_dry_run { Ok(()) } else { self.print_escaped(line) }
     }
 
-    async fn document(&mut self, words: &[&str]) -> Result<Document, ScriptError> {
+    /// Like [`Self::items`], but also returns the items of a command that has failed in part.
+    pub(super) async fn document<T: DeserializeOwned>(
+        &mut self,
+        words: &[&str],
+    ) -> Result<Document<T>, ScriptError> {
         let captured = CapturedOutput::default();
         let io = &mut self.context.io;
         let stdout = std::mem::replace(&mut io.stdout, Box::new(captured.clone()));
@@ -201,12 +214,14 @@ impl Call {
         let outcome = self.run(words).await;
         self.context.io.stdout = stdout;
         self.context.view.format = Format::default();
-        let document = serde_json::from_str::<Document>(&captured.text());
+        let document = serde_json::from_str::<Document<T>>(&captured.text());
         match (outcome, document) {
-            (Err(ScriptError::Reported(_)), Ok(mut document)) if !document.errors.is_empty() => {
-                Err(ScriptError::Reported(document.errors.remove(0).message))
+            (Err(ScriptError::Reported(_)), Ok(document)) if !document.errors.is_empty() => Ok(document),
+            (outcome, document) => {
+                outcome?;
+                // Errors that do not fail the command do not fail the script.
+                Ok(Document { errors: Vec::new(), ..document.map_err(unreadable)? })
             }
-            (outcome, document) => outcome.and_then(|()| Ok(document.map_err(unreadable)?)),
         }
     }
 

@@ -1,15 +1,19 @@
 //! `kafka-consumer-groups`: lists, describes and deletes groups, and resets their offsets.
 
+use std::collections::BTreeMap;
+
+use kr_client::admin::TopicPartition;
+use kr_wire::ids::PartitionId;
 use serde::Deserialize;
 
-use super::call::{Call, ScriptError, words};
+use super::call::{Call, ScriptError, joined, words};
 use super::cluster::active_brokers;
 use super::options::ScriptOptions;
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= list describe delete reset-offsets group= all-groups \
     offsets members state? topic= all-topics to-earliest to-latest to-current to-offset= to-datetime= by-duration= shift-by= \
-    from-file= dry-run execute yes y";
+    from-file= timeout= verbose dry-run execute yes y";
 
 /// Title of a column with its minimum width. The last column is not padded if that is 0.
 type Column = (&'static str, usize);
@@ -18,6 +22,7 @@ const GROUP: Column = ("GROUP", 15);
 const TOPIC: Column = ("TOPIC", 15);
 const PARTITION: Column = ("PARTITION", 10);
 const MEMBER: Column = ("CONSUMER-ID", 15);
+const STATE: Column = ("STATE", 20);
 const HOST: Column = ("HOST", 15);
 
 #[derive(Deserialize)]
@@ -68,6 +73,7 @@ struct ResetOffset {
 
 /// Runs `kafka-consumer-groups`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
+    call.context.global.timeout = call.options.millis("timeout")?.or(call.context.global.timeout);
     match call.options.action("list describe delete reset-offsets")? {
         "list" => list(call).await,
         "describe" => describe(call).await,
@@ -80,22 +86,46 @@ fn cell(value: Option<impl ToString>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
-fn print_table<const N: usize>(
-    call: &mut Call,
-    columns: [Column; N],
-    mut rows: Vec<[String; N]>,
-) -> Result<(), ScriptError> {
-    let width = |at: usize| match columns[at].1 {
-        0 => 0,
-        least => rows.iter().map(|row| row[at].chars().count()).fold(least, usize::max),
-    };
-    let widths: [usize; N] = std::array::from_fn(width);
-    rows.insert(0, columns.map(|(title, _)| title.to_owned()));
-    rows.iter().try_for_each(|row| {
-        let cells: Vec<String> =
-            row.iter().zip(widths).map(|(text, width)| format!("{text:width$}")).collect();
-        call.print_escaped(&cells.join(" "))
-    })
+/// Table in the layout of Kafka's tool.
+struct ScriptTable {
+    columns: Vec<Column>,
+    rows: Vec<Vec<String>>,
+}
+
+impl ScriptTable {
+    fn new<const N: usize>(columns: [Column; N], rows: impl IntoIterator<Item = [String; N]>) -> Self {
+        Self { columns: columns.into(), rows: rows.into_iter().map(Vec::from).collect() }
+    }
+
+    /// Inserts columns after another one. `cells` has an element for each row.
+    fn insert_after<const N: usize>(
+        &mut self,
+        previous: Column,
+        columns: [Column; N],
+        cells: impl IntoIterator<Item = [String; N]>,
+    ) {
+        let index = self.columns.iter().position(|column| *column == previous).map_or(0, |index| index + 1);
+        self.columns.splice(index..index, columns);
+        for (row, cells) in self.rows.iter_mut().zip(cells) {
+            row.splice(index..index, cells);
+        }
+    }
+
+    fn print(self, call: &mut Call) -> Result<(), ScriptError> {
+        let Self { columns, mut rows } = self;
+        let width = |index: usize| match columns[index].1 {
+            0 => 0,
+            least => rows.iter().map(|row| row[index].chars().count()).fold(least, usize::max),
+        };
+        let widths: Vec<usize> = (0..columns.len()).map(width).collect();
+
+        rows.insert(0, columns.iter().map(|(title, _)| (*title).to_owned()).collect());
+        rows.iter().try_for_each(|row| {
+            let cells: Vec<String> =
+                row.iter().zip(&widths).map(|(text, &width)| format!("{text:width$}")).collect();
+            call.print_escaped(&cells.join(" "))
+        })
+    }
 }
 
 async fn consumer_groups(call: &mut Call, filter: &[&str]) -> Result<Vec<ListedGroup>, ScriptError> {
@@ -129,15 +159,13 @@ async fn list(call: &mut Call) -> Result<(), ScriptError> {
     if states.is_none() {
         return groups.iter().try_for_each(|listed| call.print_escaped(&listed.group));
     }
-    print_table(
-        call,
-        [("GROUP", 25), ("STATE", 20)],
-        groups.into_iter().map(|listed| [listed.group, cell(listed.state)]).collect(),
-    )
+    let rows = groups.into_iter().map(|listed| [listed.group, cell(listed.state)]);
+    ScriptTable::new([("GROUP", 25), STATE], rows).print(call)
 }
 
 async fn describe(call: &mut Call) -> Result<(), ScriptError> {
     let section = call.options.action("offsets members state").unwrap_or("offsets");
+    let is_verbose = call.options.flag("verbose");
     for name in selected(call).await? {
         for group in call.items::<DescribedGroup>(&["group", "describe", "--", &name]).await? {
             if group.members.is_empty() {
@@ -146,16 +174,18 @@ async fn describe(call: &mut Call) -> Result<(), ScriptError> {
             }
             call.print("")?;
             match section {
-                "members" => print_members(call, group)?,
-                "state" => print_state(call, group).await?,
-                _ => print_offsets(call, group)?,
+                "members" => print_members(call, group, is_verbose).await?,
+                "state" => print_state(call, group, is_verbose).await?,
+                _ => print_offsets(call, group, is_verbose).await?,
             }
         }
     }
     Ok(())
 }
 
-fn print_offsets(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptError> {
+async fn print_offsets(call: &mut Call, group: DescribedGroup, is_verbose: bool) -> Result<(), ScriptError> {
+    let name = |row: &DescribedOffset| TopicPartition::new(row.topic.as_str(), PartitionId(row.partition));
+    let names: Vec<_> = group.offsets.iter().map(name).collect();
     let row = |row: DescribedOffset| {
         let lag = row.end.zip(row.committed).map(|(end, committed)| end.saturating_sub(committed));
         let [committed, end, lag] = [row.committed, row.end, lag].map(cell);
@@ -164,10 +194,18 @@ fn print_offsets(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptErr
     };
     let [committed, end, lag] = ["CURRENT-OFFSET", "LOG-END-OFFSET", "LAG"].map(|title| (title, 15));
     let columns = [GROUP, TOPIC, PARTITION, committed, end, lag, MEMBER, HOST, ("CLIENT-ID", 0)];
-    print_table(call, columns, group.offsets.into_iter().map(row).collect())
+    let mut table = ScriptTable::new(columns, group.offsets.into_iter().map(row));
+
+    if is_verbose {
+        let offsets = call.context.client().await?.committed_offsets(&group.group).await?;
+        let epochs = names.iter().map(|name| Some(offsets.get(name)?.leader_epoch?.0));
+        table.insert_after(PARTITION, [("LEADER-EPOCH", 15)], epochs.map(|epoch| [cell(epoch)]));
+    }
+    table.print(call)
 }
 
-fn print_members(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptError> {
+async fn print_members(call: &mut Call, group: DescribedGroup, is_verbose: bool) -> Result<(), ScriptError> {
+    let ids: Vec<String> = group.members.iter().map(|member| member.member_id.clone()).collect();
     let row = |member: DescribedMember| {
         [
             group.group.clone(),
@@ -177,24 +215,67 @@ fn print_members(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptErr
             member.partitions.len().to_string(),
         ]
     };
-    print_table(
-        call,
-        [GROUP, MEMBER, HOST, ("CLIENT-ID", 15), ("#PARTITIONS", 16)],
-        group.members.into_iter().map(row).collect(),
-    )
+    // A blank follows this column even if it is the last one.
+    let count = ("#PARTITIONS", if is_verbose { 15 } else { 16 });
+    let columns = [GROUP, MEMBER, HOST, ("CLIENT-ID", 15), count];
+    let mut table = ScriptTable::new(columns, group.members.into_iter().map(row));
+
+    if is_verbose {
+        let details = call.context.client().await?.describe_group(&group.group).await?;
+        let cells = ids.iter().map(|id| {
+            let member = details.members.iter().find(|member| member.id == *id).cloned().unwrap_or_default();
+            [
+                cell(member.epoch),
+                assignment_cell(member.assignment),
+                cell(details.assignment_epoch),
+                assignment_cell(member.target),
+            ]
+        });
+        let columns = [
+            ("CURRENT-EPOCH", 15),
+            ("CURRENT-ASSIGNMENT", 20),
+            ("TARGET-EPOCH", 15),
+            ("TARGET-ASSIGNMENT", 20),
+        ];
+        table.insert_after(count, columns, cells);
+    }
+    table.print(call)
 }
 
-async fn print_state(call: &mut Call, group: DescribedGroup) -> Result<(), ScriptError> {
+/// Formats partitions as `a:0,1;b:0`.
+fn assignment_cell(partitions: Option<Vec<TopicPartition>>) -> String {
+    let mut partitions = partitions.unwrap_or_default();
+    partitions.sort();
+    let mut by_topic: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+    for name in &partitions {
+        by_topic.entry(&name.topic).or_default().push(name.partition.0);
+    }
+
+    let topics: Vec<_> =
+        by_topic.iter().map(|(topic, numbers)| format!("{topic}:{}", joined(numbers))).collect();
+    cell((!topics.is_empty()).then(|| topics.join(";")))
+}
+
+async fn print_state(call: &mut Call, group: DescribedGroup, is_verbose: bool) -> Result<(), ScriptError> {
     let coordinator =
         active_brokers(call).await?.into_iter().find(|broker| Some(broker.id) == group.coordinator);
     let coordinator = coordinator.map(|broker| format!("{}  ({})", cell(broker.address), broker.id));
-    let row =
-        [group.group, cell(coordinator), cell(group.assignor), group.state, group.members.len().to_string()];
-    print_table(
-        call,
-        [GROUP, ("COORDINATOR (ID)", 25), ("ASSIGNMENT-STRATEGY", 20), ("STATE", 20), ("#MEMBERS", 0)],
-        vec![row],
-    )
+    let row = [
+        group.group.clone(),
+        cell(coordinator),
+        cell(group.assignor),
+        group.state,
+        group.members.len().to_string(),
+    ];
+    let columns = [GROUP, ("COORDINATOR (ID)", 25), ("ASSIGNMENT-STRATEGY", 20), STATE, ("#MEMBERS", 0)];
+    let mut table = ScriptTable::new(columns, [row]);
+
+    if is_verbose {
+        let details = call.context.client().await?.describe_group(&group.group).await?;
+        let epochs = [details.epoch, details.assignment_epoch].map(cell);
+        table.insert_after(STATE, [("GROUP-EPOCH", 15), ("TARGET-ASSIGNMENT-EPOCH", 25)], [epochs]);
+    }
+    table.print(call)
 }
 
 async fn delete(call: &mut Call) -> Result<(), ScriptError> {
@@ -267,5 +348,5 @@ async fn reset(call: &mut Call) -> Result<(), ScriptError> {
     }
     call.print("")?;
     let row = |row: ResetOffset| [row.group, row.topic, row.partition.to_string(), cell(row.new)];
-    print_table(call, [GROUP, TOPIC, PARTITION, ("NEW-OFFSET", 0)], offsets.into_iter().map(row).collect())
+    ScriptTable::new([GROUP, TOPIC, PARTITION, ("NEW-OFFSET", 0)], offsets.into_iter().map(row)).print(call)
 }

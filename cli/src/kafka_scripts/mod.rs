@@ -10,11 +10,13 @@ mod cluster;
 mod configs;
 mod consent;
 mod consumer;
+mod election;
 mod groups;
 mod invocation;
 mod offsets;
 mod options;
 mod producer;
+mod reassign;
 mod storage;
 mod topics;
 mod users;
@@ -76,13 +78,17 @@ const SCRIPTS: [Script; 28] = [
     replaced("kafka-features", "feature"),
     supported("kafka-get-offsets", "offset list", offsets::OPTIONS, |call| Box::pin(offsets::run(call))),
     replaced("kafka-groups", "group"),
-    replaced("kafka-leader-election", "partition leaders"),
+    supported("kafka-leader-election", "partition leaders", election::OPTIONS, |call| {
+        Box::pin(election::run(call))
+    }),
     replaced("kafka-log-dirs", "logdir"),
     supported("kafka-metadata-quorum", "quorum", cluster::QUORUM_OPTIONS, |call| {
         Box::pin(cluster::quorum(call))
     }),
     replaced("kafka-producer-perf-test", "perf"),
-    replaced("kafka-reassign-partitions", "reassign"),
+    supported("kafka-reassign-partitions", "reassign", reassign::OPTIONS, |call| {
+        Box::pin(reassign::run(call))
+    }),
     replaced("kafka-replica-verification", "partition verify"),
     replaced("kafka-share-groups", "group"),
     supported("kafka-storage", "dev up", storage::OPTIONS, |call| Box::pin(storage::run(call))),

@@ -1,19 +1,43 @@
 //! `kafka-get-offsets`: prints an offset of each partition.
 
+use std::collections::BTreeMap;
+use std::ops::Range;
+
 use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};
 use super::topics::matching;
 use crate::error::CliError;
 
-pub(super) const OPTIONS: &str =
-    "bootstrap-server= broker-list= command-config= topic= partitions= time= exclude-internal-topics";
+pub(super) const OPTIONS: &str = "bootstrap-server= broker-list= command-config= topic= partitions= topic-partitions= time= exclude-internal-topics";
 
 #[derive(Deserialize)]
 struct ListedOffset {
     topic: String,
     partition: i32,
     offset: Option<i64>,
+}
+
+const ALL_PARTITIONS: Range<i32> = 0..i32::MAX;
+
+/// Partitions of the topics that match a pattern.
+struct PartitionRule {
+    pattern: Option<String>,
+    numbers: Range<i32>,
+}
+
+impl PartitionRule {
+    /// Parses `TOPIC:NUMBER` or `TOPIC:START-END`, in which each part is optional. The end is exclusive.
+    fn parse(text: &str) -> Option<Self> {
+        let (pattern, numbers) = text.split_once(':').unwrap_or((text, ""));
+        let bound = |text: &str, default| if text.is_empty() { Some(default) } else { text.parse().ok() };
+        let numbers = match numbers.split_once('-') {
+            Some((start, end)) => bound(start, ALL_PARTITIONS.start)?..bound(end, ALL_PARTITIONS.end)?,
+            None if numbers.is_empty() => ALL_PARTITIONS,
+            None => numbers.parse().ok().map(|number: i32| number..number.saturating_add(1))?,
+        };
+        Some(Self { pattern: (!pattern.is_empty()).then(|| pattern.to_owned()), numbers })
+    }
 }
 
 /// Runs `kafka-get-offsets`.
@@ -33,17 +57,41 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     };
     let partitions = options.translated("partitions", "partition");
     let pattern = options.value("topic")?;
+    let rules = match options.value("topic-partitions")? {
+        None => vec![PartitionRule { pattern, numbers: ALL_PARTITIONS }],
+        Some(_) if pattern.is_some() || !partitions.is_empty() => {
+            return Err(CliError::usage("--topic-partitions excludes --topic and --partitions").into());
+        }
+        Some(list) => {
+            let rules: Option<Vec<_>> = list.split_terminator(',').map(PartitionRule::parse).collect();
+            rules.ok_or_else(|| options.missing("a list such as a:0,b:1-3 after --topic-partitions"))?
+        }
+    };
     let has_internal = !options.flag("exclude-internal-topics");
 
     call.connect().await?;
-    let topics = matching(call, pattern.as_deref(), has_internal).await?;
+    let mut selected: BTreeMap<String, Vec<Range<i32>>> = BTreeMap::new();
+    for rule in rules {
+        for topic in matching(call, rule.pattern.as_deref(), has_internal).await? {
+            selected.entry(topic).or_default().push(rule.numbers.clone());
+        }
+    }
+    let topics: Vec<String> = selected.keys().cloned().collect();
     if topics.is_empty() {
         return Err(CliError::failed("no topic matches").into());
     }
 
     let line =
         [&["offset", "list", "--at", &position], &words(&partitions)[..], &["--"], &words(&topics)].concat();
-    for ListedOffset { topic, partition, offset } in call.items(&line).await? {
+    let mut offsets: Vec<ListedOffset> = call.items(&line).await?;
+    offsets.retain(|row| {
+        selected.get(&row.topic).into_iter().flatten().any(|numbers| numbers.contains(&row.partition))
+    });
+    if offsets.is_empty() {
+        return Err(CliError::failed("no partition matches").into());
+    }
+
+    for ListedOffset { topic, partition, offset } in offsets {
         if let Some(offset) = offset {
             call.print_escaped(&format!("{topic}:{partition}:{offset}"))?;
         }

@@ -3,6 +3,7 @@
 //! A script takes the options that it uses. Those that are left are an error, so that none is ignored.
 
 use std::ffi::OsString;
+use std::time::Duration;
 
 use kr_records::console::Properties;
 
@@ -113,6 +114,13 @@ impl ScriptOptions {
     pub(super) fn number(&mut self, name: &str) -> Result<Option<i64>, CliError> {
         let invalid = |_| CliError::usage(format!("{} needs a whole number", spelled(name)));
         self.value(name)?.map(|text| text.trim().parse().map_err(invalid)).transpose()
+    }
+
+    /// Takes an option whose value is a number of milliseconds.
+    pub(super) fn millis(&mut self, name: &str) -> Result<Option<Duration>, CliError> {
+        let negative = |_| CliError::usage(format!("{} must not be negative", spelled(name)));
+        let millis = self.number(name)?.map(u64::try_from).transpose().map_err(negative)?;
+        Ok(millis.map(Duration::from_millis))
     }
 
     /// Takes the values `KEY=VALUE` with this key from the options with these names, and returns the last one.

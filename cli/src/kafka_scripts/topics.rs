@@ -2,7 +2,11 @@
 //!
 //! As in Kafka, `--topic` is a regular expression except with `--create`.
 
+use kr_client::admin::{Reassignment, TopicPartition};
+use kr_health::{MinIsr, Replication};
 use kr_text::causes::with_causes;
+use kr_text::list::comma_separated;
+use kr_wire::ids::{NodeId, PartitionId};
 use serde::Deserialize;
 
 use super::call::{Call, ScriptError, joined, words};
@@ -40,6 +44,22 @@ struct DescribedPartition {
     isr: Vec<i32>,
     eligible_leader_replicas: Option<Vec<i32>>,
     last_known_eligible: Option<Vec<i32>>,
+    target_replicas: Option<Vec<i32>>,
+    #[serde(skip)]
+    reassignment: Option<Reassignment>,
+}
+
+impl DescribedPartition {
+    fn matches(&self, filters: &[PartitionFilter], min_isr: MinIsr) -> bool {
+        let nodes = |ids: &[i32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
+        let replication = Replication {
+            leader: self.leader.map(NodeId),
+            replicas: &nodes(&self.replicas),
+            isr: &nodes(&self.isr),
+            adding: self.reassignment.as_ref().map_or(&[], |moving| &moving.adding),
+        };
+        filters.iter().any(|filter| filter(replication, min_isr))
+    }
 }
 
 #[derive(Deserialize)]
@@ -55,15 +75,13 @@ struct BrokerConfig {
 }
 
 /// Condition for a partition, given the `min.insync.replicas` of its topic.
-type PartitionFilter = fn(&DescribedPartition, usize) -> bool;
+type PartitionFilter = fn(Replication<'_>, MinIsr) -> bool;
 
 const FILTERS: [(&str, PartitionFilter); 4] = [
-    ("under-replicated-partitions", |partition, _| partition.isr.len() < partition.replicas.len()),
+    ("under-replicated-partitions", |partition, _| partition.is_under_replicated()),
     ("unavailable-partitions", |partition, _| partition.leader.is_none()),
-    ("under-min-isr-partitions", |partition, min_isr| {
-        partition.leader.is_none() || partition.isr.len() < min_isr
-    }),
-    ("at-min-isr-partitions", |partition, min_isr| partition.isr.len() == min_isr),
+    ("under-min-isr-partitions", |partition, min_isr| partition.is_under_min(Some(min_isr)) == Some(true)),
+    ("at-min-isr-partitions", |partition, min_isr| partition.is_at_min(Some(min_isr)) == Some(true)),
 ];
 
 /// Runs `kafka-topics`.
@@ -160,11 +178,44 @@ async fn describe(call: &mut Call) -> Result<(), ScriptError> {
         return Ok(());
     }
     let line = [&["topic", "describe", "--all-configs", "--"], &words(&names)[..]].concat();
-    let topics: Vec<DescribedTopic> = call.items(&line).await?;
+    let mut topics: Vec<DescribedTopic> = call.items(&line).await?;
+    add_reassignments(call, &mut topics).await?;
     topics
         .iter()
         .flat_map(|topic| description(topic, &filters, only_overrides))
         .try_for_each(|line| call.print(&line))
+}
+
+/// Asks the cluster directly, because `kr topic describe` does not tell which replicas are being added.
+async fn add_reassignments(call: &mut Call, topics: &mut [DescribedTopic]) -> Result<(), CliError> {
+    if topics.iter().flat_map(|topic| &topic.partitions).all(|partition| partition.target_replicas.is_none())
+    {
+        return Ok(());
+    }
+
+    let mut under_way = call.context.client().await?.list_reassignments(None).await?;
+    for topic in topics {
+        for partition in &mut topic.partitions {
+            let Some(target) = &partition.target_replicas else { continue };
+            let name = TopicPartition::new(topic.name.as_str(), PartitionId(partition.partition));
+            // A move that has just ended was adding those of its targets that were not in sync.
+            let ended = || Reassignment {
+                replicas: partition.replicas.iter().copied().map(NodeId).collect(),
+                adding: nodes_except(target, &partition.isr),
+                removing: nodes_except(&partition.replicas, target),
+            };
+            partition.reassignment = Some(under_way.remove(&name).unwrap_or_else(ended));
+        }
+        // Kafka's tool shows the replication factor from before the move.
+        if let Some(moving) = topic.partitions.first().and_then(|first| first.reassignment.as_ref()) {
+            topic.replication_factor = moving.origin().len();
+        }
+    }
+    Ok(())
+}
+
+fn nodes_except(ids: &[i32], excluded: &[i32]) -> Vec<NodeId> {
+    ids.iter().copied().filter(|id| !excluded.contains(id)).map(NodeId).collect()
 }
 
 /// Returns the lines that `--describe` prints for a topic: its summary and its partitions.
@@ -194,9 +245,11 @@ fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrid
         lines.push(summary);
     }
     let min_isr = topic.configs.iter().flatten().find(|config| config.name == "min.insync.replicas");
-    let min_isr = min_isr.and_then(|config| config.value.as_ref()?.parse().ok()).unwrap_or(1);
+    let configured = min_isr.and_then(|config| config.value.as_ref()?.parse().ok()).unwrap_or(1);
+    // Kafka's tool compares with the configured minimum, even if a partition has fewer replicas.
+    let min_isr = MinIsr { configured, is_capped: false };
     for partition in partitions {
-        if filters.is_empty() || filters.iter().any(|filter| filter(partition, min_isr)) {
+        if filters.is_empty() || partition.matches(filters, min_isr) {
             lines.push(partition_line(name, partition));
         }
     }
@@ -205,8 +258,15 @@ fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrid
 
 fn partition_line(topic: &str, partition: &DescribedPartition) -> String {
     let joined_if_known = |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
+    let moving = partition.reassignment.as_ref().map_or_else(String::new, |moving| {
+        format!(
+            "\tAdding Replicas: {}\tRemoving Replicas: {}",
+            comma_separated(&moving.adding),
+            comma_separated(&moving.removing)
+        )
+    });
     format!(
-        "\tTopic: {topic}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}\tElr: {}\tLastKnownElr: {}",
+        "\tTopic: {topic}\tPartition: {}\tLeader: {}\tReplicas: {}\tIsr: {}{moving}\tElr: {}\tLastKnownElr: {}",
         partition.partition,
         partition.leader.map_or_else(|| "none".to_owned(), |id| id.to_string()),
         joined(&partition.replicas),

@@ -13,8 +13,12 @@ struct Scripts {
 
 impl Scripts {
     fn start(options: &str) -> Self {
+        Self::start_nodes(1, options)
+    }
+
+    fn start_nodes(nodes: usize, options: &str) -> Self {
         let user = User::new();
-        let up = user.item(&words(&format!("dev up -d -n1 --port 0 {options}")));
+        let up = user.item(&words(&format!("dev up -d -n{nodes} --port 0 {options}")));
         Self { bootstrap: up["bootstrap_servers"].as_str().expect("an address").to_owned(), user }
     }
 
@@ -33,6 +37,17 @@ impl Scripts {
         let output = self.run(line, "");
         assert!(output.status.success(), "{line}: {output:?}");
         text(&output.stdout)
+    }
+
+    /// Writes a plan for partition 0 of the topic `t`, and returns the start of a line that uses it.
+    fn reassign_to(&self, replicas: &str) -> String {
+        let file = self.user.home.path().join(format!("to-{replicas}.json"));
+        let plan = format!(r#"{{"partitions":[{{"topic":"t","partition":0,"replicas":[{replicas}]}}]}}"#);
+        std::fs::write(&file, plan).expect("it is writable");
+        format!(
+            "kr kafka-reassign-partitions --bootstrap-server BROKER --reassignment-json-file {}",
+            file.display()
+        )
     }
 
     /// Returns both streams of a line that must have exit code 1.
@@ -256,4 +271,58 @@ fn reset_to_a_datetime_reads_utc_in_any_time_zone() {
 
     assert!(output.status.success(), "{output:?}");
     assert_eq!(scripts.done("kr offset export g"), "t,0,0\n");
+}
+
+#[test]
+fn throttled_move_is_not_under_replicated_and_its_cancellation_restores_the_earlier_rate() {
+    let scripts = Scripts::start_nodes(2, "--enforce-quotas");
+    scripts.done("kr topic create t --assign 1");
+    let records = format!("{}\n", "x".repeat(100_000)).repeat(50);
+    assert!(scripts.run("kr produce t -X compression.type=none", &records).status.success());
+    scripts
+        .done("kr kafka-configs --alter --broker 1 --add-config leader.replication.throttled.rate=70000000");
+    let configs = || scripts.done("kr kafka-configs --describe --entity-type brokers");
+    let before = configs();
+    let reassign = scripts.reassign_to("2");
+
+    assert!(
+        !scripts.done(&format!("{reassign} --execute --throttle 1000 --dry-run")).contains("Successfully")
+    );
+    assert!(
+        scripts.done(&format!("{reassign} --execute --throttle 1000")).ends_with("reassignment for t-0\n")
+    );
+    assert!(scripts.fails(&format!("{reassign} --execute")).0.contains("Use --additional"));
+    assert!(scripts.done(&format!("{reassign} --verify")).ends_with("t-0 is still in progress.\n\n"));
+    assert_eq!(scripts.done("kr kafka-topics --describe --under-replicated-partitions"), "");
+    assert!(
+        scripts.done("kr kafka-topics --describe").contains("\tAdding Replicas: 2\tRemoving Replicas: 1\t")
+    );
+
+    scripts.done(&format!("{reassign} --cancel --preserve-throttles"));
+    assert!(configs().contains("rate=1000 "));
+    assert!(scripts.done(&format!("{reassign} --verify")).contains("replica set is 1 rather than 2."));
+    assert_eq!(configs(), before);
+}
+
+#[test]
+fn new_preferred_leader_is_elected_unless_the_context_is_read_only() {
+    let scripts = Scripts::start_nodes(2, "");
+    scripts.done("kr topic create t --assign 1:2");
+    scripts.done("kr context add prod -b BROKER --read-only");
+    let execute = |replicas| {
+        format!("{} --execute --disallow-replication-factor-change", scripts.reassign_to(replicas))
+    };
+    let elect = "kr kafka-leader-election --bootstrap-server BROKER --election-type preferred --topic t --partition 0";
+    let refusal = |line: &str| scripts.fails(&line.replacen("kr", "kr -c prod", 1)).1;
+
+    assert!(scripts.fails(&execute("2")).0.ends_with("t-0: The replication factor is changed from 2 to 1\n"));
+    assert!(refusal(&execute("2,1")).contains("read-only"));
+    scripts.done(&execute("2,1"));
+
+    assert!(refusal(elect).contains("read-only"));
+    assert_eq!(
+        scripts.done(elect),
+        "Successfully completed leader election (PREFERRED) for partitions t-0\n"
+    );
+    assert_eq!(scripts.done(elect), "Valid replica already elected for partitions t-0\n");
 }

@@ -1,5 +1,6 @@
 """`kr` under the names of Kafka's scripts prints and does what they do. Each side has its own cluster, and gets the same calls."""
 
+import json
 import pathlib
 import re
 import time
@@ -84,3 +85,123 @@ class Scripts(unittest.TestCase):
                     expected = state(theirs)
                     run(pasted, **options)
                     self.assertEqual(expected, state(ours))
+
+
+class Moves(unittest.TestCase):
+    """Runbooks for reassignments and elections. In a plan or an output, HOME stands for the directory of the cluster."""
+
+    maxDiff = None
+
+    def setUp(self) -> None:
+        options = ["--enforce-quotas", "--log-dirs", "2"]
+        self.theirs = self.enterContext(Cluster("moves", *options))
+        self.ours = self.enterContext(Cluster("moves", *options))
+        self.tools = self.enterContext(KafkaTools(NEWEST, self.theirs.home))
+        for cluster in self.theirs, self.ours:
+            cluster.admin("topic", "create", "big", "--assign", "1:2")
+            cluster.admin("topic", "create", "small", "--assign", "1:2,2:3")
+            cluster.admin("produce", "big", "-X", "compression.type=none", stdin=(b"x" * 100_000 + b"\n") * 120)
+
+    def write(self, content: object) -> None:
+        for cluster in self.theirs, self.ours:
+            (cluster.home / "plan.json").write_text(json.dumps(content).replace("HOME", str(cluster.home)))
+
+    def plan(self, topic: str, *replicas: list[int], **more: list[str]) -> None:
+        rows = [{"topic": topic, "partition": index, "replicas": brokers, **more} for index, brokers in enumerate(replicas)]
+        self.write({"version": 1, "partitions": rows})
+
+    def compare(self, line: str, mask: str = r"TopicId: \S+|Configs: .*") -> str:
+        """Runs a line on both sides, compares the exit code, the output outside `mask` and the throttles, and returns our output."""
+
+        def words(cluster: Cluster) -> list[str]:
+            return [*line.replace("FILE", str(cluster.home / "plan.json")).split(), "--bootstrap-server", cluster.bootstrap]
+
+        def throttles(cluster: Cluster) -> list[str]:
+            listed = cluster.admin("throttle", "list", "--columns", "kind,name,config,value")
+            return sorted(re.split(r"[\s,]+", listed.stdout.decode()))
+
+        expected = self.tools.call(*words(self.theirs), check=False)
+        done = run([KR, *words(self.ours)], env=self.ours.env, check=False)
+        output = done.stdout.decode().replace(str(self.ours.home), "HOME")
+        with self.subTest(line):
+            self.assertEqual(expected.status, str(done.returncode), done.stderr)
+            self.assertEqual(re.sub(mask, "", expected.out.replace(str(self.theirs.home), "HOME")), re.sub(mask, "", output))
+            self.assertEqual(throttles(self.theirs), throttles(self.ours))
+        return output
+
+    def reassign(self, options: str, **mask: str) -> str:
+        return self.compare(f"kafka-reassign-partitions --reassignment-json-file FILE {options}", **mask)
+
+    def wait_for_moves(self) -> None:
+        def is_moving(cluster: Cluster) -> bool:
+            verify = ["--verify", "--preserve-throttles", "--reassignment-json-file", cluster.home / "plan.json"]
+            return b"in progress" in cluster.kr("-b", cluster.bootstrap, "kafka-reassign-partitions", *verify).stdout
+
+        until("the moves have ended", lambda: not any(map(is_moving, [self.theirs, self.ours])))
+
+    def test_runbooks_have_kafkas_output_exit_code_and_throttles(self) -> None:
+        self.move_between_directories()
+        self.cancel_and_complete()
+        self.elect()
+        self.reject_plans()
+        self.generate()
+
+    def move_between_directories(self) -> None:
+        self.plan("big", [1, 2])
+        rollback = json.loads(self.reassign("--execute").splitlines()[2])
+        current = rollback["partitions"][0]["log_dirs"][0]
+        listed = json.loads(self.ours.admin("logdir", "list", "-o", "json").stdout)["items"]
+        paths = {row["dir"].replace(str(self.ours.home), "HOME") for row in listed if row["broker"] == 1}
+
+        self.plan("big", [1, 2], log_dirs=[*(paths - {current}), "any"])
+        throttled = "--execute --replica-alter-log-dirs-throttle 1000 --timeout 30000"
+        for options in "--verify", throttled, "--verify", "--cancel", "--execute":
+            self.reassign(options)
+        self.wait_for_moves()
+        self.reassign("--verify")
+
+    def cancel_and_complete(self) -> None:
+        self.plan("big", [1, 3])
+        for options in "--cancel", "--execute --throttle 1000", "--execute", "--verify":
+            self.reassign(options)
+        self.assertIn("adding: 3", self.compare("kafka-reassign-partitions --list"))
+        self.compare("kafka-topics --describe --topic big")
+        self.compare("kafka-topics --describe --under-replicated-partitions")
+        for options in "--cancel --preserve-throttles", "--verify --preserve-throttles", "--verify":
+            self.reassign(options)
+
+        self.plan("big", [1, 2, 3])
+        self.reassign("--execute --throttle 1000")
+        self.compare("kafka-topics --describe --topic big")
+        for options in "--cancel", "--execute --throttle 1000", "--execute --additional --throttle 900000000":
+            self.reassign(options)
+        self.wait_for_moves()
+        self.assertIn("is completed", self.reassign("--verify"))
+        self.compare("kafka-reassign-partitions --list")
+
+    def elect(self) -> None:
+        self.plan("small", [2, 1], [3, 2])
+        self.reassign("--execute")
+        partition = "--topic small --partition"
+        for selection in f"{partition} 0", "--path-to-json-file FILE", "--all-topic-partitions", f"{partition} 9":
+            self.compare(f"kafka-leader-election --election-type preferred {selection}", mask=r"(?<=small-9: ).*")
+        self.plan("small", [1, 2])
+        self.reassign("--execute")
+        self.compare("kafka-leader-election --election-type PREFERRED --all-topic-partitions")
+        self.compare("kafka-leader-election --election-type unclean --topic small --partition 0")
+        self.compare("kafka-topics --describe --topic small")
+
+    def reject_plans(self) -> None:
+        self.plan("small", [1], [2, 3])
+        self.reassign("--execute --disallow-replication-factor-change", mask=r"(?<=small-0: ).*")
+        self.reassign("--verify")
+        for topic, replicas in ("small", [1, 9]), ("small", [1, 1]), ("absent", [1]):
+            self.plan(topic, replicas)
+            self.reassign("--execute", mask=r"(?s)(?<=Error: ).*")
+        self.reassign("--verify --preserve-throttles")
+
+    def generate(self) -> None:
+        self.write({"version": 1, "topics": [{"topic": "small"}]})
+        line = "kafka-reassign-partitions --generate --topics-to-move-json-file FILE --broker-list 1,3"
+        proposed = json.loads(self.compare(line, mask=r"\[1,3\]|\[3,1\]").splitlines()[-1])
+        self.assertEqual([[1, 3], [3, 1]], sorted(row["replicas"] for row in proposed["partitions"]))

@@ -48,8 +48,17 @@ const SCRIPTS: [(&str, &str); 29] = [
 ];
 
 /// Scripts whose lines are run, and never translated.
-const ONLY_RUN: [&str; 7] =
-    ["acls", "configs", "console-consumer", "console-producer", "consumer-groups", "get-offsets", "topics"];
+const ONLY_RUN: [&str; 9] = [
+    "acls",
+    "configs",
+    "console-consumer",
+    "console-producer",
+    "consumer-groups",
+    "get-offsets",
+    "leader-election",
+    "reassign-partitions",
+    "topics",
+];
 
 /// Flags with which these scripts select their action.
 const ACTIONS: [&str; 8] =
