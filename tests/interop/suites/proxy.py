@@ -29,6 +29,10 @@ class Proxy:
     async def on_request(self, request: bytes) -> None:
         """Runs before the broker gets a request."""
 
+    def rewrite_request(self, request: bytes) -> bytes:
+        """Returns the request that the broker gets."""
+        return request
+
     async def on_response(self, broker_port: int, request: bytes, response: bytes) -> bytes:
         """Returns the response that the client gets."""
         return response
@@ -67,7 +71,7 @@ class Proxy:
         async def pass_request(request: bytes) -> bytes:
             requests_by_correlation_id[request[4:8]] = request
             await self.on_request(request)
-            return request
+            return self.rewrite_request(request)
 
         async def pass_response(response: bytes) -> bytes:
             request = requests_by_correlation_id.pop(response[:4], b"")

@@ -1,0 +1,1 @@
+"""Generated runs of reassignment plans, and the independent client that judges them."""
