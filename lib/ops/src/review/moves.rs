@@ -9,6 +9,7 @@ use kr_kafka::rules::Rule;
 use kr_text::count::counted;
 use kr_text::duration::show_seconds;
 use kr_text::list::comma_separated;
+use kr_text::shell::operand;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
@@ -311,6 +312,10 @@ pub fn cancel(
         }
     }
     review.warn(orphans);
+    review.warn_by_topic(
+        under_way.iter().filter_map(|(name, moving)| extra_replicas(name, moving, state)).collect(),
+    );
+
     let effect = |(name, moving): (&TopicPartition, &Reassignment)| {
         format!("{name}: drops {}", comma_separated(&moving.adding))
     };
@@ -324,6 +329,29 @@ pub fn cancel(
             Risk::Lossy,
         )
     }
+}
+
+/// Warns if a cancellation keeps an unfinished replica of an earlier move, which a KRaft controller counts as an original one.
+fn extra_replicas(
+    name: &TopicPartition,
+    moving: &Reassignment,
+    state: &State,
+) -> Option<(TopicPartition, Warning)> {
+    let after = predict::partition(&state.facts, name)?;
+    let planned = moving.target().len();
+    if after.replicas.len() <= planned {
+        return None;
+    }
+
+    let unfinished =
+        after.replicas.iter().find(|id| predict::is_live(&state.facts, **id) && !after.isr.contains(id))?;
+    let text = format!(
+        "{name} keeps {} replicas, and broker {unfinished} goes on copying without the move's throttle; \
+         to return to {planned}, run `kr topic set-rf {} {planned}`",
+        after.replicas.len(),
+        operand(&name.topic)
+    );
+    Some((name.clone(), Warning::advice(text)))
 }
 
 pub fn between_directories(moves: &[DirectoryMove]) -> Step {

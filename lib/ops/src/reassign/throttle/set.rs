@@ -149,15 +149,20 @@ impl<'a> Throttler<'a> {
             if matches!(target, ConfigTarget::Topic(_)) {
                 values.insert(key.clone(), Some(add_to_list(now.unwrap_or_default(), wanted)));
             } else if is_shared && let Some(rate) = lower_rate(now, wanted) {
-                kept_rates.insert(target, rate);
+                kept_rates.insert(target, (rate, wanted));
             } else if !self.is_adjusted(key, now) {
                 values.insert(key.clone(), Some(wanted.clone()));
             }
         }
 
         if self.originals.is_none() {
-            for (broker, rate) in kept_rates {
-                observer.note(format!("{broker} keeps {}/s for another reassignment", human_bytes(rate)));
+            for (broker, (rate, wanted)) in kept_rates {
+                let (_, id) = broker.resource();
+                let pairs = RATES.map(|name| format!("{name}={wanted}")).join(" ");
+                observer.note(format!(
+                    "{broker} keeps {}/s for another reassignment; to speed up both, run `kr broker config set {id} {pairs}`",
+                    human_bytes(rate)
+                ));
             }
         }
         values.retain(|key, value| present.get(key) != value.as_deref());

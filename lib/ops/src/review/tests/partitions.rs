@@ -505,3 +505,14 @@ fn cancellation_of_a_stalled_move_does_not_warn_of_its_throttle() {
 
     assert!(warnings(&review).is_empty(), "{:?}", warnings(&review));
 }
+
+#[test]
+fn cancellation_warns_of_the_replica_that_a_replaced_move_has_left() {
+    let once = moving(cluster(&[1, 2], &[1, 2], 1), &[1, 3]);
+    let twice = moving(once.clone(), &[1, 4]);
+
+    for (state, warns) in [(once, false), (twice, true)] {
+        let text = warnings(&of(&state, [Change::CancelMoves((*state.facts.under_way).clone())])).concat();
+        assert_eq!(text.contains("`kr topic set-rf t 2`"), warns, "{text}");
+    }
+}
