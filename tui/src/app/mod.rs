@@ -87,7 +87,7 @@ pub enum ScreenSource {
 pub async fn run(options: AppOptions) -> io::Result<()> {
     let cluster = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
     let mut model = Model::new(Settings::default(), options.theme, cluster);
-    model.size = crossterm::terminal::size().unwrap_or((80, 24));
+    model.size = terminal::size().unwrap_or((80, 24));
     let (session, contexts, store) = match options.show {
         ScreenSource::Live { access, contexts, store } => {
             model.settings = access.settings.clone();
@@ -329,7 +329,7 @@ impl Core {
 
     fn resume_after_suspend(&mut self) -> Vec<Cmd> {
         self.renderer.order(RendererMessage::Enter);
-        let (columns, rows) = crossterm::terminal::size().unwrap_or(self.model.size);
+        let (columns, rows) = terminal::size().unwrap_or(self.model.size);
         self.take(Msg::Resize { columns, rows })
     }
 }

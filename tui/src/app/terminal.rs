@@ -80,6 +80,11 @@ pub fn leave() {
 /// Exit code of a Rust program that panicked.
 const PANICKED: i32 = 101;
 
+/// Returns the columns and rows of the terminal. A serial line or a new container reports zeros, which count as unknown.
+pub(super) fn size() -> Option<(u16, u16)> {
+    crossterm::terminal::size().ok().filter(|(columns, rows)| *columns > 0 && *rows > 0)
+}
+
 /// Installs a hook that restores the terminal before a panic message is printed, so that it is readable. It then ends
 /// the program, because without the panicked thread the screen would freeze.
 pub fn install_panic_hook() {
@@ -228,7 +233,7 @@ impl Screen {
             panic_if_wanted("renderer");
         }
         // The size may have changed since the model was last updated.
-        let size = crossterm::terminal::size().unwrap_or(model.size);
+        let size = size().unwrap_or(model.size);
         let writer = match self.writer.take().filter(|writer| writer.size == size) {
             Some(writer) => writer,
             None => FrameWriter::new(BufWriter::with_capacity(64 * 1024, io::stdout()), size)?,
