@@ -13,6 +13,9 @@ use crate::mutex::locked;
 use crate::options::{Address, Options};
 use crate::safety::Operation;
 
+/// Cluster id that Redpanda reports until it has chosen one.
+const PLACEHOLDER_ID: &str = "redpanda.initializing";
+
 /// Reads the current ids of the dev clusters on this machine, by name.
 pub type ReadDevIds = Arc<dyn Fn() -> BTreeMap<String, String> + Send + Sync>;
 
@@ -88,7 +91,10 @@ pub(crate) fn check(
 ) -> Result<(), Box<OtherCluster>> {
     let mut seen = locked(&options.cluster.seen);
     seen.others.remove(address);
-    let Some(found) = metadata.cluster_id.as_deref().filter(|id| !id.is_empty()) else { return Ok(()) };
+    let Some(found) = metadata.cluster_id.as_deref().filter(|id| !id.is_empty() && *id != PLACEHOLDER_ID)
+    else {
+        return Ok(());
+    };
     if seen.first.as_ref().is_some_and(|first| first.id == found) {
         return Ok(());
     }
@@ -183,3 +189,20 @@ impl fmt::Display for OtherCluster {
 }
 
 impl std::error::Error for OtherCluster {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn placeholder_of_a_starting_redpanda_is_no_cluster_id() {
+        let options = Options::unguarded();
+        let address = "broker:9092".parse().unwrap();
+
+        let passes = [PLACEHOLDER_ID, "redpanda.a", "redpanda.b"].map(|id| {
+            check(&options, &address, &MetadataResponse::default().with_cluster_id(Some(id.into()))).is_ok()
+        });
+
+        assert_eq!(passes, [true, true, false]);
+    }
+}

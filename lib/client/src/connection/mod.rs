@@ -82,6 +82,9 @@ const DRIP_AFTER: Duration = Duration::from_secs(1);
 /// broker that sends single bytes would block every call until its deadline.
 const DRIP_BYTES: u64 = 50;
 
+/// Age up to which the handshake of a connection shows that it works. Most commands end within this time.
+const JUST_OPENED: Duration = Duration::from_secs(3);
+
 /// Creates the frame of a request with the given header.
 pub type EncodeFrame<'a> = &'a (dyn Fn(&RequestHeader) -> Result<Frame, EncodeError> + Sync);
 
@@ -103,6 +106,7 @@ pub struct Connection {
     pub(crate) peer: OnceLock<NodeId>,
     /// Time at which the connection must be replaced, because the broker requires a new authentication.
     expires: Option<Instant>,
+    opened: Instant,
     reader: JoinHandle<()>,
 }
 
@@ -249,6 +253,7 @@ impl Connection {
             cluster_check: PendingCheck::default(),
             peer: OnceLock::new(),
             expires,
+            opened: Instant::now(),
             reader,
         }
     }
@@ -350,6 +355,10 @@ impl Connection {
 
             let encode = |header: &RequestHeader| Ok(message::frame_request(header, body.clone()));
             let dependency = Dependency::from_request(self.versions(), key, version, &body);
+            if dependency == Some(Dependency::ZooKeeper) {
+                self.check_alive(wait).await?;
+            }
+
             let answered = async {
                 let permit = self.permit(key, dependency, wait).await?;
                 self.exchange_with_permit(key, version, wait, &encode, permit).await
@@ -361,6 +370,16 @@ impl Connection {
                 answered => Ok(answered?.body),
             }
         })
+    }
+
+    /// Fails if a firewall or a proxy has dropped the connection in silence, which would look like an outage of ZooKeeper.
+    async fn check_alive(&self, wait: Duration) -> Result<(), Error> {
+        // Behind a request that can block, the check would prove nothing.
+        let may_be_blocked = self.shared.lock().has_permits();
+        if self.opened.elapsed() > JUST_OPENED && !may_be_blocked {
+            self.versions_now(wait).await?;
+        }
+        Ok(())
     }
 
     /// Waits for earlier requests with the same dependency that have timed out, instead of repeating them.

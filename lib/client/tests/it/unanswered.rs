@@ -151,3 +151,18 @@ async fn single_dropped_responses_do_not_add_up() {
         describe(&client, "orders").await.unwrap();
     }
 }
+
+#[tokio::test]
+async fn connection_that_was_dropped_in_silence_is_not_blamed_on_zookeeper() {
+    let cluster = zookeeper_cluster();
+    let client = connect(&cluster).await;
+    describe(&client, "orders").await.unwrap();
+    advance(Duration::from_secs(5)).await;
+
+    let (_sender, never) = watch::channel(false);
+    let mut once = Some(Reply::After(never, Box::new(Reply::Close)));
+    cluster.script(move |_, _| once.take());
+
+    describe(&client, "orders").await.unwrap();
+    assert_eq!(client.zookeeper_wait(&client.options().bootstrap[0]), None);
+}
