@@ -40,7 +40,6 @@ use tracing_subscriber::fmt::time::FormatTime;
 
 use commands::{Cli, Command};
 use config::Config;
-use context::denial::Rights;
 use context::program::{NestedRun, Program};
 use context::{Context, suggest};
 use declaration::Declaration;
@@ -157,9 +156,9 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 
 /// Runs a parsed command in its own runtime and reports its error, if any.
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
-    let (path, arguments) = args::innermost(matches);
+    let (path, _) = args::innermost(matches);
     if let Some(declaration) = Declaration::find(&path) {
-        context.rights = Rights(declaration.rights_with(arguments));
+        context.coverage = declaration.covers;
         // Early requests only help a command that runs once.
         if watch_option::interval(matches).is_none() {
             context.needs = declaration.client_needs();

@@ -41,7 +41,7 @@ struct TopicDeleteRow {
     partitions: usize,
     /// Upper bound of the record count: end offsets minus start offsets. Null if a partition cannot be queried.
     records: Option<i64>,
-    /// Bytes on disk of all replicas; null if the size of any replica is unknown.
+    /// Bytes on disk of all replicas; null if the size of any replica is unknown, or if records are only in tiered storage.
     replica_bytes: Option<u64>,
     /// The highest timestamp of its records, milliseconds since 1970; null when it is empty or not known.
     last_write_ms: Option<i64>,

@@ -3,7 +3,7 @@
 use crate::commands::prelude::*;
 use crate::syntax::completion_scripts::Shell;
 
-declare!("completion", selects: Nothing, needs: [], rights: []);
+declare!("completion", selects: Nothing, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

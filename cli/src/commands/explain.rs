@@ -11,11 +11,13 @@ use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
-use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::context::warnings::{
+    forget_expected_denials, hint_at_expected_denials, leave_denials_to_diagnosis,
+};
 use crate::output::diagnosis::{DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry};
 use crate::output::rows::cause::{self, CauseRow};
 
-declare!("explain", selects: Cluster, needs: [Quorum, Records], rights: []);
+declare!("explain", selects: Cluster, needs: [Quorum, Records]);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -61,18 +63,22 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let expectations = context.config.expectations.clone();
     let mut wanted = Wanted { expectations, connect: context.connect()?, ..Wanted::causes() };
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
-    let Reading { mut facts, gaps, excused } = Reading::of(&client, &wanted).await?;
-    if let Some(id) = &facts.connect.other_cluster {
+    let mut reading = Reading::of(&client, &wanted).await?;
+    if let Some(id) = &reading.facts.connect.other_cluster {
         context.warn(&format!(
             "warning: the Connect workers belong to Kafka cluster {id}, which is not the selected one"
         ));
     }
     if let Some(name) = &args.name {
-        watch_group(&client, name, &mut facts, context).await?;
+        watch_group(&client, name, &mut reading.facts, context).await?;
     }
     forget_expected_denials(&client, context);
 
-    let scope = Scope::of(args.name.as_deref(), &facts);
+    let scope = Scope::of(args.name.as_deref(), &reading.facts);
+    if scope.can_be_limited(&reading.facts) && reading.limit_to_own_topics(&client).await {
+        leave_denials_to_diagnosis(context);
+    }
+    let Reading { facts, gaps, excused } = reading;
     let (causes, ignored) = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
     if let Scope::UnknownName(name) = scope {
@@ -109,7 +115,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
     let condition = args.fail_on.or(ExitCondition::Alarm);
-    let exit = AlarmExit { alarms, condition, otherwise: exit, is_complete: exit == Exit::DONE };
+    let is_complete = exit == Exit::DONE && excused.not_visible.is_empty();
+    let exit = AlarmExit { alarms, condition, otherwise: exit, is_complete };
     if context.wants_answer() {
         return Ok(exit.code());
     }
@@ -132,6 +139,19 @@ impl<'a> Scope<'a> {
         let Some(name) = name else { return Self::Cluster };
         let subjects = subjects(facts, name);
         if subjects.is_empty() { Self::UnknownName(name) } else { Self::Objects(subjects) }
+    }
+
+    /// Returns true if a user with rights on its own topics and groups can get an answer.
+    fn can_be_limited(&self, facts: &Facts) -> bool {
+        match self {
+            Self::Cluster => true,
+            Self::Objects(subjects) => subjects.iter().all(|subject| match subject {
+                Subject::Node(_) => false,
+                Subject::Group(id) => !facts.unread_groups.contains(id),
+                _ => true,
+            }),
+            Self::UnknownName(_) => false,
+        }
     }
 
     fn describe(&self) -> String {

@@ -4,7 +4,7 @@ use crate::change::journal::selected_entries;
 use crate::commands::prelude::*;
 use crate::output::rows::journal::ChangeRow;
 
-declare!("journal", selects: Nothing, needs: [], rights: []);
+declare!("journal", selects: Nothing, needs: []);
 
 /// Arguments of `kr journal`.
 #[derive(Debug, Args)]

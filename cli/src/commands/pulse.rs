@@ -20,10 +20,12 @@ use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
-use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::context::warnings::{
+    forget_expected_denials, hint_at_expected_denials, leave_denials_to_diagnosis,
+};
 use crate::output::rows::cause::CauseRow;
 
-declare!("pulse", selects: Cluster, needs: [Quorum, Records], rights: []);
+declare!("pulse", selects: Cluster, needs: [Quorum, Records]);
 
 const EXAMPLES: &str = "Examples:
   kr pulse
@@ -182,15 +184,22 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
         ..Pulse::of(&cluster)
     }]);
 
-    forget_expected_denials(&context.client().await?, context);
+    let client = context.client().await?;
+    forget_expected_denials(&client, context);
+    let mut unexpected = &cluster.denied() - &context.config.expectations.denied;
+    if !unexpected.is_empty() && client.sees_only_own_topics().await {
+        leave_denials_to_diagnosis(context);
+        unexpected.clear();
+    }
     let exit = context.show_with_metrics(&report, || metrics::of(&report.items[0], &cluster))?;
-    hint_at_expected_denials(&(&cluster.denied() - &context.config.expectations.denied), context);
+    hint_at_expected_denials(&unexpected, context);
 
     let pulse = &report.items[0];
+    let may_miss_alarms = !unexpected.is_empty() || cluster.has_failed_reads();
     let result = AlarmExit {
         alarms: pulse.alarms.len(),
         condition: args.fail_on.or(ExitCondition::NotMet),
-        otherwise: exit,
+        otherwise: if args.fail_on.is_set() && may_miss_alarms { Exit::FAILED } else { exit },
         is_complete: pulse.unchecked.is_empty(),
     };
     Ok(result.finish(context))

@@ -24,7 +24,7 @@ use crate::commands::prelude::*;
 use crate::inputs::record_options::{filter, window};
 use crate::process::signals;
 
-declare!("resend", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic, WriteTopic]);
+declare!("resend", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -22,7 +22,7 @@ pub use args::TuiArgs;
 use contexts::ConfiguredContexts;
 use kr_text::zone;
 
-declare!("tui", selects: Cluster, needs: [], rights: []);
+declare!("tui", selects: Cluster, needs: []);
 
 /// Runs `kr tui` on a cluster or a recording. With `--export`, converts the recording instead, and needs no terminal.
 ///

@@ -30,7 +30,7 @@ use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
 
-declare!("watch", selects: Cluster, needs: [], rights: []);
+declare!("watch", selects: Cluster, needs: []);
 
 const HELP: &str = "Examples:
   kr watch

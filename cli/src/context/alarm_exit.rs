@@ -26,6 +26,11 @@ pub(crate) struct FailOnAlarmArgs {
 }
 
 impl FailOnAlarmArgs {
+    /// Returns true if the exit code 0 must mean that there is no alarm.
+    pub(crate) fn is_set(&self) -> bool {
+        self.fail_on.is_some()
+    }
+
     /// Returns the condition that the user has chosen, or else the default of the command.
     pub(crate) fn or(&self, default: ExitCondition) -> ExitCondition {
         if self.fail_on.is_some() { ExitCondition::Alarm } else { default }

@@ -1,4 +1,4 @@
-//! Last step before a message is shown: suggested commands get their target, and denials get all rights of the command.
+//! Last step before a message is shown: suggested commands get their target.
 
 use kr_ops::error::Kind;
 use kr_ops::report::Failure;
@@ -20,9 +20,8 @@ impl Context {
 
     /// Returns a message as it is shown.
     pub(super) fn shown_message(&self, message: &str) -> String {
-        let message = self.rights.in_denial(message);
         // Finding the target reads files, and most messages have no command.
-        if message.contains('`') { self.hint_target().in_text(&message) } else { message }
+        if message.contains('`') { self.hint_target().in_text(message) } else { message.to_owned() }
     }
 
     /// Returns a failure as a document shows it.

@@ -5,7 +5,6 @@ pub(crate) mod alarm_exit;
 pub(crate) mod cluster_identity;
 mod connect;
 mod connection_hints;
-pub(crate) mod denial;
 pub mod dev_clusters;
 mod events;
 mod late_broker;
@@ -44,7 +43,8 @@ use self::program::Program;
 use crate::args::GlobalArgs;
 use crate::config::controller_listener::ControllerListener;
 use crate::config::{Config, SecretResolver};
-use crate::context::denial::Rights;
+use crate::context::warnings::Notice;
+use crate::declaration::Coverage;
 use crate::error::{CliError, Exit};
 use crate::output::answer::Answer;
 use crate::output::escape::escape;
@@ -87,8 +87,8 @@ pub struct Context {
     pub(crate) dev_cluster: OnceLock<String>,
     /// Folder that a verb of `kr migrate` acts on.
     pub(crate) migration_folder: Option<std::path::PathBuf>,
-    /// Rights that the command needs.
-    pub(crate) rights: Rights,
+    /// Part of the cluster that the command is about.
+    pub(crate) coverage: Coverage,
     /// Connections and requests that the client starts early.
     pub(crate) needs: Needs,
     /// Progress of the running step of an operation.
@@ -120,8 +120,8 @@ pub struct Context {
     pub(crate) unanswered: UnansweredRequests,
     /// Clients of other clusters, by the name that the user gave.
     other_clients: Vec<(String, Client)>,
-    /// Gaps in the data that the command has read, each with true if the user was told.
-    incomplete: Vec<(Incomplete, bool)>,
+    /// Gaps in the data of the command, each with the message that is still due.
+    incomplete: Vec<(Incomplete, Notice)>,
 }
 
 impl Context {
@@ -149,7 +149,7 @@ impl Context {
             preview: None,
             dev_cluster: OnceLock::new(),
             migration_folder: None,
-            rights: Rights::default(),
+            coverage: Coverage::Cluster,
             needs: Needs::default(),
             step_progress: None,
             throttle_alarm: ThrottleAlarm::default(),
@@ -474,13 +474,20 @@ impl Context {
         }
     }
 
-    /// Prints a warning for each gap in the data that the command has read, unless it was printed before.
+    /// Prints the gaps in the data that the command has read, unless they were printed before.
     pub fn print_incomplete(&mut self) {
         self.collect_incomplete();
         let mut incomplete = std::mem::take(&mut self.incomplete);
-        for (gap, is_printed) in incomplete.iter_mut().filter(|(_, is_printed)| !is_printed) {
-            self.warn(&format!("warning: {}", gap.message));
-            *is_printed = true;
+        let mut subjects = Vec::new();
+        for (gap, notice) in &mut incomplete {
+            match std::mem::replace(notice, Notice::Silent) {
+                Notice::Warning => self.warn(&format!("warning: {}", gap.message)),
+                Notice::Note if !subjects.contains(&gap.subject) => subjects.push(gap.subject.clone()),
+                Notice::Note | Notice::Silent => {}
+            }
+        }
+        if !subjects.is_empty() {
+            self.note(&format!("note: limited to what this user can see: {}", subjects.join(", ")));
         }
         self.incomplete = incomplete;
     }
@@ -506,19 +513,21 @@ impl Context {
 
     /// Notes a gap in the result, to print it later.
     pub fn note_incomplete(&mut self, gap: Incomplete) {
-        self.incomplete.push((gap, false));
+        self.incomplete.push((gap, Notice::Warning));
     }
 
     /// Takes the gaps that the clients have noted, to print them later.
     pub(crate) fn collect_incomplete(&mut self) {
-        let own = self.client.iter().flat_map(Client::take_hidden).map(Incomplete::from);
-        let of_others = self.other_clients.iter().flat_map(|(name, client)| {
-            let gaps = client.take_hidden().into_iter().map(Incomplete::from);
-            gaps.map(move |gap| Incomplete { message: format!("{name}: {}", gap.message), ..gap })
-        });
-        for gap in own.chain(of_others) {
-            if self.incomplete.iter().all(|(known, _)| *known != gap) {
-                self.incomplete.push((gap, false));
+        let coverage = if self.wants_details() { Coverage::Cluster } else { self.coverage };
+        let own = self.client.iter().map(|client| (String::new(), client));
+        let others = self.other_clients.iter().map(|(name, client)| (format!("{name}: "), client));
+        for (label, client) in own.chain(others) {
+            for hidden in client.take_hidden() {
+                let notice = Notice::new(&hidden, coverage);
+                let gap = Incomplete { message: format!("{label}{hidden}"), ..hidden.into() };
+                if self.incomplete.iter().all(|(known, _)| *known != gap) {
+                    self.incomplete.push((gap, notice));
+                }
             }
         }
     }

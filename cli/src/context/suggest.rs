@@ -52,12 +52,12 @@ async fn proposals(unknown: &[ResourceName], context: &mut Context) -> Vec<Strin
 
     let mut topics = Vec::new();
     if unknown.iter().any(|name| matches!(name, ResourceName::Topic(_))) {
-        let listed = client.list_topics().await.unwrap_or_default();
+        let listed = client.visible_topics().await.unwrap_or_default();
         topics = listed.into_iter().map(|topic| topic.name).collect();
     }
     let mut groups = Vec::new();
     if unknown.iter().any(|name| matches!(name, ResourceName::Group(_))) {
-        let listed = client.list_groups().await.map(|(groups, _)| groups).unwrap_or_default();
+        let listed = client.visible_groups().await.map(|(groups, _)| groups).unwrap_or_default();
         groups = listed.into_iter().map(|group| group.id).collect();
     }
 

@@ -1,9 +1,9 @@
-//! Warnings about a listing that may be outdated or incomplete, because controllers or brokers do not respond.
+//! Warnings about a listing that may be outdated or incomplete, because nodes do not respond or the user lacks a right.
 
 use std::collections::BTreeSet;
 
 use kr_client::Client;
-use kr_client::admin::Nodes;
+use kr_client::admin::{Hidden, Listing, Nodes};
 use kr_health::Data;
 use kr_ops::cluster::unconfirmed::without_controller;
 use kr_ops::report::Failure;
@@ -11,7 +11,45 @@ use kr_text::list::comma_separated;
 use kr_text::shell::operand;
 
 use crate::context::Context;
+use crate::declaration::Coverage;
 use crate::output::Format;
+
+/// Message on stderr about a gap in the data.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Notice {
+    /// A warning with the cause.
+    Warning,
+    /// A mention in the note that all such gaps share.
+    Note,
+    /// None, or no further one.
+    Silent,
+}
+
+impl Notice {
+    pub(super) fn new(hidden: &Hidden, coverage: Coverage) -> Self {
+        match coverage {
+            Coverage::Visible if hidden.is_cluster_wide => Self::Note,
+            Coverage::Named if hidden.is_cluster_wide => Self::Silent,
+            _ => Self::Warning,
+        }
+    }
+}
+
+/// Drops the warnings about missing rights, for a diagnosis that says itself what the user cannot see. Documents keep the gaps.
+pub fn leave_denials_to_diagnosis(context: &mut Context) {
+    if context.wants_details() {
+        return;
+    }
+
+    context.coverage = Coverage::Named;
+    context.collect_incomplete();
+    for (gap, notice) in &mut context.incomplete {
+        // A hidden topic that one of the user's own groups reads still gets its warning.
+        if gap.needs.is_some() && gap.subject != Listing::CommittedOffsets.name() {
+            *notice = Notice::Silent;
+        }
+    }
+}
 
 /// Prints the reasons to doubt as warnings.
 pub fn warn_of(doubts: &[Failure], context: &mut Context) {
@@ -66,5 +104,7 @@ pub fn hint_at_expected_denials(denied: &BTreeSet<Data>, context: &mut Context) 
         Some(name) => format!("kr context edit {}", operand(name)),
         None => "kr context add NAME -b ADDRESS".to_owned(),
     };
-    context.note(&format!("hint: hosted services deny some requests to everyone; to accept that, run `{command} --expect-denied {names}`"));
+    context.note(&format!(
+        "hint: if this user is not meant to read that data, run `{command} --expect-denied {names}`"
+    ));
 }

@@ -1,10 +1,6 @@
 //! Declaration of a command. It is kept outside clap's tree, so that printing a hint does not have to build that tree.
 
-use clap::ArgMatches;
-use clap::parser::ValueSource;
 use kr_client::options::Needs;
-
-use super::right::Right;
 
 /// Thing that the options of a command select. A hint that suggests the command adds these options.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,12 +28,16 @@ pub enum Need {
     Records,
 }
 
-/// Right that a command needs always, or with certain options.
-#[derive(Debug)]
-pub struct NeededRight {
-    pub right: Right,
-    /// Ids of the options that must be given for the right to be needed.
-    pub options: &'static [&'static str],
+/// Part of the cluster that a command is about. It decides how stderr reports data that needs a right on the whole cluster.
+/// Documents always list such gaps, and `-v` always warns of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Coverage {
+    /// All of it. Each gap is a warning.
+    Cluster,
+    /// The part that the user can see. One note lists the gaps.
+    Visible,
+    /// The named objects. The result does not depend on such data, so nothing is printed.
+    Named,
 }
 
 /// Facts about a command, as `declare!` registers them.
@@ -47,32 +47,30 @@ pub struct Declaration {
     pub commands: &'static [&'static str],
     pub selects: Selects,
     pub needs: &'static [Need],
-    /// Rights that a denial names together, in the order of the requests. A command that sends only one kind of request
-    /// lists none. Rights that only make an answer complete are left to the warnings about it.
-    pub rights: &'static [NeededRight],
+    pub covers: Coverage,
 }
 
 inventory::collect!(Declaration);
 
 /// Registers the [`Declaration`] of a command, or of several that are separated by `|`.
 ///
-/// The values are variants of [`Selects`], [`Need`] and [`Right`]. `RIGHT if FIELD` applies only if that option is given.
+/// The values are variants of [`Selects`], [`Need`] and [`Coverage`]. The default of `covers` is `Cluster`.
 macro_rules! declare {
+    ($($command:literal)|+, selects: $selects:ident, needs: [$($need:ident),*]) => {
+        $crate::declaration::declare!($($command)|+, selects: $selects, needs: [$($need),*], covers: Cluster);
+    };
     (
         $($command:literal)|+,
         selects: $selects:ident,
         needs: [$($need:ident),*],
-        rights: [$($right:ident $(if $option:ident)?),*]
+        covers: $covers:ident
     ) => {
         ::inventory::submit! {
             $crate::declaration::Declaration {
                 commands: &[$($command),+],
                 selects: $crate::declaration::Selects::$selects,
                 needs: &[$($crate::declaration::Need::$need),*],
-                rights: &[$($crate::declaration::NeededRight {
-                    right: $crate::declaration::Right::$right,
-                    options: &[$(stringify!($option))?],
-                }),*],
+                covers: $crate::declaration::Coverage::$covers,
             }
         }
     };
@@ -100,18 +98,4 @@ impl Declaration {
             records,
         }
     }
-
-    /// Returns the rights for these arguments. A dry run has none, because it needs fewer than the change.
-    pub fn rights_with(&self, arguments: &ArgMatches) -> Vec<Right> {
-        if is_given(arguments, "dry_run") {
-            return Vec::new();
-        }
-
-        let applies = |needed: &&NeededRight| needed.options.iter().all(|id| is_given(arguments, id));
-        self.rights.iter().filter(applies).map(|needed| needed.right).collect()
-    }
-}
-
-fn is_given(arguments: &ArgMatches, id: &str) -> bool {
-    arguments.ids().any(|known| known == id) && arguments.value_source(id) == Some(ValueSource::CommandLine)
 }

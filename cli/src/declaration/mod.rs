@@ -1,7 +1,7 @@
-//! Facts that a command declares in its own file, for hints, denials, early requests, completion and pipes.
+//! Facts that a command declares in its own file, for hints, warnings, early requests, completion and pipes.
 //!
 //! ```text
-//! declare!("topic create", selects: Cluster, needs: [Brokers], rights: [DescribeTopic if like, CreateTopic]);
+//! declare!("topic create", selects: Cluster, needs: [Brokers], covers: Named);
 //!
 //! #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
 //! topic: String,
@@ -11,9 +11,7 @@
 
 mod argument;
 mod command;
-mod right;
 
 pub use argument::{Dash, Listing, Names, OwnProperties};
 pub(crate) use command::declare;
-pub use command::{Declaration, Need, NeededRight, Selects};
-pub use right::Right;
+pub use command::{Coverage, Declaration, Need, Selects};

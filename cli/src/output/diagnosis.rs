@@ -168,6 +168,9 @@ impl DiagnosisAnswer<'_> {
                 format!("Health unknown: some data for {object} could not be read"),
             );
         }
+        if !self.excused.not_visible.is_empty() {
+            return Answer::new(TextStyle::Plain, format!("No problems in the visible data for {object}"));
+        }
         match &self.cluster_size {
             Some(size) if self.not_checked().is_empty() => {
                 Answer::new(TextStyle::Good, format!("Healthy: {size}"))
@@ -186,6 +189,7 @@ impl DiagnosisAnswer<'_> {
             (&self.unread(), "could not be read, or only in part"),
             (&self.excused.not_offered, "not offered by this cluster"),
             (&self.excused.denied, "denied, as the context expects"),
+            (&self.excused.not_visible, "wholly or partly hidden from this user"),
         ];
 
         let mut parts = Vec::new();

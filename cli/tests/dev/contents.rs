@@ -43,11 +43,15 @@ fn only_topics_without_any_sign_of_use_are_unused() {
     run(&user, "group create billing -t read --to earliest");
 
     let output = user.kr(&words("topic list --unused 30d -o name"));
-    assert_eq!((output.status.code(), text(&output.stdout).as_str()), (Some(0), "emptied\nnever\nold\n"));
-    for note in ["offsets of a group: read", "at their start: table", "no readers without a group"] {
+    assert_eq!((output.status.code(), text(&output.stdout).as_str()), (Some(0), "never\nold\n"));
+    for note in [
+        "offsets of a group: read",
+        "at their start: table",
+        "deleted by now: emptied",
+        "no readers without a group",
+    ] {
         assert!(text(&output.stderr).contains(note), "{output:?}");
     }
-    // The producer of `emptied` still shows its write of 40 days ago.
     assert_eq!(run(&user, "topic list --unused 50d -o name"), "never\n");
 
     let read = user.item(&words("topic list read --usage"));
@@ -58,14 +62,17 @@ fn only_topics_without_any_sign_of_use_are_unused() {
 fn empty_topic_is_not_unused_if_it_is_compacted_or_may_have_been_written() {
     let user = start("-n 1");
     run(&user, "topic create offsets -C cleanup.policy=compact");
-    run(&user, "topic create expired idle -C retention.ms=7d");
+    run(&user, "topic create jobs partly idle -p 2 -C retention.ms=7d");
     run(&user, "topic create trimmed -C retention.ms=-1");
-    write(&user, "expired -T -6d -X enable.idempotence=false", "a\n");
+    for target in ["jobs", "partly -p 0 -T -6d", "partly -p 1"] {
+        write(&user, &format!("{target} -X enable.idempotence=false"), "a\n");
+    }
     write(&user, "trimmed", "a\n");
-    run(&user, "topic trim expired trimmed --to end --yes");
+    run(&user, "topic trim jobs trimmed --to end --yes");
+    run(&user, "topic trim partly -p 1 --to end --yes");
 
     assert_eq!(run(&user, "topic list --unused 30d -o name"), "idle\n");
-    assert_eq!(run(&user, "topic list --unused 5d -o name"), "expired\nidle\n");
+    assert_eq!(run(&user, "topic list --unused 5d -o name"), "idle\n");
 
     let review = user.kr(&words("topic delete trimmed --dry-run"));
     assert!(text(&review.stderr).contains("a producer wrote to topic"), "{review:?}");

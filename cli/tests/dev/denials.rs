@@ -1,4 +1,4 @@
-//! Denials on a secured dev cluster: the rights that one denial names are enough for the command.
+//! Denials on a secured dev cluster: each names one right that the user lacks.
 
 use std::io::Write as _;
 use std::process::{Output, Stdio};
@@ -46,14 +46,17 @@ broker config set 1 log.cleaner.threads=2 --yes
 client-metrics set latency --interval 9s --yes
 throttle list";
 
+/// Warning for a user who may describe a group, but not its topics. Kafka then omits the offsets without a denial.
+const HIDDEN_OFFSETS: &str = "committed offsets and lag may be missing";
+
 /// Starts a cluster, and returns the client file of `alice`, who has no ACLs.
-fn start(user: &User, options: &str) -> String {
+pub(super) fn start(user: &User, options: &str) -> String {
     let ready = user.item(&words(&format!("dev up -d --port 0 --secure plain {options}")));
     format!("{}/security/users/alice/java.properties", ready["data_dir"].as_str().unwrap())
 }
 
 /// Runs a command with one line of input, in a shell that `kr dev env` has set up for a user.
-fn run_with(user: &User, login: &str, line: &str) -> Output {
+pub(super) fn run_with(user: &User, login: &str, line: &str) -> Output {
     let file = std::fs::read_to_string(login).unwrap();
     let servers = file.lines().find_map(|line| line.strip_prefix("bootstrap.servers=")).unwrap();
     let mut command = user.command(&words(line));
@@ -65,41 +68,44 @@ fn run_with(user: &User, login: &str, line: &str) -> Output {
     child.wait_with_output().unwrap()
 }
 
-/// Returns the options of `kr acl add` for each right in the first denial.
-fn named_rights(stderr: &str) -> Vec<String> {
+/// Returns the options of `kr acl add` for the right in the first denial.
+fn named_right(stderr: &str) -> String {
+    if stderr.contains(HIDDEN_OFFSETS) {
+        return "--op Describe -t *".to_owned();
+    }
+
     let denial = stderr.lines().find(|line| line.contains("_AUTHORIZATION_FAILED)")).expect(stderr);
-    let rights = denial.split_once("this user needs ").unwrap().1.split_once(" (").unwrap().0;
-    let options = |right: &str| {
-        let (operation, resource) = right.split_once(" on the ").expect(right);
-        let resource = match resource {
-            "topic" => "-t *",
-            "group" => "-g *",
-            "transactional id" => "--txn *",
-            _ => "--cluster",
-        };
-        format!("--op {operation} {resource}")
+    let right = denial.split_once("this user needs ").unwrap().1.split_once(" (").unwrap().0;
+    let (operation, resource) = right.split_once(" on the ").expect(right);
+    let resource = match resource {
+        "topic" => "-t *",
+        "group" => "-g *",
+        "transactional id" => "--txn *",
+        "cluster" => "--cluster",
+        _ => panic!("not a single right: {denial}"),
     };
-    rights.replace(" and ", ", ").split(", ").map(options).collect()
+    format!("--op {operation} {resource}")
 }
 
 #[test]
-fn rights_in_the_first_denial_are_enough_for_the_command() {
+fn each_denial_names_one_missing_right_until_the_command_succeeds() {
     let user = User::new();
     let login = start(&user, "-n 2");
     SETUP.lines().for_each(|line| _ = user.done(&words(line)));
-    let mut denied_again = Vec::new();
+
     for line in COMMANDS.lines() {
-        let rights = named_rights(&text(&run_with(&user, &login, line).stderr));
-        for right in &rights {
+        let mut granted = Vec::new();
+        let mut output = run_with(&user, &login, line);
+        while !output.status.success() || text(&output.stderr).contains(HIDDEN_OFFSETS) {
+            let right = named_right(&text(&output.stderr));
+            assert!(!granted.contains(&right), "{line} with {granted:?}: {output:?}");
             user.done(&words(&format!("acl add --allow alice {right} --yes")));
+            granted.push(right);
+            output = run_with(&user, &login, line);
         }
-        let output = run_with(&user, &login, line);
-        if !output.status.success() {
-            denied_again.push(format!("{line} with {rights:?}: {}", text(&output.stderr)));
-        }
+        assert!(!granted.is_empty(), "{line}");
         user.done(&words("acl remove --principal alice --yes"));
     }
-    assert!(denied_again.is_empty(), "{denied_again:#?}");
 }
 
 #[test]

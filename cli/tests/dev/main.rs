@@ -20,6 +20,7 @@ mod kafka_scripts;
 mod nodes;
 mod on_call;
 mod other_clusters;
+mod own_prefix;
 mod partial_rights;
 mod perf;
 mod positions;

@@ -37,6 +37,7 @@ const LEFT_OUT: &[&str] = &[
     "--generate",
 ];
 
+/// The consumer sees both topics of its group: nothing reveals that a group without members also has offsets in a hidden one.
 const SETUP: &str = "\
 topic create orders -p 2 -C segment.ms=900000000
 topic create wages -p 1
@@ -47,6 +48,7 @@ dev add-user consumer
 dev add-user operator
 acl add --allow producer --producer -t orders --txn import --yes
 acl add --allow consumer --consumer -t orders -g billing --yes
+acl add --allow consumer --op describe -t wages --yes
 acl add --allow operator --op all -t * -g * --txn * --yes
 acl add --allow operator --op alter,alter-configs --cluster --yes
 acl add --deny operator --op all -t wages --yes
@@ -165,10 +167,14 @@ fn remove_times(value: &mut Value) {
 }
 
 /// Returns the lines of a list in the Python file.
-fn lines(list: &str) -> Vec<&'static str> {
+pub(super) fn all_lines(list: &str) -> impl Iterator<Item = &'static str> + use<> {
     let (_, rest) = COMMANDS.split_once(&format!("{list} = \"\"\"\n")).unwrap();
-    let lines = rest.lines().take_while(|line| !line.starts_with('"'));
-    let lines: Vec<&str> = lines.filter(|line| !LEFT_OUT.iter().any(|part| line.contains(part))).collect();
+    rest.lines().take_while(|line| !line.starts_with('"'))
+}
+
+fn lines(list: &str) -> Vec<&'static str> {
+    let lines: Vec<&str> =
+        all_lines(list).filter(|line| !LEFT_OUT.iter().any(|part| line.contains(part))).collect();
     assert!(lines.len() > 30, "{lines:?}");
     lines
 }

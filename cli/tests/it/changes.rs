@@ -10,6 +10,7 @@ mod same_risk;
 mod scale;
 mod system_topics;
 mod undo_without_verb;
+mod unseen_use;
 
 use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;

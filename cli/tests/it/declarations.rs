@@ -41,20 +41,13 @@ fn missing_declarations_are_reported_with_the_code_to_add() {
 fn fault_of_command(leaf: &Leaf<'_>) -> Option<String> {
     let path = &leaf.path;
     let Some(declaration) = Declaration::find(path) else {
-        return Some(format!(
-            "add `declare!({path:?}, selects: Cluster, needs: [], rights: []);` to its file"
-        ));
+        return Some(format!("add `declare!({path:?}, selects: Cluster, needs: []);` to its file"));
     };
     if Declaration::all().filter(|(declared, _)| declared == path).count() > 1 {
         return Some("keep only one `declare!`".to_owned());
     }
 
     let has_argument = |id: &str| leaf.command.get_arguments().any(|arg| arg.get_id() == id);
-    let mut options = declaration.rights.iter().flat_map(|needed| needed.options);
-    if let Some(id) = options.find(|id| !has_argument(id)) {
-        return Some(format!("replace `if {id}` in its rights with the id of an option"));
-    }
-
     let takes_options_of_hints = match declaration.selects {
         Selects::Cluster => !path.starts_with("dev "),
         Selects::Migration => has_argument("folder"),

@@ -2,6 +2,7 @@
 
 use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;
+use kr_wire::messages::ApiKey;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -80,6 +81,23 @@ fn group_without_members_is_a_note_in_every_command_until_its_limit_is_declared(
     operator.run("context edit prod --ignore-group billing");
     for line in COMMANDS {
         operator.diagnose(&format!("{line} --fail-on alarm"), 0);
+    }
+}
+
+#[test]
+fn small_lag_that_cannot_be_fetched_is_neither_an_alarm_nor_an_all_clear() {
+    let operator = Operator::new(&["billing"]);
+    operator.run("context add prod -b ADDRESS --max-lag billing=5m");
+    operator.cluster.state().apis.remove(&(ApiKey::Fetch as i16));
+    for line in COMMANDS {
+        let ran = operator.run(&format!("{line} --fail-on alarm"));
+        assert!(ran.code == 1 && ran.page().contains("fetched"), "{line}\n{}", ran.page());
+    }
+
+    // So many offsets are hardly all markers and aborted records.
+    operator.cluster.state().partition("orders", 0).append(&batch(&["d"; 100], Codec::None)).unwrap();
+    for line in COMMANDS {
+        operator.diagnose(&format!("{line} --fail-on alarm"), 3);
     }
 }
 

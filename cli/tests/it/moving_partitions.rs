@@ -85,6 +85,19 @@ fn partitions_are_not_added_with_the_temporary_replicas() {
 }
 
 #[test]
+fn unknown_reassignment_prevents_new_partitions_unless_another_partition_confirms_the_replica_count() {
+    let cluster = cluster();
+    cluster.state().apis.remove(&LIST_REASSIGNMENTS);
+    let add = || kr_on(&cluster, &["topic", "add-partitions", "big", "3", "--yes"]);
+    assert_eq!((add().code, cluster.writes()), (1, vec![]));
+
+    cluster.state().grow_topic("big", 2);
+    cluster.state().partition("big", 1).replicas = vec![1, 2, 4];
+    cluster.state().partition("big", 1).isr = vec![1, 2, 4];
+    assert_eq!(add().code, 0);
+}
+
+#[test]
 fn reassignment_that_ends_before_it_is_listed_leaves_its_target_replicas() {
     let cluster = cluster();
     cluster.script(|seen, state| {

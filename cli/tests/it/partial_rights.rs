@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use super::acls::{cluster_with, request, respond};
 use super::kr_on;
 
-/// Rights of the user. The cluster has an ACL that allows another user to read the topic "secret".
+/// Rights of the user. The cluster has an ACL that allows another user to read the topic "secret". If that topic is
+/// hidden, a second ACL denies it.
 #[derive(Clone, Copy)]
 pub struct Rights {
     pub describes_cluster: bool,
@@ -94,11 +95,15 @@ fn acls(rights: Rights) -> DescribeAclsResponse {
         .with_host(text("*"))
         .with_operation(3)
         .with_permission_type(3);
+    let mut acls = vec![acl.clone()];
+    if !(rights.describes_topic)("secret") {
+        acls.push(acl.with_principal(text("User:me")).with_operation(2).with_permission_type(2));
+    }
     let resource = describe_acls_response::DescribeAclsResource::default()
         .with_resource_type(2)
         .with_resource_name(text("secret"))
         .with_pattern_type(3)
-        .with_acls(vec![acl]);
+        .with_acls(acls);
     DescribeAclsResponse::default().with_resources(vec![resource])
 }
 
@@ -111,16 +116,15 @@ fn open_transaction(asked: &DescribeProducersRequest) -> DescribeProducersRespon
     DescribeProducersResponse::default().with_topics(vec![topic])
 }
 
-/// Runs a command that must succeed, and returns the rights that its document and its warnings both name.
+/// Runs a command that must succeed, and returns the rights that its document names. Each gap must also be on stderr.
 fn missing_rights(rights: Rights, line: &str) -> Vec<String> {
     let words: Vec<&str> = line.split(' ').chain(["-o", "json"]).collect();
     let ran = kr_on(&cluster(rights), &words);
     assert_eq!(ran.code, 0, "{}", ran.page());
     let document: Value = serde_json::from_str(&ran.stdout).unwrap();
     let gaps = document["incomplete"].as_array().cloned().unwrap_or_default();
-    let warnings: String =
-        gaps.iter().map(|gap| format!("warning: {}\n", gap["message"].as_str().unwrap())).collect();
-    assert_eq!(ran.stderr, warnings, "{line}");
+    assert_eq!(ran.stderr.is_empty(), gaps.is_empty(), "{line}: {}", ran.page());
+    assert!(gaps.iter().all(|gap| ran.stderr.contains(gap["subject"].as_str().unwrap())), "{}", ran.page());
     gaps.iter().map(|gap| gap["needs"].as_str().unwrap().to_owned()).collect()
 }
 
@@ -137,7 +141,12 @@ fn listings_name_the_missing_right() {
     let no_cluster = Rights { describes_cluster: false, ..ALL };
     for (rights, line, needed) in [
         (one_topic, "topic list", "Describe on all topics"),
-        (one_topic, "group lag billing", "Describe on all topics"),
+        (one_topic, "topic list ord --prefix", "Describe on all topics"),
+        (
+            Rights { describes_topic: |name| name != "secret", ..ALL },
+            "group lag billing",
+            "Describe on all topics",
+        ),
         (no_cluster, "topic list", "Describe on the cluster"),
         (
             Rights { describes_transactional_ids: false, ..ALL },
@@ -148,11 +157,41 @@ fn listings_name_the_missing_right() {
         assert_eq!(missing_rights(rights, line), [needed], "{line}");
     }
     let ran = kr_on(&cluster(no_cluster), &["group", "list"]);
-    assert!(
-        ran.stderr.contains("groups may be missing: this user needs Describe on the cluster"),
-        "{}",
-        ran.page()
-    );
+    assert!(ran.stderr.contains("note: limited to what this user can see: groups"), "{}", ran.page());
+}
+
+#[test]
+fn hidden_topic_matters_only_within_the_named_prefix() {
+    let rights = Rights { describes_topic: |name| name != "secret", ..ALL };
+    assert_eq!(missing_rights(rights, "topic list ord --prefix"), [""; 0]);
+    let ran = kr_on(&cluster(rights), &["topic", "list", "sec", "--prefix"]);
+    assert!(ran.stderr.contains("including \"secret\""), "{}", ran.page());
+}
+
+#[test]
+fn server_without_describe_acls_is_probed() {
+    for hides in [false, true] {
+        let cluster = FakeCluster::start(1);
+        cluster.state().apis.remove(&29);
+        cluster.script(move |seen, _| {
+            let response = match request(seen) {
+                _ if !hides => return None,
+                RequestKind::DescribeGroups(asked) => {
+                    let group = describe_groups_response::DescribedGroup::default()
+                        .with_group_id(asked.groups[0].clone())
+                        .with_error_code(ErrorCode::GROUP_AUTHORIZATION_FAILED.0);
+                    DescribeGroupsResponse::default().with_groups(vec![group]).into()
+                }
+                other => answer(&other, Rights { describes_topic: |name| name.starts_with("__"), ..ALL })?,
+            };
+            Some(respond(seen, response))
+        });
+
+        for noun in ["topic", "group"] {
+            let ran = kr_on(&cluster, &[noun, "list", "-o", "json"]);
+            assert_eq!(ran.stdout.contains(&format!("{noun}s may be missing")), hides, "{}", ran.page());
+        }
+    }
 }
 
 #[test]
@@ -278,7 +317,8 @@ fn diff_warns_if_its_scope_may_have_hidden_topics() {
             .unwrap();
         kr_on(&cluster, &["diff", file.to_str().unwrap()])
     };
-    for scope in ["*", "billing.*", "orders*"] {
+    assert_eq!(diff("orders*").stderr, "");
+    for scope in ["*", "billing.*", "order*"] {
         let ran = diff(scope);
         assert_eq!((ran.code, ran.stdout.as_str()), (0, "no differences in the parts that could be read\n"));
         assert!(ran.stderr.starts_with("warning: "), "{}", ran.page());

@@ -47,7 +47,7 @@ fn member() -> answer::Member {
 }
 
 /// Starts a cluster whose only group is "app".
-fn cluster(members: Vec<answer::Member>) -> FakeCluster {
+pub fn cluster(members: Vec<answer::Member>) -> FakeCluster {
     let cluster = FakeCluster::start(1);
     {
         let mut state = cluster.state();

@@ -287,3 +287,31 @@ fn screen_and_watch_give_the_hints_of_commands_for_a_failed_connection() {
         terminal.wait_text("hint: the address was set by");
     }
 }
+
+#[test]
+fn screen_is_drawn_in_a_terminal_without_a_size() {
+    let cluster = cluster();
+    let script = format!("stty rows 0 cols 0; exec \"$0\" {}", arguments(&cluster).join(" "));
+
+    Terminal::start("sh", &["-c", &script, env!("CARGO_BIN_EXE_kr")], &[]).wait_text("LIVE");
+}
+
+#[test]
+fn interrupt_at_a_password_restores_the_echo() {
+    let cluster = super::acls::cluster_with(&[50, 51]);
+    let script = format!(
+        "trap : INT; \"$0\" -b {} user set ann --yes; echo exit $?; read line",
+        cluster.bootstrap()[0]
+    );
+    let terminal = Terminal::start("sh", &["-c", &script, env!("CARGO_BIN_EXE_kr")], &[]);
+    terminal.wait_text("password");
+
+    terminal.write("hunter2\x03");
+    terminal.wait_text("exit 130");
+
+    terminal.write("visible");
+    terminal.wait("only the later input", |output| {
+        let screen = output.screen.screen().contents();
+        screen.contains("visible") && !screen.contains("hunter2")
+    });
+}

@@ -131,7 +131,9 @@ pub enum Error {
         after: Duration,
     },
     /// A request that needs ZooKeeper was not answered in time, or was held back because an earlier one is unanswered.
-    #[error("{address} does not answer {api}, probably because ZooKeeper is down")]
+    #[error(
+        "{address} does not answer {api}, which can mean that ZooKeeper is down, the broker is slow, or the connection was lost"
+    )]
     WaitsForZooKeeper {
         /// Address of the broker.
         address: Address,

@@ -165,6 +165,9 @@ pub async fn read_next_records(
     let mut wanted = wanted_records(observations);
     let open_from = open_transaction_starts(observations.iter().flat_map(|seen| &seen.positions));
 
+    // A caller may stop waiting, so each fetch counts as failed until it is answered.
+    set_failed_fetches(observations, &wanted, true);
+
     let mut bytes_left = lookup.bytes;
     let mut largest_bytes = None;
     for _ in 0..lookup.rounds {
@@ -189,6 +192,21 @@ pub async fn read_next_records(
                 client.note_denials("timestamps of records", found.get(&record.partition));
             }
             store_next_record(observations[record.observation], record.partition, &found);
+        }
+    }
+
+    // The limits left no room for these.
+    set_failed_fetches(observations, &wanted, false);
+}
+
+fn set_failed_fetches(
+    observations: &mut [&mut GroupObservation],
+    records: &[WantedRecord],
+    has_failed: bool,
+) {
+    for record in records {
+        if let Some(times) = observations[record.observation].times.partitions.get_mut(&record.partition) {
+            times.has_failed_fetch = has_failed;
         }
     }
 }

@@ -10,6 +10,8 @@ use kr_ops::topic::retention::{has_policy, limit};
 use kr_wire::ids::PartitionId;
 use serde::{Deserialize, Serialize};
 
+use crate::known_ends::KnownEnds;
+
 /// Topics and groups of a source, at the start of a copy.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Contents {
@@ -24,6 +26,9 @@ pub struct Contents {
     /// True if all groups were selected.
     #[serde(default)]
     pub has_all_groups: bool,
+    /// True if a group may be missing only because it could not be read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unread_groups: bool,
     /// Start of the run in milliseconds since 1970.
     pub started_ms: Option<i64>,
     /// Topic, partition and offsets of records that were deleted before they were copied.
@@ -35,6 +40,9 @@ pub struct Contents {
     /// Result of the topic patterns; absent if the topics were named, or if ACLs may have hidden some.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub matched: Option<MatchedTopics>,
+    /// Offsets that the backups before this run have reached, also in partitions that this run cannot read.
+    #[serde(default, skip_serializing_if = "KnownEnds::is_empty")]
+    pub(crate) known_ends: KnownEnds,
 }
 
 /// Topics that the patterns of a run have matched. Any other that the same patterns match later is new.

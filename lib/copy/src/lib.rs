@@ -16,6 +16,7 @@ mod batch;
 mod compare;
 mod contents;
 mod convert;
+mod known_ends;
 mod losses;
 mod mapping;
 mod read_progress;

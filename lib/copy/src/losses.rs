@@ -65,6 +65,14 @@ pub(crate) fn truncated(partition: &TopicPartition, end: i64) -> Failure {
     Failure::new("SOURCE_TRUNCATED", partition.to_string(), message).hint("copy the topic to a new target")
 }
 
+/// Returns the warning for copied offsets whose leader epochs the source no longer has.
+pub(crate) fn unchecked_truncation(partition: &TopicPartition, end: i64) -> String {
+    format!(
+        "cannot rule out a truncation of {partition} before offset {end}: it has a new leader epoch, and the broker no longer \
+         has the earlier one; after an unclean election, the copy may lack records that reused these offsets"
+    )
+}
+
 /// Returns the failure for offsets that an open transaction hides.
 pub(crate) fn open_transaction(partition: &TopicPartition, offsets: u64) -> Failure {
     let message = format!(

@@ -66,6 +66,11 @@ impl GroupChoice {
 }
 
 impl Selection {
+    /// Returns true if each partition is copied from its first record.
+    pub(crate) fn starts_at_log_start(&self) -> bool {
+        matches!(self.start, StartAt::Earliest) && self.tail.is_none()
+    }
+
     /// Returns true if a part of the source is selected. `has_topic` tests the name of a topic.
     pub(crate) fn includes(&self, part: &Affected, has_topic: &dyn Fn(&str) -> bool) -> bool {
         match part {

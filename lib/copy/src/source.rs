@@ -32,7 +32,7 @@ use crate::affected::{Affected, AffectedParts};
 use crate::archive::Archive;
 use crate::contents::{Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, partition_of};
 use crate::convert::{Converter, Purpose};
-use crate::losses::{Difference, open_transaction, truncated};
+use crate::losses::{Difference, is_purged, open_transaction, truncated, unchecked_truncation};
 use crate::reader::{Input, ReadStep, Reader, consumer_of};
 use crate::schemas::{SourceSchemas, StrayIds};
 use crate::selection::{GroupChoice, Selection};
@@ -57,6 +57,8 @@ pub struct Source {
     pub(crate) incomplete: BTreeSet<TopicPartition>,
     /// Known differences to the cluster that the records come from.
     shortcomings: Vec<Difference>,
+    /// Offset before which a truncation can no longer be ruled out, by partition.
+    pub(crate) unchecked: BTreeMap<TopicPartition, i64>,
     /// The selection, whose filter is in the converter.
     pub(crate) selection: Selection,
     origin: Origin,
@@ -92,6 +94,7 @@ impl Source {
             converter,
             incomplete: BTreeSet::new(),
             shortcomings: Vec::new(),
+            unchecked: BTreeMap::new(),
             selection,
             origin,
         }
@@ -143,7 +146,9 @@ impl Source {
 
         source.read_topics(client, &topics).await?;
         // Groups are read before the ends of the partitions, so that the records cover their offsets.
+        let earlier_failures = source.failures.len();
         let active = source.read_groups(client).await?;
+        source.contents.has_unread_groups = source.failures.len() > earlier_failures;
         source.read_offsets(client, observer).await?;
         source.read_leader_epochs(client).await;
         source.check_groups();
@@ -195,15 +200,12 @@ impl Source {
             GroupChoice::All => BTreeMap::new(),
         };
 
-        let (mut listed, broker_errors) = client.list_groups().await?;
+        let (mut listed, broker_errors) = client.visible_groups().await?;
         // An incomplete listing is a failure only if the copy depends on it to find the groups.
         if *choice == GroupChoice::All {
-            let hint = "name the groups with --group, or leave them out with --no-groups";
-            let hidden = client.hidden(Listing::Groups).await;
-            let hidden = hidden.map(|hidden| hidden_failure(&hidden).hint(hint));
             let broker_failures =
                 broker_errors.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error));
-            for failure in hidden.into_iter().chain(broker_failures) {
+            for failure in broker_failures {
                 self.fail(Affected::Groups, failure);
             }
         } else {
@@ -214,10 +216,24 @@ impl Source {
         }
 
         self.read_committed_offsets(client, &types).await;
+        if self.selection.groups == GroupChoice::All {
+            self.note_hidden_groups(client).await;
+        }
 
         let has_members = |state: &str| !["Empty", "Dead"].contains(&state);
         listed.retain(|group| group.state.as_deref().is_some_and(has_members));
         Ok(listed.into_iter().map(|group| group.id).collect())
+    }
+
+    /// Notes a failure if groups may be hidden. A user with rights only on its own topics copies the groups that it sees.
+    async fn note_hidden_groups(&mut self, client: &Client) {
+        let Some(hidden) = client.hidden(Listing::Groups).await else { return };
+        if hidden.is_cluster_wide && client.sees_only_own_topics().await {
+            self.contents.has_all_groups = false;
+        } else {
+            let hint = "name the groups with --group, or leave them out with --no-groups";
+            self.fail(Affected::Groups, hidden_failure(&hidden).hint(hint));
+        }
     }
 
     /// Adds the committed offsets of these groups to the contents, and notes those that cannot be read as failures.
@@ -306,7 +322,7 @@ impl Source {
     /// Fails if a partition has lost records before `next`, which an earlier run has read in `epoch`. The partition may
     /// have grown again since, with other records at these offsets.
     pub(crate) async fn check_kept(
-        &self,
+        &mut self,
         partition: &TopicPartition,
         next: i64,
         epoch: Option<i32>,
@@ -318,8 +334,9 @@ impl Source {
     }
 
     /// Returns the offset from which a partition has lost records that an earlier run has read in `epoch`, up to `next`.
+    /// Notes the offsets that it cannot check for [`Self::warn_of_unchecked_offsets`].
     pub(crate) async fn first_lost_offset(
-        &self,
+        &mut self,
         partition: &TopicPartition,
         next: i64,
         epoch: Option<i32>,
@@ -330,7 +347,9 @@ impl Source {
         }
 
         let offsets = self.contents.topics.get(&*partition.topic).map(|topic| &topic.offsets);
-        let end = offsets.and_then(|offsets| offsets.get(&partition.partition.0)).map(|range| range.end);
+        let selected = offsets.and_then(|offsets| offsets.get(&partition.partition.0));
+        let start = selected.map(|range| range.start);
+        let end = selected.map(|range| range.end);
         let is_open_ended = self.selection.stop.is_none();
         let mut end = if is_open_ended { end } else { None };
 
@@ -339,10 +358,31 @@ impl Source {
         {
             let history = client.epoch_history(partition, LeaderEpoch(epoch), Offset(-1), 1).await;
             let history = history.map_err(|error| Failure::of(partition.to_string(), &error))?;
-            end = end.into_iter().chain(history.steps.first().map(|step| step.end.0)).min();
+            let epoch_end = history.steps.first().map(|step| step.end.0);
+            end = end.into_iter().chain(epoch_end).min();
+
+            // A broker forgets the epochs of deleted records, and reports the log start offset as their end.
+            let unchecked_end = match epoch_end {
+                None => next,
+                Some(offset) if self.selection.starts_at_log_start() && epoch_end <= start => {
+                    offset.min(next)
+                }
+                Some(_) => 0,
+            };
+            if unchecked_end > 0 && !is_purged(partition) {
+                self.unchecked.insert(partition.clone(), unchecked_end);
+            }
         }
 
         Ok(end.filter(|end| *end < next))
+    }
+
+    /// Warns of truncations that cannot be ruled out. They are no failures, because a clean election leaves the same traces.
+    pub(crate) fn warn_of_unchecked_offsets(&self, observer: &mut dyn Observer) {
+        warn_each(
+            observer,
+            self.unchecked.iter().map(|(partition, end)| unchecked_truncation(partition, *end)),
+        );
     }
 
     /// Limits the copy to the newest records of all partitions.

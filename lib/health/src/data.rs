@@ -59,13 +59,15 @@ impl Data {
     }
 }
 
-/// Data that is not checked, although the result counts as complete.
+/// Data that is not checked, although that is no failure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Excused {
     /// Data that the cluster does not offer to anyone.
     pub not_offered: BTreeSet<Data>,
     /// Data that is denied, as the context expects.
     pub denied: BTreeSet<Data>,
+    /// Data that a user with rights on its own topics sees only in part, or not at all.
+    pub not_visible: BTreeSet<Data>,
     /// Reason why recent events were not read. Many healthy clusters close their controllers to clients.
     pub unread_history: Option<String>,
 }
@@ -73,7 +75,7 @@ pub struct Excused {
 impl Excused {
     /// Returns true if this kind of data is not checked.
     pub fn contains(&self, data: Data) -> bool {
-        self.not_offered.contains(&data) || self.denied.contains(&data)
+        self.not_offered.contains(&data) || self.denied.contains(&data) || self.not_visible.contains(&data)
     }
 
     /// Returns a sentence for each reason.
@@ -81,6 +83,7 @@ impl Excused {
         let reasons = [
             ("not offered by this cluster", &self.not_offered),
             ("denied, as the context expects", &self.denied),
+            ("checked only as far as this user can see", &self.not_visible),
         ];
         let sentence = |(reason, data): (&str, &BTreeSet<Data>)| {
             let names: Vec<&str> = data.iter().map(|data| data.name()).collect();

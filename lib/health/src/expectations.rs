@@ -57,6 +57,14 @@ impl Expectations {
         }
     }
 
+    /// Returns a sentence if limits are declared, and the cluster does not offer the data to check them.
+    pub fn unchecked_limits(&self, not_offered: &BTreeSet<Data>) -> Option<&'static str> {
+        let lacks_lag = not_offered.contains(&Data::Groups) || not_offered.contains(&Data::GroupProgress);
+        (lacks_lag && !self.max_lag.is_empty()).then_some(
+            "cannot check max_lag: the cluster does not support the requests for groups and their lag",
+        )
+    }
+
     /// Returns the age that the unread records of a group may have.
     pub fn max_lag_of(&self, id: &str) -> Option<Duration> {
         let matching = self.max_lag.iter().filter(|(pattern, _)| matches(pattern, id));

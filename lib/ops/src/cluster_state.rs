@@ -103,10 +103,8 @@ pub async fn read_to_compare(
 /// determined, all topics become unknown.
 async fn find_hidden_topics(client: &Client, wanted: &Manifest, state: &mut ClusterState) -> Vec<Failure> {
     let (Some(declared), Some(listed)) = (&wanted.topics, &state.content.topics) else { return Vec::new() };
-    if wanted.scope.included.contains_key(&Section::Topics) {
-        // The result is not needed: the client itself notes the gap if the list may lack topics of the scope.
-        client.hidden(Listing::Topics).await;
-    }
+    // The result is not needed: the client itself notes the gap if the list may lack topics of the scope.
+    client.hidden_within(Listing::Topics, &wanted.scope.topic_names()).await;
 
     // A declared topic that is not listed may exist, but be hidden from this user.
     let unlisted: Vec<&str> =

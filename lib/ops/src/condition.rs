@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use kr_client::admin::{Listing, Positions, TotalLag};
+use kr_client::admin::{Hidden, Listing, Positions, TotalLag};
 use kr_client::{Client, ErrorCode, Route};
 use kr_connect::{Connect, State, Summary};
 use kr_text::count::counted;
@@ -185,8 +185,9 @@ impl Condition {
         match self {
             Self::IsrFull(Some(name)) => Ok(kr_collect::is_isr_full(client, Some(name)).await?),
             Self::IsrFull(None) => {
-                self.unless_hidden(client, Listing::Topics, kr_collect::is_isr_full(client, None).await?)
-                    .await
+                let observed = kr_collect::is_isr_full(client, None).await?;
+                self.unless_hidden(client.hidden(Listing::Topics).await, observed)
+                    .map_err(|error| error.hint("name each topic: --for isr-full=TOPIC"))
             }
             Self::Topic { name, exists } => Ok(match (client.find_topic(name).await?, exists) {
                 (None, exists) => (!exists, "it does not exist".to_owned()),
@@ -201,7 +202,8 @@ impl Condition {
             }),
             Self::Group { id, state } => group(client, id, state).await,
             Self::Lag { id, below } => {
-                self.unless_hidden(client, Listing::CommittedOffsets, lag(client, id, *below).await?).await
+                let observed = lag(client, id, *below).await?;
+                self.unless_hidden(client.hidden_offsets_of(id).await, observed)
             }
             Self::Reassigned => {
                 let count = client.list_reassignments(None).await?.len();
@@ -241,23 +243,17 @@ impl Condition {
 
     /// Returns the result of a check that used a listing. Fails if the condition seems to hold, but the listing may be
     /// incomplete.
-    async fn unless_hidden(
+    fn unless_hidden(
         &self,
-        client: &Client,
-        listing: Listing,
+        hidden: Option<Hidden>,
         (holds, seen): (bool, String),
     ) -> Result<(bool, String), OpsError> {
-        let hidden = match client.hidden(listing).await {
-            Some(hidden) if holds => hidden,
-            _ => return Ok((holds, seen)),
-        };
-
-        let error = OpsError::new(hidden_failure(&hidden).kind, format!("cannot confirm {self}: {hidden}"));
-        Err(if listing == Listing::Topics {
-            error.hint("name each topic: --for isr-full=TOPIC")
-        } else {
-            error
-        })
+        match hidden {
+            Some(hidden) if holds => {
+                Err(OpsError::new(hidden_failure(&hidden).kind, format!("cannot confirm {self}: {hidden}")))
+            }
+            _ => Ok((holds, seen)),
+        }
     }
 }
 

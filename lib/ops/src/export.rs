@@ -9,6 +9,7 @@ use kr_client::admin::Listing;
 use kr_text::count::counted;
 
 use crate::cluster_state::ClusterRead;
+use crate::error::Kind;
 use crate::manifest::config_value::is_throttle;
 use crate::manifest::{Manifest, Object, Scope, Section};
 use crate::report::Failure;
@@ -27,14 +28,15 @@ pub struct Export {
     pub failures: Vec<Failure>,
 }
 
-/// Reads the objects in a scope, with comments for the file about what is missing in it.
-pub async fn read(client: &Client, scope: Scope) -> Export {
+/// Reads the objects in a scope, with comments for the file about what is missing in it. A denial of the `optional` section
+/// is no failure.
+pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> Export {
     let sections: Vec<Section> = scope.included.keys().copied().collect();
     // These topics are excepted only because their names look like those of internal ones, so they are exported too.
     let lookalikes = lookalikes(client, &scope).await;
     let is_exported = |object: &Object| scope.may_prune(object) || lookalikes.contains(object);
     let needs_configs = |name: &str| is_exported(&Object::Topic(name.to_owned()));
-    let ClusterRead { mut content, failures, unsupported } =
+    let ClusterRead { mut content, mut failures, unsupported } =
         ClusterRead::of(client, &sections, needs_configs).await;
 
     let is_left_out = |topic: &Object| scope.excepts(topic) && !lookalikes.contains(topic);
@@ -51,6 +53,8 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         }
     }
 
+    failures.retain(|(section, failure)| Some(*section) != optional || failure.kind != Kind::Denied);
+
     // A missing or incomplete section loses its scope, so that the file never prunes what could not be read.
     for section in sections {
         if !content.has(section) {
@@ -58,9 +62,9 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         }
     }
     if content.has(Section::Topics)
-        && let Some(hidden) = client.hidden(Listing::Topics).await
+        && let Some(reason) = why_topics_may_be_missing(client, &content.scope).await
     {
-        comments.push(format!("Topics have no scope, because {hidden}"));
+        comments.push(format!("Topics have no scope, because {reason}"));
         content.scope.included.remove(&Section::Topics);
     }
 
@@ -70,6 +74,15 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         comments,
         excepted_topics,
         failures: failures.into_iter().map(|(_, failure)| failure).collect(),
+    }
+}
+
+async fn why_topics_may_be_missing(client: &Client, scope: &Scope) -> Option<String> {
+    match client.hidden_within(Listing::Topics, &scope.topic_names()).await {
+        Some(hidden) => Some(hidden.to_string()),
+        None => {
+            client.are_acls_hidden().then(|| "an ACL that this user cannot read could hide one".to_owned())
+        }
     }
 }
 
@@ -108,13 +121,12 @@ async fn lookalikes(client: &Client, scope: &Scope) -> BTreeSet<Object> {
         return BTreeSet::new();
     }
     // The export lists the topics again, and reports a failure then.
-    let listed = client.list_topics().await.unwrap_or_default().into_iter().map(|topic| topic.name);
+    let listed = client.visible_topics().await.unwrap_or_default().into_iter().map(|topic| topic.name);
     let topics: Vec<String> = listed.filter(|name| application_of(name).is_some()).collect();
     let mut groups = Vec::new();
     if topics.iter().any(|name| application_of(name) == Some(STREAMS)) {
-        groups.extend(client.list_groups().await.unwrap_or_default().0.into_iter().map(|group| group.id));
         // Hidden groups leave no gap: their topics are exported.
-        client.take_hidden();
+        groups.extend(client.visible_groups().await.unwrap_or_default().0.into_iter().map(|group| group.id));
     }
     let unproven = topics.iter().filter(|name| !has_evidence_of_application(name, &topics, &groups));
     unproven.cloned().map(Object::Topic).filter(|topic| scope.includes(topic)).collect()

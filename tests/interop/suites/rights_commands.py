@@ -201,3 +201,49 @@ undo apply {change}
 user delete consumer
 user set bot --generate
 """.strip().splitlines()
+
+# Everyday tasks of a user who has all rights on the prefix `team.`, and no others. Each builds on the earlier ones.
+OWN_TASKS = """
+topic create team.orders -p 1 -r 1
+topic create team.spare --like team.orders
+produce team.orders
+topic list
+topic list team. --prefix
+topic describe team.orders
+topic offsets team.orders
+topic config set team.orders max.message.bytes=2000000 --dry-run
+topic config set team.orders max.message.bytes=2000000 --yes
+topic config get team.orders
+undo --yes
+topic add-partitions team.spare 2 --yes
+topic analyze team.orders
+partition describe team.orders-0
+consume team.orders
+group create team.app -t team.orders --to earliest
+group list
+group list team. --prefix
+group describe team.app
+group lag team.app
+group lag team. --prefix
+group peek team.app
+topic groups team.orders
+group reset team.app -t team.orders --to latest --dry-run
+group reset team.app -t team.orders --to latest --yes
+undo --yes
+group reset team.app --all-topics --to latest --yes
+wait --for lag=team.app<1
+group explain team.app --between 10ms
+offset export team.app
+group clone team.app team.twin
+group delete team.twin --yes
+export --topic team.*
+apply {folder}/team.yaml --yes
+diff {folder}/team.yaml
+copy team. --prefix --to-archive {folder}/team.kra
+copy team.orders --as team.copy --yes
+resend team.orders --to team.spare -g team.resend --yes
+explain team.orders
+doctor
+topic trim team.spare --to latest --yes
+topic delete team.spare --yes
+""".strip().splitlines()

@@ -11,7 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from apache_cluster import ADMIN, KR, ApacheCluster
-from rights_commands import CHANGES, NOT_COVERED, READS
+from rights_commands import CHANGES, NOT_COVERED, OWN_TASKS, READS
 from screen import Screen
 from versions import NEWEST
 from waiting import Background, run, until
@@ -23,7 +23,9 @@ _EVERYTHING = "-t * -g * --txn *"
 # Options of `kr acl add` for each user.
 _USERS = {
     "producer": ["--allow producer --producer -t orders --txn import"],
-    "consumer": ["--allow consumer --consumer -t orders -g billing"],
+    # Nothing reveals that a group without members also has offsets in a hidden topic.
+    "consumer": ["--allow consumer --consumer -t orders -g billing", "--allow consumer --op describe -t wages"],
+    "team": ["--allow team --op all -t team. -g team. --prefix"],
     "operator": [
         f"--allow operator --op all {_EVERYTHING}",
         "--allow operator --op alter,alter-configs --cluster",
@@ -105,7 +107,7 @@ class PartialRights(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(ApacheCluster("rights", NEWEST, secure=True, nodes=(1,)))
-        cls.words = {}
+        cls.words = {"folder": cls.cluster.home}
         cls.add_users()
         cls.add_objects()
         cls.producer = cls.enterClassContext(
@@ -230,13 +232,21 @@ class PartialRights(unittest.TestCase):
         self.addCleanup(self.kr, "acl remove -t events --yes")
         denied = lambda line, user: set(_RIGHT.findall(self.kr(line, user, stdin=b"a\n", check=False).stderr.decode()))
         self.assertEqual({("Write", "topic")}, denied("produce events", "observer"))
-        self.assertEqual({("Write", "transactional id"), ("Write", "topic")}, denied("produce events --txn import", "observer"))
-        self.assertEqual({("Read", "group"), ("Read", "topic")}, denied("consume events -g billing", "observer"))
+        self.assertEqual({("Write", "transactional id")}, denied("produce events --txn import", "observer"))
+        self.assertEqual({("Read", "group")}, denied("consume events -g billing", "observer"))
         self.kr("acl add --allow producer --producer -t events --yes")
         self.kr("acl add --allow consumer --consumer -t events --yes")
         self.assertEqual(set(), denied("produce events", "producer"))
         read = self.kr("consume events", "consumer")
         self.assertEqual((b"a\n", []), (read.stdout, _RIGHT.findall(read.stderr.decode())))
+
+    def test_user_with_a_prefix_needs_no_other_rights(self):
+        (self.cluster.home / "team.yaml").write_text("scope: {topics: [team.new.*]}\ntopics: [{name: team.new.a, partitions: 1}]")
+        self.addCleanup(self.kr, "topic delete team. --prefix --yes")
+        for line in OWN_TASKS:
+            with self.subTest(line=line):
+                answer = Answer(self.kr(line, "team", stdin=b"a\n", check=False), is_json=False)
+                self.assertEqual((0, []), (answer.code, _RIGHT.findall(answer.stderr)), answer.text)
 
     def test_screen_says_that_topics_may_be_hidden(self):
         with Screen(["-c", "operator"], self.cluster.env) as screen:

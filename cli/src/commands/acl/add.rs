@@ -9,7 +9,7 @@ use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
-declare!("acl add", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("acl add", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -11,7 +11,7 @@ use kr_ops::acl::principal;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
-declare!("acl can", selects: Cluster, needs: [], rights: []);
+declare!("acl can", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

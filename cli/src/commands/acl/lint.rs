@@ -9,7 +9,7 @@ use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 use crate::output::severity::FailOnWarningArgs;
 
-declare!("acl lint", selects: Cluster, needs: [], rights: []);
+declare!("acl lint", selects: Cluster, needs: []);
 
 /// Arguments of `kr acl lint`.
 #[derive(Debug, Args)]

@@ -6,7 +6,7 @@ use super::rules::{FilterArgs, Pattern};
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
-declare!("acl list", selects: Cluster, needs: [], rights: []);
+declare!("acl list", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -7,7 +7,7 @@ use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
-declare!("acl remove", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("acl remove", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

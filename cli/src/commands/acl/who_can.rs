@@ -7,7 +7,7 @@ use kr_ops::acl::authorizer::{Authorizer, Resource, knows_subnets};
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
-declare!("acl who-can", selects: Cluster, needs: [], rights: []);
+declare!("acl who-can", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

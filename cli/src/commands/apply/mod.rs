@@ -29,7 +29,7 @@ use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 use crate::inputs::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
 
-declare!("apply", selects: Cluster, needs: [], rights: []);
+declare!("apply", selects: Cluster, needs: [], covers: Named);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -12,12 +12,11 @@ use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
-declare!("broker config get" | "broker config diff", selects: Cluster, needs: [], rights: []);
+declare!("broker config get" | "broker config diff", selects: Cluster, needs: []);
 declare!(
     "broker config set" | "broker config unset" | "broker config append" | "broker config subtract",
     selects: Cluster,
-    needs: [],
-    rights: [AlterClusterConfigs]
+    needs: []
 );
 
 const EXAMPLES: &str = "\

@@ -15,7 +15,7 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 use crate::inputs::selection::exclusions::ExclusionArgs;
 
-declare!("broker demote", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("broker demote", selects: Cluster, needs: []);
 
 /// Arguments of `kr broker demote`.
 #[derive(Debug, Args)]

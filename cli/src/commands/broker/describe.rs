@@ -12,7 +12,7 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 use crate::output::rows::node::FENCED;
 
-declare!("broker describe", selects: Cluster, needs: [], rights: []);
+declare!("broker describe", selects: Cluster, needs: []);
 
 /// Arguments of `kr broker describe`.
 #[derive(Debug, Args)]

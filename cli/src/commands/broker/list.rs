@@ -15,7 +15,7 @@ use tokio::time::timeout;
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_without_controller;
 
-declare!("broker list", selects: Cluster, needs: [], rights: []);
+declare!("broker list", selects: Cluster, needs: [], covers: Visible);
 
 /// Maximum time to wait for the release of a broker.
 const BROKER_WAIT: Duration = Duration::from_secs(2);

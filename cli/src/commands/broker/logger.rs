@@ -7,13 +7,8 @@ use crate::change::resource_configs::pairs::{edits, key_value};
 use crate::change::resource_configs::{get, set};
 use crate::commands::prelude::*;
 
-declare!("broker logger list", selects: Cluster, needs: [], rights: []);
-declare!(
-    "broker logger set" | "broker logger reset",
-    selects: Cluster,
-    needs: [],
-    rights: [AlterClusterConfigs]
-);
+declare!("broker logger list", selects: Cluster, needs: []);
+declare!("broker logger set" | "broker logger reset", selects: Cluster, needs: []);
 
 /// Log levels that brokers accept.
 const LEVELS: [&str; 6] = ["FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE"];

@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
-declare!("broker unregister", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("broker unregister", selects: Cluster, needs: []);
 
 /// Arguments of `kr broker unregister`.
 #[derive(Debug, Args)]

@@ -9,12 +9,7 @@ use super::list::describe_subscriptions;
 use crate::change::resource_configs::set;
 use crate::commands::prelude::*;
 
-declare!(
-    "client-metrics set" | "client-metrics delete",
-    selects: Cluster,
-    needs: [],
-    rights: [AlterClusterConfigs]
-);
+declare!("client-metrics set" | "client-metrics delete", selects: Cluster, needs: []);
 
 /// Configs of a subscription.
 const KEYS: [&str; 3] = ["interval.ms", "match", "metrics"];

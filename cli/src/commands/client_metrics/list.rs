@@ -6,7 +6,7 @@ use kr_client::{Error, ErrorCode};
 use crate::change::resource_configs::get;
 use crate::commands::prelude::*;
 
-declare!("client-metrics list" | "client-metrics describe", selects: Cluster, needs: [], rights: []);
+declare!("client-metrics list" | "client-metrics describe", selects: Cluster, needs: []);
 
 /// Arguments of `kr client-metrics describe`.
 #[derive(Debug, Args)]

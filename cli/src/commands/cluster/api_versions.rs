@@ -6,7 +6,7 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
-declare!("cluster api-versions", selects: Cluster, needs: [], rights: []);
+declare!("cluster api-versions", selects: Cluster, needs: []);
 
 /// Arguments of `kr cluster api-versions`.
 #[derive(Debug, Args)]

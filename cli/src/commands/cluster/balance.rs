@@ -8,7 +8,7 @@ use kr_text::size::human_bytes;
 
 use crate::commands::prelude::*;
 
-declare!("cluster balance", selects: Cluster, needs: [], rights: []);
+declare!("cluster balance", selects: Cluster, needs: []);
 
 /// Arguments of `kr cluster balance`.
 #[derive(Debug, Args)]

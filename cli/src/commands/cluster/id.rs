@@ -2,7 +2,7 @@
 
 use crate::commands::prelude::*;
 
-declare!("cluster id", selects: Cluster, needs: [], rights: []);
+declare!("cluster id", selects: Cluster, needs: []);
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct ClusterIdRow {

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use crate::commands::prelude::*;
 use crate::output::hint::MIGRATION_HINT;
 
-declare!("cluster info", selects: Cluster, needs: [], rights: []);
+declare!("cluster info", selects: Cluster, needs: [], covers: Visible);
 
 /// Maximum time to wait for the active controller. All other data is available from every broker.
 const CONTROLLER_WAIT: Duration = Duration::from_secs(2);

@@ -9,7 +9,7 @@ use crate::context::warnings::note_unknown_registrations;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
 use crate::output::rows::node::{fenced_cell, quorum_role_cell};
 
-declare!("cluster nodes", selects: Cluster, needs: [], rights: []);
+declare!("cluster nodes", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

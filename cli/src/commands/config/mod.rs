@@ -10,8 +10,7 @@ use crate::commands::prelude::*;
 declare!(
     "config get" | "config set" | "config unset" | "config append" | "config subtract",
     selects: Cluster,
-    needs: [],
-    rights: []
+    needs: []
 );
 
 const EXAMPLES: &str = "\

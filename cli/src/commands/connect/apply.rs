@@ -9,7 +9,7 @@ use super::row::parse_name;
 use crate::commands::prelude::*;
 use crate::inputs::files::read_properties;
 
-declare!("connect apply", selects: Cluster, needs: [], rights: []);
+declare!("connect apply", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

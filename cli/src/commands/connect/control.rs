@@ -12,8 +12,7 @@ use crate::commands::prelude::*;
 declare!(
     "connect restart" | "connect pause" | "connect resume" | "connect stop" | "connect delete",
     selects: Cluster,
-    needs: [],
-    rights: []
+    needs: []
 );
 
 const RESTART_EXAMPLES: &str = "\

@@ -12,7 +12,7 @@ use kr_text::list::comma_separated;
 use super::row::{StateFields, parse_name};
 use crate::commands::prelude::*;
 
-declare!("connect describe", selects: Cluster, needs: [], rights: []);
+declare!("connect describe", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -9,7 +9,7 @@ use super::row::StateFields;
 use crate::commands::prelude::*;
 use crate::context::unmatched::Matching;
 
-declare!("connect list", selects: Cluster, needs: [], rights: []);
+declare!("connect list", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

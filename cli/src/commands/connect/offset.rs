@@ -8,7 +8,7 @@ use super::outcome::Plan;
 use super::row::parse_name;
 use crate::commands::prelude::*;
 
-declare!("connect offset list" | "connect offset reset", selects: Cluster, needs: [], rights: []);
+declare!("connect offset list" | "connect offset reset", selects: Cluster, needs: []);
 
 /// Verbs of `kr connect offset`.
 #[derive(Debug, Subcommand)]

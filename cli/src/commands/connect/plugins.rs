@@ -4,7 +4,7 @@ use kr_connect::Plugin;
 
 use crate::commands::prelude::*;
 
-declare!("connect plugins", selects: Cluster, needs: [], rights: []);
+declare!("connect plugins", selects: Cluster, needs: []);
 
 /// Arguments of `kr connect plugins`.
 #[derive(Debug, Args)]

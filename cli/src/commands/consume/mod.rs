@@ -45,12 +45,7 @@ use crate::inputs::selection::topics::TopicSelection;
 use partitions::{PartitionSelection, SizedTopic};
 use run::{EndReason, Run};
 
-declare!(
-    "consume" | "tail" | "topic consume",
-    selects: Cluster,
-    needs: [Records],
-    rights: [ReadGroup if group, ReadGroup if share, ReadTopic]
-);
+declare!("consume" | "tail" | "topic consume", selects: Cluster, needs: [Records]);
 
 /// Number of records that `kr tail` prints first.
 const TAIL: usize = 10;

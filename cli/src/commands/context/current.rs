@@ -3,7 +3,7 @@
 use crate::commands::prelude::*;
 use crate::config::Store;
 
-declare!("context use" | "context current", selects: ConfigFile, needs: [], rights: []);
+declare!("context use" | "context current", selects: ConfigFile, needs: []);
 
 /// Arguments of `kr context use`.
 #[derive(Debug, Args)]

@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use super::tunnel_advice::{self, Advertised};
 use crate::commands::prelude::*;
 
-declare!("context doctor", selects: Cluster, needs: [], rights: []);
+declare!("context doctor", selects: Cluster, needs: []);
 
 /// Number of days before the expiry of a certificate at which it is reported.
 const EXPIRY_DAYS: i64 = 14;

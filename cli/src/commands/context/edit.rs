@@ -20,7 +20,7 @@ use crate::config::store::{EXPECTATION_KEYS, is_connect_property};
 use crate::config::{Color, Store};
 use crate::error::unanswered;
 
-declare!("context add" | "context edit", selects: ConfigFile, needs: [], rights: []);
+declare!("context add" | "context edit", selects: ConfigFile, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -8,7 +8,7 @@ use crate::commands::prelude::*;
 use crate::config::export::{ExportFormat, write};
 use crate::config::secrets;
 
-declare!("context export", selects: ConfigFile, needs: [], rights: []);
+declare!("context export", selects: ConfigFile, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -9,7 +9,7 @@ use crate::commands::prelude::*;
 use crate::config::Store;
 use crate::config::import::{self, ImportFormat, ImportedContext, SecretDestination};
 
-declare!("context import", selects: ConfigFile, needs: [], rights: []);
+declare!("context import", selects: ConfigFile, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

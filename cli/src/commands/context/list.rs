@@ -2,7 +2,7 @@
 
 use crate::commands::prelude::*;
 
-declare!("context list", selects: ConfigFile, needs: [], rights: []);
+declare!("context list", selects: ConfigFile, needs: []);
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct ContextRow {

@@ -7,7 +7,7 @@ use crate::commands::prelude::*;
 use crate::config::Store;
 use crate::error::unanswered;
 
-declare!("context remove", selects: ConfigFile, needs: [], rights: []);
+declare!("context remove", selects: ConfigFile, needs: []);
 
 /// Arguments of `kr context remove`.
 #[derive(Debug, Args)]

@@ -3,7 +3,7 @@
 use crate::commands::prelude::*;
 use crate::config::Store;
 
-declare!("context rename", selects: ConfigFile, needs: [], rights: []);
+declare!("context rename", selects: ConfigFile, needs: []);
 
 /// Arguments of `kr context rename`.
 #[derive(Debug, Args)]

@@ -8,7 +8,7 @@ use kr_text::duration::{duration_value, parse_duration, show_duration};
 use crate::commands::prelude::*;
 use crate::config::{ContextEntry, secrets};
 
-declare!("context show", selects: ConfigFile, needs: [], rights: []);
+declare!("context show", selects: ConfigFile, needs: []);
 
 /// Arguments of `kr context show`.
 #[derive(Debug, Args)]

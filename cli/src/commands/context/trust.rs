@@ -5,7 +5,7 @@ use crate::commands::prelude::*;
 use crate::config::project;
 use crate::error::unanswered;
 
-declare!("context trust", selects: ConfigFile, needs: [], rights: []);
+declare!("context trust", selects: ConfigFile, needs: []);
 
 /// Arguments of `kr context trust`.
 #[derive(Debug, Args)]

@@ -10,7 +10,7 @@ use crate::output::hint::MIGRATION_HINT;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
 use crate::output::rows::node::{fenced_cell, quorum_role_cell};
 
-declare!("controller list", selects: Cluster, needs: [], rights: []);
+declare!("controller list", selects: Cluster, needs: []);
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct ControllerRow {

@@ -8,7 +8,7 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
-declare!("controller unregister", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("controller unregister", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

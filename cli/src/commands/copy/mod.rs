@@ -22,7 +22,7 @@ use crate::context::cluster_identity::cluster_identity;
 use crate::inputs::record_options::compression::Compression;
 use crate::inputs::selection::topics::TopicSelection;
 
-declare!("copy", selects: Cluster, needs: [], rights: []);
+declare!("copy", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -53,7 +53,7 @@ pub struct CopyArgs {
     /// Write or continue this archive; - is standard output
     #[arg(long, value_name = "FILE", conflicts_with_all = ONLY_TO_CLUSTERS)]
     to_archive: Option<PathBuf>,
-    /// Report gaps since this earlier archive, or `none` [default: with --verify, the newest one whose name differs only in numbers]
+    /// Report gaps since this earlier archive, or `none` [default: with --verify, the newest one of the same series]
     #[arg(long, value_name = "FILE", requires = "to_archive", conflicts_with_all = ONLY_TO_CLUSTERS, help_heading = SIDES)]
     previous: Option<PathBuf>,
     /// Name of the target topic; {topic} stands for the name of the source
@@ -318,7 +318,9 @@ async fn to_archive(
     let previous = match &args.previous {
         Some(named) if named.as_os_str() == "none" => None,
         Some(named) => Some(named.clone()),
-        None if args.verify => path.and_then(|path| find_previous(path, &source.contents, context)),
+        None if args.verify => {
+            path.and_then(|path| find_previous(path, &source.contents, args.topics.is_pattern(), context))
+        }
         None => None,
     };
 

@@ -126,7 +126,7 @@ async fn of_cluster(
         }
         warn_of_cluster_state(topics.iter().map(|topic| &topic.name), context);
         // The pattern may also match topics that the user is not allowed to see.
-        hidden = client.hidden(Listing::Topics).await;
+        hidden = client.hidden_so_far(Listing::Topics);
         if topics.is_empty() && failures.is_empty() && hidden.is_none() {
             return Err(no_matches());
         }
@@ -135,7 +135,13 @@ async fn of_cluster(
     let needs_registry = !args.no_schemas || args.condition.is_some();
     let registry = if needs_registry { context.registry()? } else { None };
     let mut source = Source::of_cluster((&client, registry), topics, selection, context).await?;
-    if hidden.is_none() {
+    if args.all_groups
+        && let Some(hidden) = client.hidden(Listing::Groups).await
+        && client.sees_only_own_topics().await
+    {
+        source.failures.push(hidden_failure(&hidden).hint("name the groups with --group"));
+    }
+    if hidden.is_none() && !client.are_acls_hidden() {
         source.contents.matched =
             args.topics.typed_patterns().map(|patterns| MatchedTopics { patterns, names });
     }

@@ -17,7 +17,7 @@ use self::log_file::FileKind;
 use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::RecordSchemaArgs;
 
-declare!("decode", selects: Cluster, needs: [], rights: [ReadTopic]);
+declare!("decode", selects: Cluster, needs: []);
 
 /// Heading of the options that only files take.
 const FILES: &str = "Files";

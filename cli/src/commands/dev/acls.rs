@@ -12,7 +12,7 @@ use super::clusters::{WhichArgs, existing};
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
-declare!("dev acls", selects: DevCluster, needs: [], rights: []);
+declare!("dev acls", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -8,7 +8,7 @@ use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running}
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::up_error;
 
-declare!("dev add-user", selects: DevCluster, needs: [], rights: []);
+declare!("dev add-user", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

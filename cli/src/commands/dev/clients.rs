@@ -13,7 +13,7 @@ use super::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 use crate::output::severity::FailOnWarningArgs;
 
-declare!("dev clients", selects: DevCluster, needs: [], rights: []);
+declare!("dev clients", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

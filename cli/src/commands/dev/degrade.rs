@@ -10,7 +10,7 @@ use super::process::{self, ForArgs, TARGET_HELP};
 use super::status::show_end;
 use crate::commands::prelude::*;
 
-declare!("dev slow" | "dev fill-disk" | "dev fail-disk", selects: DevCluster, needs: [], rights: []);
+declare!("dev slow" | "dev fill-disk" | "dev fail-disk", selects: DevCluster, needs: []);
 
 const SLOW_EXAMPLES: &str = "Examples:
   kr dev slow @follower:orders-0 --delay 50ms

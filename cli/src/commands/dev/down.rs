@@ -11,7 +11,7 @@ use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
 use crate::context::dev_clusters::{root, up_error};
 
-declare!("dev down", selects: DevCluster, needs: [], rights: []);
+declare!("dev down", selects: DevCluster, needs: []);
 
 /// Maximum time for the cluster process to exit after its final message.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(10);

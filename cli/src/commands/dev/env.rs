@@ -9,7 +9,7 @@ use super::clusters::{NAME_VARIABLE, WhichArgs, existing};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::up_error;
 
-declare!("dev env", selects: DevCluster, needs: [], rights: []);
+declare!("dev env", selects: DevCluster, needs: []);
 
 /// Variable with options for the JVM of Kafka's tools.
 const JAVA_OPTIONS: &str = "KAFKA_OPTS";

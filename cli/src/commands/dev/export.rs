@@ -8,7 +8,7 @@ use super::clusters::{WhichArgs, existing};
 use super::transfer::with_progress;
 use crate::commands::prelude::*;
 
-declare!("dev export", selects: DevCluster, needs: [], rights: []);
+declare!("dev export", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -17,7 +17,7 @@ use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{remove_leftovers, root};
 
-declare!("dev import", selects: ConfigFile, needs: [], rights: []);
+declare!("dev import", selects: ConfigFile, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -7,7 +7,7 @@ use kr_devcluster::{ClusterDir, Remote};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::root;
 
-declare!("dev list", selects: ConfigFile, needs: [], rights: []);
+declare!("dev list", selects: ConfigFile, needs: []);
 
 /// Maximum time for a process to return its status. It waits up to four seconds for a busy node.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(5);

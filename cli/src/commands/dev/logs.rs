@@ -11,7 +11,7 @@ use crate::inputs::selection::brokers::BrokerSet;
 use crate::output::escape::escape;
 use crate::output::hint::Target;
 
-declare!("dev logs", selects: DevCluster, needs: [], rights: []);
+declare!("dev logs", selects: DevCluster, needs: []);
 
 /// Interval between checks for new lines.
 const POLL: Duration = Duration::from_millis(100);

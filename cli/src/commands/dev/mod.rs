@@ -57,7 +57,7 @@ use process::{FaultArgs, NodesArgs};
 
 pub use global_options::{unused_options, warn_of_unused_options};
 
-declare!("dev supervise", selects: DevCluster, needs: [], rights: []);
+declare!("dev supervise", selects: DevCluster, needs: []);
 
 /// Verbs of `kr dev`.
 #[derive(Debug, Subcommand)]

@@ -12,12 +12,7 @@ use crate::args::ConfirmArgs;
 use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
 
-declare!(
-    "dev node add" | "dev node remove" | "dev node replace-disk",
-    selects: DevCluster,
-    needs: [],
-    rights: []
-);
+declare!("dev node add" | "dev node remove" | "dev node replace-disk", selects: DevCluster, needs: []);
 
 const ADD_EXAMPLES: &str = "\
 Examples:

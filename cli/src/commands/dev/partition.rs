@@ -6,7 +6,7 @@ use super::clusters::{WhichArgs, remote_error, running};
 use super::process::{self, ForArgs, WaitArgs};
 use crate::commands::prelude::*;
 
-declare!("dev partition" | "dev heal", selects: DevCluster, needs: [], rights: []);
+declare!("dev partition" | "dev heal", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr dev partition 3

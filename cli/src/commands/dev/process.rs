@@ -15,8 +15,7 @@ use crate::inputs::selection::brokers::BrokerSet;
 declare!(
     "dev kill" | "dev stop" | "dev power-off" | "dev start" | "dev pause" | "dev resume",
     selects: DevCluster,
-    needs: [],
-    rights: []
+    needs: []
 );
 
 /// Help of an argument that takes targets.

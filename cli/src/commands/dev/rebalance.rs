@@ -5,7 +5,7 @@ use kr_devcluster::{RebalancedGroup, RemoteError};
 use super::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
-declare!("dev rebalance", selects: DevCluster, needs: [], rights: []);
+declare!("dev rebalance", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr dev rebalance billing

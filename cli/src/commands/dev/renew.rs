@@ -9,7 +9,7 @@ use super::security_args::{DefectArg, warn_of_wrong_certificate};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::up_error;
 
-declare!("dev renew", selects: DevCluster, needs: [], rights: []);
+declare!("dev renew", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -10,7 +10,7 @@ use tokio::process::Child;
 
 use crate::declaration::declare;
 
-declare!("dev restart", selects: DevCluster, needs: [], rights: []);
+declare!("dev restart", selects: DevCluster, needs: []);
 
 /// Kills the command. Returns its status if it had ended by itself before, in which case it must not start again.
 pub(super) async fn kill(child: &mut Child, cluster: &Cluster) -> io::Result<Option<ExitStatus>> {

@@ -30,7 +30,7 @@ use crate::declaration::{Names, declare};
 use crate::error::{CliError, Exit, report};
 use crate::process::signals::{CommandSignals, Received};
 
-declare!("dev run", selects: ConfigFile, needs: [], rights: []);
+declare!("dev run", selects: ConfigFile, needs: []);
 
 /// Exit code if the command exists but cannot be executed, as in a shell.
 const NOT_EXECUTABLE: Exit = Exit(126);

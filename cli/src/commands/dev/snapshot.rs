@@ -17,8 +17,8 @@ use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{root, up_error};
 
-declare!("dev snapshot save" | "dev snapshot restore", selects: DevCluster, needs: [], rights: []);
-declare!("dev snapshot list" | "dev snapshot delete", selects: ConfigFile, needs: [], rights: []);
+declare!("dev snapshot save" | "dev snapshot restore", selects: DevCluster, needs: []);
+declare!("dev snapshot list" | "dev snapshot delete", selects: ConfigFile, needs: []);
 
 /// Maximum time to look for groups with members before a snapshot.
 const GROUPS_TIMEOUT: Duration = Duration::from_secs(2);

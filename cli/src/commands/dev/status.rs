@@ -9,7 +9,7 @@ use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::commands::prelude::*;
 use crate::output::rows::node::quorum_role_cell;
 
-declare!("dev status", selects: DevCluster, needs: [], rights: []);
+declare!("dev status", selects: DevCluster, needs: []);
 
 /// Arguments of `kr dev status`.
 #[derive(Debug, Args)]

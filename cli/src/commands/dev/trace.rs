@@ -13,7 +13,7 @@ use super::up::report_ready;
 use crate::commands::prelude::*;
 use crate::process::signals;
 
-declare!("dev trace", selects: DevCluster, needs: [], rights: []);
+declare!("dev trace", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -24,7 +24,7 @@ use crate::config::register_dev_context;
 use crate::context::dev_clusters::{remove_leftovers, up_error};
 use crate::output::json;
 
-declare!("dev up", selects: DevCluster, needs: [], rights: []);
+declare!("dev up", selects: DevCluster, needs: []);
 
 /// Arguments of `kr dev up`.
 #[derive(Clone, Debug, Default, Args)]

@@ -10,7 +10,7 @@ use kr_ops::diff::{ClusterDifference, compare_clusters};
 
 use crate::commands::prelude::*;
 
-declare!("diff", selects: Cluster, needs: [], rights: []);
+declare!("diff", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

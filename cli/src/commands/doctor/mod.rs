@@ -15,12 +15,14 @@ use kr_ops::facts::{Reading, Wanted};
 use self::rows::{CheckRow, DoctorSummary, FindingRow};
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOn};
-use crate::context::warnings::{forget_expected_denials, hint_at_expected_denials};
+use crate::context::warnings::{
+    forget_expected_denials, hint_at_expected_denials, leave_denials_to_diagnosis,
+};
 use crate::output::Format;
 use crate::output::metrics::{Metrics, lower_bound};
 use crate::output::rows::cause::CauseRow;
 
-declare!("doctor", selects: Cluster, needs: [Quorum, Records], rights: []);
+declare!("doctor", selects: Cluster, needs: [Quorum, Records]);
 
 const EXAMPLES: &str = "Examples:
   kr doctor
@@ -71,6 +73,10 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         Reading::of(&client, &Wanted { data, all_configs: true, expectations, topics: None, connect })
             .await?;
     forget_expected_denials(&client, context);
+    // A check that the user has named must have all its data.
+    if args.only.is_empty() && reading.limit_to_own_topics(&client).await {
+        leave_denials_to_diagnosis(context);
+    }
     let ignored = context.config.expectations.apply(&mut reading.facts);
 
     let (diagnosis, mut failures) = Diagnosis::of(args, &wanted, &reading, ignored);
@@ -98,7 +104,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         alarms: causes.iter().filter(|cause| cause.is_alarm()).count(),
         condition: diagnosis.exit_condition(args.fail_on),
         otherwise: Exit::of(&report),
-        is_complete: report.failures.is_empty(),
+        is_complete: report.failures.is_empty() && reading.excused.not_visible.is_empty(),
     };
     if context.wants_answer() {
         return Ok(exit.code());

@@ -9,7 +9,7 @@ use crate::commands::prelude::*;
 use crate::inputs::cluster_files::{SectionArgs, first_names};
 use crate::output::json;
 
-declare!("export", selects: Cluster, needs: [], rights: []);
+declare!("export", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -54,6 +54,13 @@ enum FileFormat {
 }
 
 impl ExportArgs {
+    /// Returns the section that only accompanies the named objects. Reading ACLs needs a right on the whole cluster.
+    fn optional_section(&self) -> Option<Section> {
+        let names_only_topics =
+            !self.topics.is_empty() && self.users.is_empty() && self.sections.is_default();
+        names_only_topics.then_some(Section::Acls)
+    }
+
     fn scope(&self) -> Scope {
         let mut scope = Scope::all();
         if !self.topics.is_empty() || !self.users.is_empty() {
@@ -86,13 +93,18 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let client = context.client_to_change().await?;
-    let Export { manifest, comments, excepted_topics, failures } = read(&client, scope).await;
+    let Export { manifest, comments, excepted_topics, failures } =
+        read(&client, scope, args.optional_section()).await;
     let is_empty = !Section::ALL.into_iter().any(|section| manifest.has(section));
     match args.format {
         // An empty file would look like the export of an empty cluster.
         _ if is_empty && !failures.is_empty() => {}
         FileFormat::Yaml => context.io.print_result(write::to_yaml(&manifest, &comments))?,
         FileFormat::Json => {
+            // JSON has no comments. Failures are printed below.
+            if failures.is_empty() {
+                comments.iter().for_each(|comment| context.note(comment));
+            }
             context.io.print_result(json::pretty(&write::to_json(&manifest)).map_err(CliError::json)?)?
         }
     }

@@ -14,7 +14,7 @@ use super::{feature_level, format_level, release};
 use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
 
-declare!("feature upgrade" | "feature downgrade", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("feature upgrade" | "feature downgrade", selects: Cluster, needs: []);
 
 /// Which levels.
 #[derive(Debug, Args)]

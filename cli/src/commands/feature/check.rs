@@ -8,7 +8,7 @@ use super::{format_level, release};
 use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
 
-declare!("feature check", selects: Cluster, needs: [], rights: []);
+declare!("feature check", selects: Cluster, needs: []);
 
 /// Arguments of `kr feature check`.
 #[derive(Debug, Args)]

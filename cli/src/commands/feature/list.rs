@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 use super::{format_level, level_name};
 use crate::commands::prelude::*;
 
-declare!("feature list", selects: Cluster, needs: [], rights: []);
+declare!("feature list", selects: Cluster, needs: []);
 
 /// Arguments of `kr feature list`.
 #[derive(Debug, Args)]

@@ -5,7 +5,7 @@ use kr_kafka::features;
 use super::{feature_level, format_level, level_name, release};
 use crate::commands::prelude::*;
 
-declare!("feature mapping" | "feature deps", selects: Cluster, needs: [], rights: []);
+declare!("feature mapping" | "feature deps", selects: Cluster, needs: []);
 
 /// Arguments of `kr feature mapping`.
 #[derive(Debug, Args)]

@@ -8,8 +8,8 @@ use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::change::resource_configs::pairs::{edits, key_value};
 use crate::commands::prelude::*;
 
-declare!("group config get", selects: Cluster, needs: [], rights: []);
-declare!("group config set" | "group config unset", selects: Cluster, needs: [], rights: [AlterGroupConfigs]);
+declare!("group config get", selects: Cluster, needs: []);
+declare!("group config set" | "group config unset", selects: Cluster, needs: []);
 
 /// Verbs of `kr group config`.
 #[derive(Debug, Subcommand)]

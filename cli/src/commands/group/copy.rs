@@ -17,7 +17,7 @@ use super::reset::apply::{self, Words};
 use super::reset::offset_change::CloneRow;
 use crate::commands::prelude::*;
 
-declare!("group clone", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic]);
+declare!("group clone", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

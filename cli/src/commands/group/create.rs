@@ -14,7 +14,7 @@ use super::reset::offset_change::CreateRow;
 use super::reset::{check_position, positions_for_target};
 use crate::commands::prelude::*;
 
-declare!("group create", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic]);
+declare!("group create", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -13,7 +13,7 @@ use kr_text::duration::parse_duration;
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 
-declare!("group delete", selects: Cluster, needs: [], rights: [DeleteGroup]);
+declare!("group delete", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

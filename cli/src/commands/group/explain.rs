@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use kr_client::admin::Listing;
 use kr_client::{Client, Error, ErrorClass};
 use kr_collect::GroupSurvey;
 use kr_connect::Connect;
@@ -29,7 +28,7 @@ use crate::output::rows::lag::LagFields;
 use crate::output::schemas::published;
 use crate::output::{Item, Page};
 
-declare!("group explain", selects: Cluster, needs: [Quorum, Records], rights: []);
+declare!("group explain", selects: Cluster, needs: [Quorum, Records], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -185,8 +184,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let silent_brokers = unconfirmed::find_unconfirmed_state(&client).await.brokers;
     let mut survey = GroupSurvey::new(&client, &silent_brokers, &context.config.expectations);
     let cases = survey.examine(&names, args.between).await?;
+    let may_be_late = cases.iter().any(|case| case.summary().unknown_lateness.is_some());
 
-    let hidden = client.hidden(Listing::CommittedOffsets).await.map(|hidden| hidden.to_string());
     let connect = context.connect()?;
     let causes = causes_in_cluster(&client, connect, &cases, &survey.unread).await.unwrap_or_else(|error| {
         context.warn(&format!("warning: causes in the cluster are unknown: {error}"));
@@ -197,7 +196,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let mut cases: BTreeMap<String, GroupEvidence> =
         cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect_map();
     for case in names.iter().filter_map(|name| cases.remove(name)) {
-        report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }, &causes, context));
+        let hidden = client.hidden_offsets_of(&case.second.group.id).await.map(|hidden| hidden.to_string());
+        report.items.push(explanation(GroupEvidence { hidden, ..case }, &causes, context));
     }
     for (id, error) in &survey.unread {
         let failure = Failure::of(id, error);
@@ -222,13 +222,13 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         survey.unread.iter().any(|(id, _)| cause.concerns(&Subject::Group(id.as_str().into())))
     };
     let outages = causes.iter().filter(|cause| cause.is_alarm()).filter(blocks_unread_group).count();
-    let gaps = [FindingId::Unreadable, FindingId::UnknownWait].map(FindingId::name);
+    let gaps = [FindingId::HiddenTopics, FindingId::Unreadable, FindingId::UnknownWait].map(FindingId::name);
     let has_gap = findings().any(|finding| gaps.contains(&finding.id));
     let result = AlarmExit {
         alarms: findings().filter(|finding| finding.alarm).count() + outages,
         condition: args.fail_on.or(by_default),
-        otherwise: exit,
-        is_complete: exit == Exit::DONE && hidden.is_none() && !has_gap,
+        otherwise: if may_be_late { Exit::FAILED } else { exit },
+        is_complete: exit == Exit::DONE && !has_gap,
     };
     Ok(result.finish(context))
 }

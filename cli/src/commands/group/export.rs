@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use kr_client::ErrorCode;
 use kr_client::admin::{Offsets, TopicPartition};
+use kr_ops::group::hidden_offsets::note_if_all_hidden;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_ops::topic::lookup::missing_topics;
 use kr_text::spreadsheet::is_formula;
@@ -15,7 +16,7 @@ use crate::commands::prelude::*;
 use crate::output::Format;
 use crate::output::escape::escape;
 
-declare!("group export" | "offset export", selects: Cluster, needs: [], rights: []);
+declare!("group export" | "offset export", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -75,7 +76,11 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client().await?;
     let mut report = Report::default();
     let mut types = BTreeMap::new();
-    for (name, described) in client.describe_groups(&names).await {
+    let groups = client.describe_groups(&names).await;
+    if args.topics.is_empty() {
+        client.check_subscriptions(&groups).await?;
+    }
+    for (name, described) in groups {
         match described {
             Ok(group) => drop(types.insert(name, group.group_type)),
             // With --all-groups, a group may be deleted after it was listed.
@@ -86,6 +91,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
 
     let mut exported: BTreeMap<String, Offsets> = BTreeMap::new();
     for (group, mut offsets) in successes(client.offsets_of_groups(&types).await, &mut report.failures) {
+        note_if_all_hidden(&client, &offsets).await;
         let wants = |topic_partition: &TopicPartition| {
             args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(topic_partition))
         };

@@ -10,7 +10,7 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 use crate::inputs::selection::topics::TopicSelection;
 
-declare!("group internal-topics delete", selects: Cluster, needs: [], rights: [DescribeGroup, DeleteTopic]);
+declare!("group internal-topics delete", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -23,7 +23,7 @@ use crate::inputs::selection::topics::TopicSelection;
 use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
 use crate::output::rows::lag::{LagFields, lag_cell};
 
-declare!("group lag", selects: Cluster, needs: [Brokers], rights: []);
+declare!("group lag", selects: Cluster, needs: [Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -347,10 +347,10 @@ async fn subscriptions(
     // All groups together read most topics, so the client loads those while it lists the groups.
     let prefetch = async {
         if is_all_groups && args.topics.is_empty() {
-            _ = tokio::join!(client.visible_topics(), client.check_rights_to(Listing::CommittedOffsets));
+            _ = tokio::join!(client.visible_topics(), client.hidden(Listing::CommittedOffsets));
         }
     };
-    let (listing, ()) = tokio::join!(client.list_groups(), prefetch);
+    let (listing, ()) = tokio::join!(pattern.list_candidates(client), prefetch);
     let (mut listed, failed) = listing?;
     failures.extend(failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)));
 

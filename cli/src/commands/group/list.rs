@@ -15,7 +15,7 @@ use crate::commands::prelude::*;
 use crate::context::unmatched::Matching;
 use crate::output::rows::lag::LagFields;
 
-declare!("group list", selects: Cluster, needs: [Brokers], rights: []);
+declare!("group list", selects: Cluster, needs: [Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -156,7 +156,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         None => Pattern::All,
     };
     let client = context.client().await?;
-    let (listed, leaderless) = tokio::join!(client.list_groups(), leaderless(&client));
+    let (listed, leaderless) = tokio::join!(pattern.list_candidates(&client), leaderless(&client));
     let (groups, failed) = listed?;
     let is_complete = failed.is_empty() && leaderless.is_none();
     let is_unmatched = is_complete && !groups.iter().any(|group| pattern.matches(&group.id));

@@ -7,7 +7,7 @@ use kr_ops::send::Target;
 
 use crate::commands::prelude::*;
 
-declare!("group member remove", selects: Cluster, needs: [], rights: [ReadGroup]);
+declare!("group member remove", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

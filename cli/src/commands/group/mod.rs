@@ -24,7 +24,7 @@ mod topology;
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 
-declare!("group get", selects: Cluster, needs: [], rights: []);
+declare!("group get", selects: Cluster, needs: [], covers: Visible);
 
 /// Verbs of `kr group`.
 #[derive(Debug, Subcommand)]

@@ -18,12 +18,7 @@ use kr_wire::ids::PartitionId;
 use super::reset::TopicArgs;
 use crate::commands::prelude::*;
 
-declare!(
-    "group offsets delete" | "offset delete",
-    selects: Cluster,
-    needs: [],
-    rights: [DeleteGroup, ReadTopic]
-);
+declare!("group offsets delete" | "offset delete", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -101,7 +96,10 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
             .hint("leave out the partitions"));
     }
 
-    let standing = BTreeMap::from([(args.group.clone(), ChangeableGroup { group_type, state: None })]);
+    let standing = BTreeMap::from([(
+        args.group.clone(),
+        ChangeableGroup { group_type, state: Some(group.state.clone()) },
+    )]);
     let (mut found, failures) = changes::offsets_of(&client, &standing).await;
     let offsets = found.remove(&args.group).unwrap_or_default();
     let is_selected = |topic_partition: &TopicPartition| {

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::admin::{Bounds, ConsumedPartitions, GroupType, TopicPartition};
 use kr_client::{ConsumedRecord, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
 use kr_maps::CollectMap;
+use kr_ops::group::hidden_offsets::note_if_all_hidden;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
 use kr_records::output::Undecoded;
@@ -20,7 +21,7 @@ use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs};
 use crate::output::Format;
 
-declare!("group peek", selects: Cluster, needs: [], rights: [DescribeGroup, ReadTopic]);
+declare!("group peek", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -178,12 +179,18 @@ async fn committed(
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<TopicPartition, i64>, CliError> {
     let mut types: BTreeMap<String, GroupType> = BTreeMap::new();
-    for (name, described) in client.describe_groups(std::slice::from_ref(&args.group)).await {
+    let groups = client.describe_groups(std::slice::from_ref(&args.group)).await;
+    if args.topics.is_empty() {
+        client.check_subscriptions(&groups).await?;
+    }
+    for (name, described) in groups {
         types.insert(name, described?.group_type);
     }
     let mut committed = BTreeMap::new();
     for (_, offsets) in client.offsets_of_groups(&types).await {
-        committed.extend(offsets?.into_iter().map(|(partition, found)| (partition, found.offset.0)));
+        let offsets = offsets?;
+        note_if_all_hidden(client, &offsets).await;
+        committed.extend(offsets.into_iter().map(|(partition, found)| (partition, found.offset.0)));
     }
     if args.topics.is_empty() {
         return Ok(committed);

@@ -4,7 +4,7 @@ use kr_kafka::re2;
 
 use crate::commands::prelude::*;
 
-declare!("group regex check", selects: Cluster, needs: [], rights: []);
+declare!("group regex check", selects: Cluster, needs: []);
 
 /// Verbs of `kr group regex`.
 #[derive(Debug, Subcommand)]

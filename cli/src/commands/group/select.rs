@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::GroupListing;
+use kr_client::admin::{GroupListing, NameScope};
+use kr_wire::ids::NodeId;
 use regex::Regex;
 
 use crate::commands::prelude::*;
@@ -55,6 +56,22 @@ impl Pattern {
         texts.iter().map(whole).collect::<Result<_, _>>().map(Self::Regex)
     }
 
+    /// Lists all visible groups, and the brokers that did not answer. The client records if a matching group may be hidden.
+    pub async fn list_candidates(
+        &self,
+        client: &Client,
+    ) -> Result<(Vec<GroupListing>, Vec<(NodeId, kr_client::Error)>), kr_client::Error> {
+        let scopes: Vec<NameScope> = match self {
+            Self::Exact(names) => names.iter().cloned().map(NameScope::Exact).collect(),
+            Self::Prefix(prefixes) => prefixes.iter().cloned().map(NameScope::Prefix).collect(),
+            Self::Regex(patterns) => {
+                patterns.iter().map(|pattern| NameScope::from_anchored_regex(pattern.as_str())).collect()
+            }
+            Self::All => return client.list_groups().await,
+        };
+        client.list_groups_for(&scopes).await
+    }
+
     /// Returns true if the name matches.
     pub fn matches(&self, name: &str) -> bool {
         match self {
@@ -98,14 +115,14 @@ impl GroupSelection {
             return self.names.read(context);
         }
         let pattern = self.pattern(context)?;
-        let listed = listed(&context.client().await?).await?.into_iter().map(|group| group.id);
+        let listed = listed(&context.client().await?, &pattern).await?.into_iter().map(|group| group.id);
         Ok(listed.filter(|id| pattern.matches(id)).collect())
     }
 }
 
 /// Returns all consumer groups, or an error if a broker did not respond.
-async fn listed(client: &Client) -> Result<Vec<GroupListing>, CliError> {
-    let (groups, failed) = client.list_groups().await?;
+async fn listed(client: &Client, pattern: &Pattern) -> Result<Vec<GroupListing>, CliError> {
+    let (groups, failed) = pattern.list_candidates(client).await?;
     match failed.into_iter().next() {
         Some((_, error)) => Err(error.into()),
         None => Ok(groups),
@@ -124,7 +141,7 @@ pub async fn named_instead(
     let names: Vec<String> = topics.iter().map(|(name, _)| name.clone()).collect();
     let client = context.client().await?;
     // The listing is not part of the result. Describing a group would make the brokers create `__consumer_offsets`.
-    let Ok((groups, _)) = client.without_gaps(client.list_groups()).await else { return Ok(None) };
+    let Ok((groups, _)) = client.visible_groups().await else { return Ok(None) };
     Ok(groups.iter().any(|group| names.contains(&group.id)).then_some(names))
 }
 

@@ -5,7 +5,7 @@ use kr_client::admin::{GroupDescription, GroupType, Subtopology, Topology};
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 
-declare!("group topology", selects: Cluster, needs: [], rights: []);
+declare!("group topology", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -7,7 +7,7 @@ use crate::commands::prelude::*;
 use crate::inputs::record_options::number::{stored_key, type_parser};
 use crate::inputs::record_options::partitioner::PartitionerArg;
 
-declare!("key partition", selects: Cluster, needs: [], rights: []);
+declare!("key partition", selects: Cluster, needs: []);
 
 /// Arguments of `kr key partition`.
 #[derive(Debug, Args)]

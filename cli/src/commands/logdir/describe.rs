@@ -6,7 +6,7 @@ use super::{describe_directories, failures};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
-declare!("logdir describe", selects: Cluster, needs: [], rights: []);
+declare!("logdir describe", selects: Cluster, needs: []);
 
 /// Arguments of `kr logdir describe`.
 #[derive(Debug, Args)]

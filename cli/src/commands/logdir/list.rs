@@ -10,7 +10,7 @@ use super::{describe_directories, failures};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 
-declare!("logdir list", selects: Cluster, needs: [], rights: []);
+declare!("logdir list", selects: Cluster, needs: []);
 
 /// Arguments of `kr logdir list`.
 #[derive(Debug, Args)]

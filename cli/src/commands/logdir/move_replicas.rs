@@ -18,7 +18,7 @@ use kr_wire::ids::PartitionId;
 use super::describe_directories;
 use crate::commands::prelude::*;
 
-declare!("logdir move", selects: Cluster, needs: [], rights: [DescribeTopic, AlterCluster]);
+declare!("logdir move", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -14,7 +14,7 @@ use crate::error::{CliError, Exit};
 
 pub use page::pages;
 
-declare!("man", selects: Nothing, needs: [], rights: []);
+declare!("man", selects: Nothing, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

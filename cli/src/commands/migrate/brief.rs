@@ -20,7 +20,7 @@ use super::plan::Planner;
 use super::runbook::RunbookArgs;
 use crate::commands::prelude::*;
 
-declare!("migrate brief", selects: Migration, needs: [], rights: []);
+declare!("migrate brief", selects: Migration, needs: []);
 
 const HELP: &str =
     "The cluster is READY if its release and hosts are known, ZooKeeper and the files of the brokers were read, and `kr migrate check` finds no blocker and

@@ -15,7 +15,7 @@ use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::output::severity::severity_parser;
 
-declare!("migrate check", selects: Migration, needs: [], rights: []);
+declare!("migrate check", selects: Migration, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate check --sample

@@ -19,7 +19,7 @@ use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 use crate::config::secrets::write_private;
 
-declare!("migrate config", selects: Cluster, needs: [], rights: []);
+declare!("migrate config", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate config --properties 'brokers/*/server.properties'

@@ -21,7 +21,7 @@ use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::output::answer::{Answer, Block};
 
-declare!("migrate dry-run", selects: Migration, needs: [], rights: []);
+declare!("migrate dry-run", selects: Migration, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate dry-run --sample

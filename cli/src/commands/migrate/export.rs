@@ -13,7 +13,7 @@ use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::error::{ignore_closed_pipe, stdout_error};
 
-declare!("migrate export", selects: Cluster, needs: [], rights: []);
+declare!("migrate export", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate export --zookeeper zk1:2181,zk2:2181/kafka --out kafka.json.gz

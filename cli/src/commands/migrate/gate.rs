@@ -30,8 +30,7 @@ declare!(
         | "migrate gate rollback-handover"
         | "migrate gate rollback-zookeeper",
     selects: Migration,
-    needs: [],
-    rights: []
+    needs: []
 );
 
 const HELP: &str =

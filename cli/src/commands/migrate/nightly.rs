@@ -18,7 +18,7 @@ use crate::commands::prelude::*;
 use crate::output::severity::severity_cell;
 use crate::output::severity::severity_parser;
 
-declare!("migrate nightly", selects: Migration, needs: [], rights: []);
+declare!("migrate nightly", selects: Migration, needs: []);
 
 const HELP: &str = "Each run creates a folder in DIR, named after the time in UTC:
   zookeeper.json.gz  the content of ZooKeeper, as from `kr migrate export`; contains credentials

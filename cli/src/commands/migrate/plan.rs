@@ -22,7 +22,7 @@ use super::nodes::request_nodes_or_warn;
 use super::runbook::{Circumstances, RunbookArgs, ShowArgs, show, without_controllers};
 use crate::commands::prelude::*;
 
-declare!("migrate plan", selects: Migration, needs: [], rights: []);
+declare!("migrate plan", selects: Migration, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate plan migration --report plan.md --report plan.yml

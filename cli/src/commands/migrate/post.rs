@@ -22,7 +22,7 @@ use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::output::severity::severity_cell;
 
-declare!("migrate post", selects: Migration, needs: [], rights: []);
+declare!("migrate post", selects: Migration, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate post migration

@@ -32,7 +32,7 @@ use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::output::answer::sentence;
 
-declare!("migrate prepare", selects: Migration, needs: [], rights: []);
+declare!("migrate prepare", selects: Migration, needs: []);
 
 const HELP: &str = "The folder contains:
   migration.toml    the inputs, with absolute paths and with secrets only as references

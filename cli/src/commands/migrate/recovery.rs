@@ -14,7 +14,7 @@ use crate::commands::prelude::*;
 use crate::context::dev_clusters::start_temporary;
 use crate::process::signals::Signals;
 
-declare!("migrate recovery", selects: Cluster, needs: [], rights: []);
+declare!("migrate recovery", selects: Cluster, needs: []);
 
 const HELP: &str = "Three brokers run on this machine for each kind of cluster, one cluster after the other. In each round, the active
 controller is killed, then a partition leader. The time without a controller ends when a new topic gets a leader, the

@@ -19,7 +19,7 @@ use super::runbook::{Circumstances, RunbookArgs, ShowArgs, show, without_control
 use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 
-declare!("migrate rollback plan" | "migrate rollback epoch", selects: Cluster, needs: [], rights: []);
+declare!("migrate rollback plan" | "migrate rollback epoch", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate rollback plan migration

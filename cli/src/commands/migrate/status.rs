@@ -22,7 +22,7 @@ use super::state::StatePoller;
 use crate::commands::prelude::*;
 use crate::output::answer::{Answer, Block, sentence};
 
-declare!("migrate status", selects: Migration, needs: [], rights: []);
+declare!("migrate status", selects: Migration, needs: []);
 
 const HELP: &str = "Phases:
   A zookeeper    brokers with ZooKeeper, no migration

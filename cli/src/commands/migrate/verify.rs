@@ -16,7 +16,7 @@ use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 use crate::output::answer::{Answer, Block, sentence};
 
-declare!("migrate verify", selects: Migration, needs: [], rights: []);
+declare!("migrate verify", selects: Migration, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr migrate verify migration

@@ -17,7 +17,7 @@ use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
 
-declare!("migrate watch", selects: Cluster, needs: [], rights: []);
+declare!("migrate watch", selects: Cluster, needs: []);
 
 const HELP: &str =
     "Prints changes of the phase, of each node's mode and release, of the missing brokers and of dual write, and

@@ -16,7 +16,7 @@ use crate::context::warnings::warn_of;
 use crate::output::rows::node::fenced_cell;
 use crate::output::rows::partition::PartitionRow;
 
-declare!("partition describe", selects: Cluster, needs: [Quorum, Brokers], rights: []);
+declare!("partition describe", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -20,8 +20,8 @@ use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
 
-declare!("partition leaders elect", selects: Cluster, needs: [], rights: [DescribeTopic, AlterCluster]);
-declare!("partition elect", selects: Cluster, needs: [], rights: []);
+declare!("partition leaders elect", selects: Cluster, needs: []);
+declare!("partition elect", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -26,7 +26,7 @@ use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
 
-declare!("partition explain", selects: Cluster, needs: [Quorum, Brokers], rights: []);
+declare!("partition explain", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
 /// Maximum number of partitions to explain if none were specified, because many usually have the same cause.
 const EXPLAINED_MAX: usize = 20;

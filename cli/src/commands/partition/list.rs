@@ -15,7 +15,7 @@ use crate::inputs::selection::health::HealthArgs;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::partition::{PartitionRow, partitions_table};
 
-declare!("partition list", selects: Cluster, needs: [Quorum, Brokers], rights: []);
+declare!("partition list", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

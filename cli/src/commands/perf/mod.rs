@@ -31,7 +31,7 @@ use crate::inputs::record_options::console::ConsoleProperties;
 use crate::inputs::record_options::producer::{self, AcksArg, ProducerChoices};
 use crate::process::signals;
 
-declare!("perf", selects: Cluster, needs: [], rights: []);
+declare!("perf", selects: Cluster, needs: []);
 
 /// Limits of a run for which the user has named none. A fast cluster would otherwise fill a small disk.
 const DEFAULT_LIMITS: LoadLimits =

@@ -41,12 +41,7 @@ use crate::process::signals;
 use report::ProduceResults;
 use sending::Sending;
 
-declare!(
-    "produce" | "topic produce",
-    selects: Cluster,
-    needs: [],
-    rights: [WriteTransactionalId if txn, WriteTopic]
-);
+declare!("produce" | "topic produce", selects: Cluster, needs: []);
 
 // Headings in the help.
 const INPUT: &str = "Input";

@@ -9,7 +9,7 @@ use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
 
 use crate::commands::prelude::*;
 
-declare!("quorum add", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("quorum add", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -5,7 +5,7 @@ use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
-declare!("quorum remove", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("quorum remove", selects: Cluster, needs: []);
 
 /// Arguments of `kr quorum remove`.
 #[derive(Debug, Args)]

@@ -6,7 +6,7 @@ use kr_text::duration::{millis, show_duration};
 use crate::commands::prelude::*;
 use crate::output::rows::node::quorum_role_cell;
 
-declare!("quorum replication", selects: Cluster, needs: [], rights: []);
+declare!("quorum replication", selects: Cluster, needs: []);
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct QuorumReplicaRow {

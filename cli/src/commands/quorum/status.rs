@@ -8,7 +8,7 @@ use super::replication::{QuorumReplicaRow, age_cell, rows};
 use crate::commands::prelude::*;
 use crate::output::rows::node::quorum_role_cell;
 
-declare!("quorum status", selects: Cluster, needs: [], rights: []);
+declare!("quorum status", selects: Cluster, needs: []);
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct Status {

@@ -11,7 +11,7 @@ use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
 
-declare!("quota set" | "quota unset", selects: Cluster, needs: [], rights: [AlterClusterConfigs]);
+declare!("quota set" | "quota unset", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -5,7 +5,7 @@ use kr_client::admin::{EffectiveQuota, QuotaSubject, effective};
 use super::entity::{self, EntityPart, column, number};
 use crate::commands::prelude::*;
 
-declare!("quota effective", selects: Cluster, needs: [], rights: []);
+declare!("quota effective", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -5,7 +5,7 @@ use kr_client::admin::QuotaEntity;
 use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::commands::prelude::*;
 
-declare!("quota list" | "quota describe", selects: Cluster, needs: [], rights: []);
+declare!("quota list" | "quota describe", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -12,7 +12,7 @@ use kr_text::list::comma_separated;
 use super::files;
 use crate::commands::prelude::*;
 
-declare!("reassign cancel", selects: Cluster, needs: [], rights: [DescribeTopic, AlterCluster]);
+declare!("reassign cancel", selects: Cluster, needs: []);
 
 /// Arguments of `kr reassign cancel`.
 #[derive(Debug, Args)]

@@ -23,8 +23,7 @@ declare!(
         | "reassign plan racks"
         | "reassign plan leaders",
     selects: Cluster,
-    needs: [],
-    rights: [DescribeTopic, DescribeCluster]
+    needs: []
 );
 
 const EXAMPLES: &str = "Examples:

@@ -21,12 +21,7 @@ use kr_text::size::parse_bytes;
 use super::files;
 use crate::commands::prelude::*;
 
-declare!(
-    "reassign run",
-    selects: Cluster,
-    needs: [],
-    rights: [AlterTopicConfigs if throttle, AlterClusterConfigs if throttle, DescribeTopic, AlterCluster]
-);
+declare!("reassign run", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr reassign run plan.json --dry-run

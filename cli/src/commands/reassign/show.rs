@@ -7,7 +7,7 @@ use kr_text::size::human_bytes;
 use super::files;
 use crate::commands::prelude::*;
 
-declare!("reassign show", selects: Cluster, needs: [], rights: []);
+declare!("reassign show", selects: Cluster, needs: []);
 
 /// Arguments of `kr reassign show`.
 #[derive(Debug, Args)]

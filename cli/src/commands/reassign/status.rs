@@ -6,7 +6,7 @@ use kr_text::size::human_bytes;
 
 use crate::commands::prelude::*;
 
-declare!("reassign status", selects: Cluster, needs: [], rights: []);
+declare!("reassign status", selects: Cluster, needs: []);
 
 impl Item for MoveProgress {
     const KIND: &'static str = "kr.reassign.status/v1";

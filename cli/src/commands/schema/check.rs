@@ -11,7 +11,7 @@ use super::compatibility::level_parser;
 use super::source::{FileArgs, LoadedSchema, Origin, similar_subject};
 use crate::commands::prelude::*;
 
-declare!("schema check", selects: Cluster, needs: [], rights: []);
+declare!("schema check", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -12,8 +12,7 @@ use crate::commands::prelude::*;
 declare!(
     "schema compatibility get" | "schema compatibility set" | "schema compatibility unset",
     selects: Cluster,
-    needs: [],
-    rights: []
+    needs: []
 );
 
 const EXAMPLES: &str = "\

@@ -12,7 +12,7 @@ use similar::TextDiff;
 use super::source::{FileArgs, LoadedSchema, Origin, laid_out};
 use crate::commands::prelude::*;
 
-declare!("schema diff", selects: Cluster, needs: [], rights: []);
+declare!("schema diff", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -10,7 +10,7 @@ use crate::commands::prelude::*;
 use crate::context::unmatched::{Matching, wildcard_hint};
 use crate::output::Incomplete;
 
-declare!("schema list", selects: Cluster, needs: [], rights: []);
+declare!("schema list", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -11,7 +11,7 @@ use super::source::{FileArgs, parse_subject};
 use crate::commands::prelude::*;
 use crate::context::open_change::record_completed_part;
 
-declare!("schema register", selects: Cluster, needs: [], rights: []);
+declare!("schema register", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -8,7 +8,7 @@ use super::source::{FileArgs, LoadedSchema, Origin, laid_out};
 use crate::commands::prelude::*;
 use crate::output::Format;
 
-declare!("schema show", selects: Cluster, needs: [], rights: []);
+declare!("schema show", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

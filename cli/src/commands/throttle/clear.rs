@@ -10,12 +10,7 @@ use kr_ops::reassign::throttle::Leftovers;
 use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::commands::prelude::*;
 
-declare!(
-    "throttle clear",
-    selects: Cluster,
-    needs: [],
-    rights: [DescribeTopic, AlterTopicConfigs, DescribeCluster, AlterClusterConfigs]
-);
+declare!("throttle clear", selects: Cluster, needs: []);
 
 /// Arguments of `kr throttle clear`.
 #[derive(Debug, Args)]

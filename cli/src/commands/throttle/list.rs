@@ -7,12 +7,7 @@ use kr_text::size::human_bytes;
 
 use crate::commands::prelude::*;
 
-declare!(
-    "throttle list",
-    selects: Cluster,
-    needs: [],
-    rights: [DescribeTopic, DescribeTopicConfigs, DescribeCluster, DescribeClusterConfigs]
-);
+declare!("throttle list", selects: Cluster, needs: []);
 
 /// Arguments of `kr throttle list`.
 #[derive(Debug, Args)]

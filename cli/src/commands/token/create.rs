@@ -12,7 +12,7 @@ use kr_text::local_time::show_time;
 use super::{TokenRow, lifetime_ms, principal};
 use crate::commands::prelude::*;
 
-declare!("token create", selects: Cluster, needs: [], rights: []);
+declare!("token create", selects: Cluster, needs: []);
 
 /// Broker config with the longest lifetime of a token.
 const MAX_LIFETIME: &str = "delegation.token.max.lifetime.ms";

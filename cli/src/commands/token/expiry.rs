@@ -20,7 +20,7 @@ use kr_text::local_time::show_time;
 use super::{lifetime_ms, milliseconds};
 use crate::commands::prelude::*;
 
-declare!("token renew" | "token expire", selects: Cluster, needs: [], rights: []);
+declare!("token renew" | "token expire", selects: Cluster, needs: []);
 
 /// Broker config with the longest period of a renewal.
 const EXPIRY_TIME: &str = "delegation.token.expiry.time.ms";

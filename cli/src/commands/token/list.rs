@@ -5,7 +5,7 @@ use kr_client::admin::{Listing, Principal};
 use super::{TokenRow, principal};
 use crate::commands::prelude::*;
 
-declare!("token list", selects: Cluster, needs: [], rights: []);
+declare!("token list", selects: Cluster, needs: []);
 
 /// Arguments of `kr token list`.
 #[derive(Debug, Args)]

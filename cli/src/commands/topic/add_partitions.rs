@@ -9,7 +9,7 @@ use kr_text::shell::operand;
 use super::create::parse_assignment;
 use crate::commands::prelude::*;
 
-declare!("topic add-partitions", selects: Cluster, needs: [], rights: [AlterTopic]);
+declare!("topic add-partitions", selects: Cluster, needs: [], covers: Named);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -4,7 +4,7 @@ use crate::change::topic_deletion::{self, TopicDeletion};
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 
-declare!("topic delete", selects: Cluster, needs: [Quorum, Brokers], rights: [DeleteTopic]);
+declare!("topic delete", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

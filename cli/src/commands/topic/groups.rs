@@ -11,7 +11,7 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::lag::LagFields;
 
-declare!("topic groups", selects: Cluster, needs: [Brokers], rights: []);
+declare!("topic groups", selects: Cluster, needs: [Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

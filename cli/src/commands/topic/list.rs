@@ -7,10 +7,11 @@ use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed;
-use kr_ops::topic::activity::{Activities, LastWrite, activities};
+use kr_ops::topic::activity::{Activities, activities};
 use kr_ops::topic::health::{HealthFacts, PartitionHealth};
 use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
 use kr_ops::topic::pattern::NamePattern;
+use kr_ops::topic::writes::LastWrite;
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_with_unit;
 use kr_text::size::human_bytes;
@@ -22,7 +23,7 @@ use crate::context::warnings::warn_without_controller;
 use crate::inputs::selection::health::HealthArgs;
 use crate::output::Column;
 
-declare!("topic list", selects: Cluster, needs: [Quorum], rights: []);
+declare!("topic list", selects: Cluster, needs: [Quorum], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -270,7 +271,10 @@ struct TopicData {
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let pattern = args.pattern()?;
     let client = context.client().await?;
-    let topics = client.list_topics().await?;
+    let topics = match &pattern {
+        Some(pattern) => client.list_topics_for(&[pattern.scope()]).await?,
+        None => client.list_topics().await?,
+    };
     let is_unmatched =
         pattern.as_ref().is_some_and(|name| !topics.iter().any(|topic| name.matches(&topic.name)));
     let mut topics: Vec<&Topic> = topics.iter().filter(|topic| args.wants(topic, pattern.as_ref())).collect();

@@ -17,7 +17,7 @@ mod unused;
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::TopicNames;
 
-declare!("topic get", selects: Cluster, needs: [], rights: []);
+declare!("topic get", selects: Cluster, needs: [], covers: Visible);
 
 /// Verbs of `kr topic`.
 #[derive(Debug, Subcommand)]

@@ -10,7 +10,7 @@ use kr_wire::fetch::IsolationLevel;
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::{Selected, TopicSelection};
 
-declare!("topic offsets" | "offset list", selects: Cluster, needs: [Brokers], rights: []);
+declare!("topic offsets" | "offset list", selects: Cluster, needs: [Brokers], covers: Visible);
 
 const POSITION_NAMES: Names =
     Names::Words(&["earliest", "latest", "local", "max-timestamp", "stable", "tiered"]);

@@ -12,7 +12,7 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::producer::rows;
 
-declare!("topic producers", selects: Cluster, needs: [], rights: [ReadTopic]);
+declare!("topic producers", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -21,12 +21,7 @@ use crate::change::reassignment::{BalanceArg, add_elections, make_plan};
 use crate::commands::prelude::*;
 use crate::inputs::selection::exclusions::BrokerExclusionArgs;
 
-declare!(
-    "topic set-rf",
-    selects: Cluster,
-    needs: [],
-    rights: [AlterTopicConfigs if throttle, AlterClusterConfigs if throttle, DescribeTopic, AlterCluster]
-);
+declare!("topic set-rf", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

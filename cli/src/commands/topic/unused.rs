@@ -5,8 +5,9 @@
 use std::time::Duration;
 
 use kr_client::cluster_view::Topic;
-use kr_ops::topic::activity::{self, Activities, LastWrite, Verdict};
+use kr_ops::topic::activity::{self, Activities, Verdict};
 use kr_ops::topic::connectors::Workers;
+use kr_ops::topic::writes::LastWrite;
 use kr_text::list::comma_separated;
 
 use crate::commands::prelude::*;
@@ -44,11 +45,7 @@ pub(super) async fn select(
     }
 
     for (verdict, fact, hint) in [
-        (
-            Verdict::UnknownWrites,
-            "last write",
-            "each partition needs a leader; see `kr partition list --offline`",
-        ),
+        (Verdict::UnknownWrites, "last write", unknown_writes_hint(topics)),
         (Verdict::UnknownPolicy, "cleanup.policy", "this needs the right DescribeConfigs on the topic"),
     ] {
         let names = topics_with(verdict);
@@ -77,6 +74,14 @@ pub(super) async fn select(
     topics.retain(|topic| verdicts.get(&topic.name) == Some(&Verdict::Unused));
     note_limits(topics, &activities, &workers, context);
     activities
+}
+
+fn unknown_writes_hint(topics: &[&Topic]) -> &'static str {
+    if topics.iter().flat_map(|topic| &topic.partitions).any(|partition| partition.leader.is_none()) {
+        "each partition needs a leader; see `kr partition list --offline`"
+    } else {
+        "a broker has not reported a timestamp; `kr consume TOPIC --tail 1 -J` shows the newest record"
+    }
 }
 
 fn note_limits(topics: &[&Topic], activities: &Activities, workers: &Workers, context: &mut Context) {

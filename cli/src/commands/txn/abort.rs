@@ -9,7 +9,7 @@ use kr_ops::topic::partition_set::parse_partition;
 
 use crate::commands::prelude::*;
 
-declare!("txn abort", selects: Cluster, needs: [], rights: [ReadTopic]);
+declare!("txn abort", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -6,7 +6,7 @@ use kr_text::duration::{millis, show_duration};
 
 use crate::commands::prelude::*;
 
-declare!("txn describe", selects: Cluster, needs: [], rights: []);
+declare!("txn describe", selects: Cluster, needs: [], covers: Named);
 
 /// Arguments of `kr txn describe`.
 #[derive(Debug, Args)]

@@ -12,7 +12,7 @@ use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
 
-declare!("txn hung", selects: Cluster, needs: [], rights: []);
+declare!("txn hung", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -167,20 +167,29 @@ async fn rows(client: &Client, hung: &[OpenTransaction]) -> Vec<HungTransactionR
     hung.iter().map(row).collect()
 }
 
-/// Returns the groups that are blocked by open transactions. Groups that cannot be read are skipped, because this is
-/// only additional information.
+/// Returns the groups that are blocked by open transactions. Groups that cannot be read are recorded as a gap.
 async fn waiting(client: &Client, hung: &[OpenTransaction]) -> Vec<(TopicPartition, String)> {
-    let listed = match client.list_groups().await {
-        Ok((listed, _)) => listed,
-        Err(error) => {
-            tracing::debug!(%error, "unknown which groups wait for hanging transactions");
-            return Vec::new();
-        }
-    };
+    const SUBJECT: &str = "blocked groups";
+
+    let listed = client.list_groups().await;
+    client.note_failures(SUBJECT, [&listed]);
+    let (listed, failed) = listed.unwrap_or_default();
+    for (_, error) in failed {
+        client.note_gap(SUBJECT, error.with_causes());
+    }
+
     let ids: Vec<String> = listed.into_iter().map(|group| group.id).collect();
     let mut found = Vec::new();
     for (group, offsets) in client.committed_offsets_of(&ids).await {
-        let Ok(offsets) = offsets else { continue };
+        let offsets = match offsets {
+            Ok(offsets) => offsets,
+            // The client has recorded the denial.
+            Err(error) if error.required_right().is_some() => continue,
+            Err(error) => {
+                client.note_gap(SUBJECT, error.with_causes());
+                continue;
+            }
+        };
         for open in hung {
             let committed = offsets.get(&open.topic_partition).map(|committed| committed.offset);
             if committed.zip(open.producer.transaction_start).is_some_and(|(at, start)| at >= start) {

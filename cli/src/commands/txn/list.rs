@@ -9,7 +9,7 @@ use regex::Regex;
 use crate::args::{candidates, one_of};
 use crate::commands::prelude::*;
 
-declare!("txn list", selects: Cluster, needs: [], rights: []);
+declare!("txn list", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

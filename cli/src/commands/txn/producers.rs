@@ -10,7 +10,7 @@ use kr_wire::ids::NodeId;
 use crate::commands::prelude::*;
 use crate::output::rows::producer;
 
-declare!("txn producers", selects: Cluster, needs: [], rights: []);
+declare!("txn producers", selects: Cluster, needs: []);
 
 /// Arguments of `kr txn producers`.
 #[derive(Debug, Args)]

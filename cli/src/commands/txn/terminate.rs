@@ -6,7 +6,7 @@ use kr_ops::send::Target;
 
 use crate::commands::prelude::*;
 
-declare!("txn terminate", selects: Cluster, needs: [], rights: [WriteTransactionalId]);
+declare!("txn terminate", selects: Cluster, needs: [], covers: Named);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -22,7 +22,7 @@ use crate::change::journal::entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 
-declare!("undo" | "undo show" | "undo apply", selects: Cluster, needs: [], rights: []);
+declare!("undo" | "undo show" | "undo apply", selects: Cluster, needs: [], covers: Named);
 
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]

@@ -12,7 +12,7 @@ use crate::change::journal::selected_entries;
 use crate::commands::prelude::*;
 use crate::output::rows::journal::ChangeRow;
 
-declare!("undo list", selects: Cluster, needs: [], rights: []);
+declare!("undo list", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

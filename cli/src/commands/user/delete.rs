@@ -10,7 +10,7 @@ use super::Mechanism;
 use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 
-declare!("user delete", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("user delete", selects: Cluster, needs: []);
 
 /// Arguments of `kr user delete`.
 #[derive(Debug, Args)]

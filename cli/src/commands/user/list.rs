@@ -5,7 +5,7 @@ use kr_client::admin::{ScramCredential, UserResults};
 use super::row::UserRow;
 use crate::commands::prelude::*;
 
-declare!("user list" | "user describe", selects: Cluster, needs: [], rights: []);
+declare!("user list" | "user describe", selects: Cluster, needs: []);
 
 /// Arguments of `kr user list`.
 #[derive(Debug, Args)]

@@ -11,8 +11,9 @@ use kr_ops::change::{NewCredential, Password};
 
 use super::Mechanism;
 use crate::commands::prelude::*;
+use crate::error::unanswered;
 
-declare!("user set", selects: Cluster, needs: [], rights: [AlterCluster]);
+declare!("user set", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -144,9 +145,8 @@ fn password(args: &SetArgs, context: &mut Context) -> Result<String, CliError> {
     } else if args.password_stdin {
         context.io.read_text()?.lines().next().unwrap_or_default().to_owned()
     } else if context.io.is_interactive() {
-        let failed = |error| CliError::failed("cannot read the password").caused_by(error);
-        let first = context.io.ask.secret(&format!("password of {}", args.name)).map_err(failed)?;
-        if context.io.ask.secret("repeat the password").map_err(failed)? != first {
+        let first = context.io.ask.secret(&format!("password of {}", args.name)).map_err(unanswered)?;
+        if context.io.ask.secret("repeat the password").map_err(unanswered)? != first {
             return Err(CliError::new(Kind::Refused, "the passwords differ"));
         }
         first

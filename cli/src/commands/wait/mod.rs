@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use crate::commands::prelude::*;
 
-declare!("wait", selects: Cluster, needs: [], rights: []);
+declare!("wait", selects: Cluster, needs: [], covers: Visible);
 
 const HELP: &str = "Conditions:
   isr-full             all replicas of every partition are in sync

@@ -32,6 +32,11 @@ fn section(name: String) -> Result<Section, String> {
 }
 
 impl SectionArgs {
+    /// Returns true if the user has named no section.
+    pub fn is_default(&self) -> bool {
+        self.sections.is_empty()
+    }
+
     /// Returns true if the section is selected.
     pub fn contains(&self, section: Section) -> bool {
         self.sections.is_empty() || self.sections.contains(&section)

@@ -77,7 +77,8 @@ impl TopicSelection {
             .iter()
             .map(|name| NamePattern::read(name, self.regex, self.prefix))
             .collect::<Result<Vec<_>, _>>()?;
-        let mut topics = client.list_topics().await?;
+        let scopes: Vec<_> = patterns.iter().map(NamePattern::scope).collect();
+        let mut topics = client.list_topics_for(&scopes).await?;
         let matches = |topic: &Topic| patterns.iter().any(|pattern| pattern.matches(&topic.name));
         topics.retain(|topic| matches(topic) && (with_internal || !topic.is_internal));
         if self.is_for_deletion && !with_internal {

@@ -51,17 +51,17 @@ async fn list(listing: Listing, options: &Options) -> Option<Vec<String>> {
         Listing::Subjects => Registry::new(options).ok()??.subjects(Deleted::Hidden).await.ok()?.items,
         Listing::Connectors => Connect::new(options).ok()??.names().await.ok()?,
         Listing::Topics => {
-            client().await?.list_topics().await.ok()?.into_iter().map(|topic| topic.name).collect()
+            client().await?.visible_topics().await.ok()?.into_iter().map(|topic| topic.name).collect()
         }
         Listing::Partitions => {
             let mut names = Vec::new();
-            for topic in client().await?.list_topics().await.ok()? {
+            for topic in client().await?.visible_topics().await.ok()? {
                 names.extend((0..topic.partitions.len()).map(|number| format!("{}-{number}", topic.name)));
             }
             names
         }
         Listing::Groups => {
-            client().await?.list_groups().await.ok()?.0.into_iter().map(|group| group.id).collect()
+            client().await?.visible_groups().await.ok()?.0.into_iter().map(|group| group.id).collect()
         }
         Listing::Brokers => {
             let cluster = client().await?.describe_cluster().await.ok()?;

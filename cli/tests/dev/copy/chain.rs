@@ -6,6 +6,7 @@ use super::{Clusters, text, words};
 
 const GAP: &str = "offsets 10 to 11 of orders-0 were deleted";
 const TRUNCATION: &str = "orders-0 has lost records that were copied, from offset 10 on";
+const UNCHECKED: &str = "cannot rule out a truncation of orders-0";
 
 fn night(week: u32) -> String {
     format!("copy --regex .* -c old --to-archive week-{week}.kra --verify")
@@ -33,6 +34,17 @@ impl Clusters {
         clusters.restart("old", "power-off");
         clusters.produce("orders -c old -p 0", 20..24);
         clusters
+    }
+
+    /// Runs the backups of some weeks while the selected requests fail.
+    fn fail_nights(&self, weeks: &[u32], requests: &str) {
+        self.done(&format!(
+            "dev fault add --name old --from kr {requests} --error TOPIC_AUTHORIZATION_FAILED"
+        ));
+        for week in weeks {
+            assert!(!self.kr(&night(*week)).status.success());
+        }
+        self.done("dev heal --name old");
     }
 
     /// Damages the end mark of an archive, as if its last run had been killed.
@@ -77,6 +89,91 @@ fn partition_that_the_first_run_of_a_file_cannot_read_stays_in_the_chain() {
     clusters.says(&night(10), 1, &[]);
     clusters.done("dev heal --name old");
     clusters.says(&night(10), 3, &[GAP]);
+}
+
+#[test]
+fn gap_is_found_after_files_that_lack_the_partition_or_its_topic() {
+    for part in ["--topic orders --partition 0", "--topic orders"] {
+        let clusters = Clusters::with_gap();
+        clusters.done("topic create other -c old -p 1");
+        clusters.fail_nights(&[10, 11], &format!("--api ListOffsets {part}"));
+
+        clusters.says(&night(12), 3, &["the previous backup is week-11.kra", GAP]);
+        clusters.done(&night(13));
+    }
+}
+
+#[test]
+fn new_topic_stays_new_while_it_cannot_be_read() {
+    let clusters = Clusters::with_orders("");
+    clusters.done(&night(1));
+    clusters.done("topic create other -c old -p 1");
+    clusters.produce("other -c old", 0..3);
+    clusters.fail_nights(&[1, 2], "--api ListOffsets --topic other");
+
+    clusters.done("topic trim other -c old --to 2 --yes");
+    clusters.says(&night(3), 3, &["0 to 1 of other-0"]);
+}
+
+#[test]
+fn records_of_the_file_before_a_failed_night_are_no_gap() {
+    let clusters = Clusters::with_orders("");
+    clusters.done(&night(1));
+    clusters.fail_nights(&[2], "--api Fetch --topic orders");
+
+    clusters.done("topic trim orders -c old -p 0 --to 10 --yes");
+    clusters.says(&night(3), 0, &["the previous backup is week-2.kra"]);
+}
+
+#[test]
+fn unread_partition_without_a_known_end_gets_a_warning() {
+    let clusters = Clusters::with_orders("");
+    clusters.fail_nights(&[1], "--api ListOffsets --topic orders --partition 0");
+    clusters.says(&night(2), 0, &["cannot check orders-0 for a gap before offset 2"]);
+}
+
+#[test]
+fn dumps_of_named_topics_are_a_series_only_if_they_have_dates() {
+    let clusters = Clusters::with_orders("");
+    let dump = |name: &str| format!("copy orders -c old --to-archive {name}.kra --verify");
+    for name in ["ticket-2011", "2027-W04", "20270131"] {
+        clusters.done(&dump(name));
+    }
+    clusters.produce("orders -c old -p 0", 10..14);
+    clusters.done("topic trim orders -c old -p 0 --to 12 --yes");
+
+    clusters.says(&dump("ticket-2030"), 0, &["did not check for gaps since ticket-2011.kra"]);
+    clusters.done("copy --from-archive ticket-2030.kra --list");
+    clusters.says(&dump("2027-W05"), 3, &[GAP]);
+    clusters.says(&dump("20270201"), 3, &[GAP]);
+}
+
+#[test]
+fn truncation_whose_offsets_have_expired_gets_a_warning() {
+    let clusters = Clusters::with_truncation();
+    clusters.done("topic trim orders -c old -p 0 --to 13 --yes");
+    clusters.says(&night(10), 0, &[UNCHECKED, "before offset 13"]);
+    clusters.says(&night(9), 0, &[UNCHECKED]);
+}
+
+#[test]
+fn clean_election_gets_one_warning_and_only_if_all_copied_records_have_expired() {
+    let clusters = Clusters::with_orders("");
+    let expect_warning = |is_expected: bool| {
+        for line in [night(1).as_str(), "copy orders --from old --to new --no-groups --verify"] {
+            let output = clusters.kr(line);
+            assert!(output.status.success(), "{line}: {output:?}");
+            assert_eq!(text(&output.stderr).contains("cannot rule out"), is_expected, "{line}: {output:?}");
+        }
+    };
+    expect_warning(false);
+    clusters.restart("old", "stop");
+    expect_warning(false);
+
+    clusters.done("topic trim orders -c old -p 0 --to 10 --yes");
+    clusters.restart("old", "stop");
+    expect_warning(true);
+    expect_warning(false);
 }
 
 #[test]
@@ -153,4 +250,19 @@ fn topic_that_is_deleted_during_a_run_is_no_failure() {
     assert!(output.status.success() && message.contains("was deleted during the run"), "{message}");
     clusters.says("copy --from-archive week-1.kra -c new --verify", 0, &["has deleted topic \"gone\""]);
     assert_eq!(clusters.values("gone -c new"), "0 1");
+}
+
+#[test]
+fn run_that_cannot_read_a_group_keeps_its_earlier_offsets() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("group create billing -c old -t orders --to earliest");
+    clusters.done(&night(1));
+    clusters.done("dev fault add --name old --from kr --api OffsetFetch --error GROUP_AUTHORIZATION_FAILED");
+    assert!(!clusters.kr(&night(1)).status.success());
+    clusters.done("dev heal --name old");
+    clusters.done("group delete billing -c old --yes");
+
+    clusters.done("copy orders --from-archive week-1.kra --as restored --group billing -c old --yes");
+
+    assert!(text(&clusters.kr("group export billing -c old").stdout).contains("restored,0,0"));
 }

@@ -5,6 +5,7 @@
 //! reports every command that breaks the rule.
 
 mod crossed_addresses;
+mod failed_requests;
 mod fixture;
 mod malicious;
 mod names;

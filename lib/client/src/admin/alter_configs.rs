@@ -6,6 +6,7 @@ use kafka_protocol::messages::IncrementalAlterConfigsRequest;
 use kafka_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use kr_maps::CollectMap;
 use kr_wire::api::ApiKey;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 
 use super::configs::ConfigTarget;
@@ -16,6 +17,9 @@ use crate::routing::Route;
 
 /// Maximum number of edits per request. A controller rejects requests that need more than 10,000 metadata records.
 const EDITS_PER_REQUEST: usize = 5_000;
+
+/// Maximum length of a config value, which is a string of Kafka's protocol (KAFKA-17993).
+pub const CONFIG_VALUE_BYTES_MAX: usize = 32_767;
 
 /// Change of a key (`AlterConfigOp.OpType`).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -115,6 +119,8 @@ impl Client {
         changes: &[(ConfigTarget, Vec<ConfigEdit>)],
         validate_only: bool,
     ) -> Result<AlteredConfigs, Error> {
+        changes.iter().flat_map(|(_, edits)| edits).try_for_each(check_length)?;
+
         // An older cluster can only replace all configs of a target.
         if !self.node_versions(Route::Any).await?.offers(ApiKey::IncrementalAlterConfigs) {
             let mut results = AlteredConfigs::new();
@@ -223,9 +229,29 @@ fn by_receiver(changes: &[(ConfigTarget, Vec<ConfigEdit>)]) -> Vec<(Option<NodeI
     full.into_iter().chain(open.into_iter().map(|(broker, (_, request))| (broker, request))).collect()
 }
 
+/// Rejects a value that no broker can read. The broker would only close the connection.
+fn check_length(edit: &ConfigEdit) -> Result<(), Error> {
+    let (ConfigOp::Set(value) | ConfigOp::Append(value) | ConfigOp::Subtract(value)) = &edit.op else {
+        return Ok(());
+    };
+    if value.len() <= CONFIG_VALUE_BYTES_MAX {
+        return Ok(());
+    }
+    let reason = format!("the value has {} bytes, and Kafka allows {CONFIG_VALUE_BYTES_MAX}", value.len());
+    Err(Error::broker(format!("set {}", edit.name), ErrorCode::INVALID_CONFIG, Some(&reason)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn value_longer_than_a_string_of_the_protocol_is_rejected() {
+        let with_length = |bytes| check_length(&ConfigEdit::set("key", "x".repeat(bytes)));
+
+        assert!(with_length(32_767).is_ok());
+        assert!(with_length(32_768).unwrap_err().to_string().contains("Kafka allows 32767"));
+    }
 
     #[test]
     fn list_items_are_changed_like_by_the_controller() {

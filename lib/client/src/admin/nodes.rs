@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kafka_protocol::messages::DescribeClusterRequest;
+use kr_kafka::profile::MetadataStore;
 use kr_maps::CollectMap;
 use kr_wire::ids::{DirectoryId, NodeId};
 
@@ -107,7 +108,12 @@ impl Client {
         self.note_denials("controllers", [&quorum]);
         let quorum = match quorum {
             Ok(quorum) => Some(quorum),
-            Err(Error::Unsupported { .. }) => None,
+            Err(Error::Unsupported { .. }) => {
+                if self.profile().await.store == MetadataStore::Undisclosed {
+                    self.note_gap("controllers", "the cluster does not disclose them".to_owned());
+                }
+                None
+            }
             Err(error) if error.class() == ErrorClass::Denied => None,
             Err(error) => return Err(error),
         };

@@ -62,7 +62,7 @@ impl Client {
         isolation: IsolationLevel,
     ) -> RecordTimes {
         let times = self.find_record_times(partitions, isolation).await;
-        self.note_denials("timestamps of records", times.values());
+        self.note_failures("timestamps of records", times.values());
         times
     }
 

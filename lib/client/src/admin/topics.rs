@@ -21,6 +21,8 @@ use kr_wire::messages::create_topics_response::CreatableTopicResult;
 use kr_wire::messages::delete_topics_response::DeletableTopicResult;
 use tokio::time::Instant;
 
+use super::name_scope::NameScope;
+use super::target_replicas::Reassignments;
 use super::{Listing, check_code, wire_text};
 use crate::attempt::Attempt;
 use crate::cluster_view::Topic;
@@ -96,6 +98,29 @@ pub struct NewPartitions {
 }
 
 impl NewPartitions {
+    /// Returns the reason if the new partitions would or could get the temporary replica count of a reassignment.
+    fn why_too_many_replicas(&self, topic: &Topic, reassignments: &Reassignments) -> Option<String> {
+        let first = topic.partition(PartitionId(0))?;
+        let moving = reassignments.of(&topic.name, first.id);
+        let listed = moving.map_or(first.replicas.len(), |moving| moving.replicas.len());
+        if self.assignments.first().is_some_and(|replicas| replicas.len() == listed) {
+            return None;
+        }
+
+        // A partition with that many replicas in sync shows that the number is the usual one.
+        let is_usual = topic.partitions.iter().any(|partition| partition.isr.len() == listed);
+        if reassignments.is_reassigning(&topic.name, first).is_none() && !is_usual {
+            return Some(format!(
+                "cannot check if the {listed} replicas of partition 0 are temporary; wait until they are in sync, or assign the new replicas"
+            ));
+        }
+
+        let target = moving?.target().len();
+        (listed != target).then(|| {
+            format!("partition 0 is being reassigned, so new partitions would get {listed} replicas instead of {target}")
+        })
+    }
+
     fn to_wire(&self) -> CreatePartitionsTopic {
         let assignment = |nodes: &Vec<NodeId>| {
             let ids = nodes.iter().map(|node| BrokerId(node.0)).collect();
@@ -130,6 +155,12 @@ impl Client {
     /// Returns all topics, ascending by name, including internal ones. Records whether some may be hidden.
     pub async fn list_topics(&self) -> Result<Vec<Topic>, Error> {
         let rights = async { Ok(self.hidden(Listing::Topics).await) };
+        Ok(tokio::try_join!(biased; self.visible_topics(), rights)?.0)
+    }
+
+    /// Like [`Client::list_topics`], but only records whether topics within these scopes may be hidden.
+    pub async fn list_topics_for(&self, scopes: &[NameScope]) -> Result<Vec<Topic>, Error> {
+        let rights = async { Ok(self.hidden_within(Listing::Topics, scopes).await) };
         Ok(tokio::try_join!(biased; self.visible_topics(), rights)?.0)
     }
 
@@ -287,7 +318,7 @@ impl Client {
         validate_only: bool,
     ) -> Result<TopicResult<()>, Error> {
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
-        let refused = self.refuse_temporary_replicas(topics).await;
+        let refused = self.refuse_temporary_replicas(topics).await?;
         let is_sent = |name: &String| refused.iter().all(|(refused, _)| refused != name);
         let names = topics.iter().map(|topic| topic.name.clone()).filter(is_sent).collect();
         let sent = self.change_topics("add partitions", names, RECORDS_PER_REQUEST, async |names, wait| {
@@ -312,27 +343,35 @@ impl Client {
 
     /// Returns an error for each topic whose first partition is about to lose replicas. A KRaft controller gives new
     /// partitions as many replicas as that one lists, and accepts no other number in an assignment.
-    async fn refuse_temporary_replicas(&self, wanted: &[NewPartitions]) -> TopicResult<()> {
-        let names: Vec<&str> = wanted.iter().map(|topic| topic.name.as_str()).collect();
-        // The request for the partitions reports topics that cannot be described.
-        let described = self.describe_topics(&names).await.unwrap_or_default();
-        let topics: Vec<Topic> = described.into_iter().filter_map(|(_, topic)| topic.ok()).collect();
-        let reassignments = self.reassignments_of(&topics).await;
+    async fn refuse_temporary_replicas(&self, wanted: &[NewPartitions]) -> Result<TopicResult<()>, Error> {
+        let mut refused = Vec::new();
+        // Controllers do not describe topics.
+        if self.options().controllers {
+            return Ok(refused);
+        }
 
-        let refusal = |topic: &NewPartitions| {
-            let moving = reassignments.of(&topic.name, PartitionId(0))?;
-            let listed = moving.replicas.len();
-            let target = moving.target().len();
-            let is_assigned = topic.assignments.first().is_some_and(|replicas| replicas.len() == listed);
-            (listed != target && !is_assigned).then(|| {
-                let reason = format!(
-                    "partition 0 is being reassigned, so new partitions would get {listed} replicas instead of {target}"
-                );
-                let what = Attempt::on_topic("add partitions to", &topic.name);
-                (topic.name.clone(), Err(Error::broker(what, ErrorCode::REASSIGNMENT_IN_PROGRESS, Some(&reason))))
-            })
-        };
-        wanted.iter().filter_map(refusal).collect()
+        let names: Vec<&str> = wanted.iter().map(|topic| topic.name.as_str()).collect();
+        let mut topics = BTreeMap::new();
+        for (name, topic) in self.describe_topics(&names).await? {
+            match topic {
+                Ok(topic) => drop(topics.insert(name, topic)),
+                Err(error) if error.required_right().is_some() => refused.push((name, Err(error))),
+                // The controller may know a topic that this broker does not.
+                Err(_) => {}
+            }
+        }
+        let reassignments = self.reassignments_of(topics.values()).await;
+
+        for new in wanted {
+            if let Some(topic) = topics.get(&new.name)
+                && let Some(reason) = new.why_too_many_replicas(topic, &reassignments)
+            {
+                let what = Attempt::on_topic("add partitions to", &new.name);
+                let error = Error::broker(what, ErrorCode::REASSIGNMENT_IN_PROGRESS, Some(&reason));
+                refused.push((new.name.clone(), Err(error)));
+            }
+        }
+        Ok(refused)
     }
 
     /// Returns the names of topics with these ids (KIP-516; Kafka 3.1 and newer).

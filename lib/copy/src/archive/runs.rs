@@ -260,9 +260,11 @@ impl Archive {
             topics,
             groups,
             has_all_groups,
+            has_unread_groups,
             started_ms,
             deleted_topics,
             matched,
+            known_ends,
             ..
         }: Contents,
     ) {
@@ -271,9 +273,14 @@ impl Archive {
         self.contents.cluster_id = cluster_id;
         self.contents.selection = selection;
         self.contents.matched = matched;
+        let older_ends = std::mem::replace(&mut self.contents.known_ends, known_ends);
+        self.contents.known_ends.fill_from(older_ends);
 
         // In the partitions of this run, its committed offsets replace the earlier ones.
-        for group in self.contents.groups.values_mut() {
+        for (id, group) in &mut self.contents.groups {
+            if has_unread_groups && !groups.contains_key(id) {
+                continue;
+            }
             let is_renewed = |name: &String, index: &i32| {
                 topics.get(name).is_some_and(|topic| topic.offsets.contains_key(index))
             };

@@ -5,7 +5,6 @@
 
 use std::path::Path;
 
-use kr_client::StartAt;
 use kr_client::admin::TopicPartition;
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Observer, warn_each};
@@ -14,31 +13,24 @@ use kr_ops::report::Failure;
 use super::{ArchiveCopy, previous};
 use crate::archive::{Archive, RenamedPart, Renaming};
 use crate::contents::{Contents, partition_of};
+use crate::known_ends::{KnownEnd, KnownEnds};
 use crate::losses::truncated;
 
-/// State of a partition at the last run of a file.
-#[derive(Clone, Copy)]
-enum Link {
-    /// The partition was copied up to an offset.
-    Copied { end: i64, leader_epoch: Option<i32> },
-    /// The partition did not exist yet.
-    Absent,
+/// Location of records that a file before the previous one has.
+const EARLIER_FILE: &str = "an earlier file";
+
+/// Returns the end of the records that the `stored` runs themselves have of a partition that `run` has selected.
+fn stored_end(stored: &Contents, run: &Contents, partition: &TopicPartition) -> Option<KnownEnd> {
+    let name = &*partition.topic;
+    let topic = stored.topics.get(name).filter(|topic| !topic.is_replaced_by(&run.topics[name]))?;
+    let end = topic.offsets.get(&partition.partition.0)?.end;
+    Some(KnownEnd { end, leader_epoch: stored.leader_epoch(partition) })
 }
 
-/// Returns the state in the `stored` runs of a partition that `run` has selected, or `None` if they do not show it.
-fn link(stored: &Contents, run: &Contents, partition: &TopicPartition) -> Option<Link> {
-    let name = &*partition.topic;
-    let index = partition.partition.0;
-    let Some(topic) = stored.topics.get(name) else {
-        let is_new = stored.has_same_patterns(run) && !stored.has_matched(name);
-        return is_new.then_some(Link::Absent);
-    };
-
-    if topic.is_replaced_by(&run.topics[name]) || index >= topic.partitions {
-        return Some(Link::Absent);
-    }
-    let end = topic.offsets.get(&index)?.end;
-    Some(Link::Copied { end, leader_epoch: stored.leader_epoch(partition) })
+/// Returns true if the last run of an archive may have failed to read a topic.
+fn has_failed_on(archive: &Archive, topic: &str) -> bool {
+    let end = &archive.history.end;
+    end.failures.iter().any(|message| end.affected.may_concern(message, |part| part.topic() == Some(topic)))
 }
 
 impl ArchiveCopy {
@@ -49,16 +41,17 @@ impl ArchiveCopy {
         observer: &mut dyn Observer,
     ) -> Vec<TopicPartition> {
         self.report_unreported(earlier);
+        self.source.contents.known_ends = KnownEnds::between(&earlier.contents, &self.source.contents);
 
         let mut unknown = Vec::new();
         for (partition, selected) in self.ranges.clone() {
-            match link(&earlier.contents, &self.source.contents, &partition) {
-                Some(Link::Copied { end, leader_epoch }) => {
-                    let Some(next) = self.next_offset(&partition, end, leader_epoch).await else { continue };
-                    self.ranges.insert(partition, self.source.continue_at(&selected, next)..selected.end);
-                }
-                Some(Link::Absent) => self.expect_records_from(&partition, 0),
-                None => unknown.push(partition),
+            if let Some(stored) = stored_end(&earlier.contents, &self.source.contents, &partition) {
+                let Some(next) = self.next_offset(&partition, stored).await else { continue };
+                self.ranges.insert(partition, self.source.continue_at(&selected, next)..selected.end);
+            } else if let Some(known) = self.source.contents.known_ends.get(&partition) {
+                self.follow_known_end(&partition, known, EARLIER_FILE).await;
+            } else {
+                unknown.push(partition);
             }
         }
 
@@ -78,20 +71,43 @@ impl ArchiveCopy {
             self.report_unreported(&previous);
         }
 
+        let known_ends = KnownEnds::between(&previous.contents, &self.source.contents);
+        self.source.contents.known_ends.fill_from(known_ends);
+
+        let mut warnings = Vec::new();
         for partition in partitions {
-            match link(&previous.contents, &self.source.contents, &partition) {
-                Some(Link::Copied { end, leader_epoch }) => {
-                    let Some(next) = self.next_offset(&partition, end, leader_epoch).await else { continue };
-                    self.expect_records_from(&partition, next);
-                    if next < end {
-                        self.tally.add_once(kept_in(&partition, next, &previous.name));
-                    }
-                }
-                Some(Link::Absent) => self.expect_records_from(&partition, 0),
-                None => {}
+            let start = self.ranges[&partition].start;
+            if let Some(known) = self.source.contents.known_ends.get(&partition) {
+                let is_in_previous =
+                    stored_end(&previous.contents, &self.source.contents, &partition) == Some(known);
+                let location = if is_in_previous { previous.name.as_str() } else { EARLIER_FILE };
+                self.follow_known_end(&partition, known, location).await;
+            } else if start > 0 && has_failed_on(&previous, &partition.topic) {
+                warnings.push(format!(
+                    "cannot check {partition} for a gap before offset {start}: {} has no end offset for it",
+                    previous.name
+                ));
             }
         }
+        warn_each(observer, warnings);
         Ok(())
+    }
+
+    /// Checks a partition that is new in this file against the end of its records in another `location`.
+    async fn follow_known_end(&mut self, partition: &TopicPartition, known: KnownEnd, location: &str) {
+        let Some(next) = self.next_offset(partition, known).await else { return };
+        self.expect_records_from(partition, next);
+        if next < known.end {
+            self.tally.add_once(kept_in(partition, next, location));
+        }
+    }
+
+    /// Lets deleted and excluded topics leave the chain. After a failure, a missing topic may only be unreadable, and stays.
+    pub(super) fn forget_unselected_topics(&mut self) {
+        if self.tally.failures.is_empty() {
+            let Contents { known_ends, topics, .. } = &mut self.source.contents;
+            known_ends.retain(|name| topics.contains_key(name));
+        }
     }
 
     /// Reports the breaks that a killed run has found.
@@ -103,24 +119,28 @@ impl ArchiveCopy {
 
     /// Lets a partition start at an offset or earlier, unless the user has chosen its start.
     fn expect_records_from(&mut self, partition: &TopicPartition, offset: i64) {
-        let selection = &self.source.selection;
-        let wants_all = matches!(selection.start, StartAt::Earliest) && selection.tail.is_none();
-        if wants_all && let Some(range) = self.ranges.get_mut(partition) {
+        if self.source.selection.starts_at_log_start()
+            && let Some(range) = self.ranges.get_mut(partition)
+        {
             range.start = range.start.min(offset);
         }
     }
 
-    /// Returns the first offset of the source that is not copied yet. It precedes the `end` of the copies if the source has
+    /// Returns the first offset of the source that is not copied yet. It precedes the end of the copies if the source has
     /// lost records. If that cannot be checked, leaves the partition to a later run and returns `None`.
-    async fn next_offset(&mut self, partition: &TopicPartition, end: i64, epoch: Option<i32>) -> Option<i64> {
+    async fn next_offset(&mut self, partition: &TopicPartition, known: KnownEnd) -> Option<i64> {
+        let KnownEnd { end, leader_epoch: epoch } = known;
         let found = self.source.first_lost_offset(partition, end, epoch).await;
         let contents = &mut self.source.contents;
         match found {
             Ok(None) => Some(end),
             Ok(Some(offset)) => {
                 // Only leader epochs show where the logs diverge. Without them, any record of the source may be new.
-                let is_exact = epoch.is_some() && contents.leader_epoch(partition) > epoch;
+                let leader_epoch = contents.leader_epoch(partition);
+                let is_exact = epoch.is_some() && leader_epoch > epoch;
                 let first_lost = if is_exact { offset } else { offset.min(self.ranges[partition].start) };
+
+                contents.known_ends.set(partition, KnownEnd { end: first_lost, leader_epoch });
                 contents
                     .topics
                     .get_mut(&*partition.topic)?

@@ -92,10 +92,13 @@ impl ArchiveCopy {
             copy.earlier = Some(earlier);
         }
         if let Some(previous) = previous
-            && !unknown.is_empty()
+            && (copy.earlier.is_none() || !unknown.is_empty())
         {
             copy.follow_previous_file(previous, unknown, observer).await?;
         }
+        copy.forget_unselected_topics();
+        copy.source.warn_of_unchecked_offsets(observer);
+
         copy.count_topics();
         Ok(copy)
     }

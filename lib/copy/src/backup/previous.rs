@@ -5,13 +5,22 @@ use std::path::{Path, PathBuf};
 
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Observer, warn_each};
+use kr_text::shell::option;
 
 use crate::archive::{Archive, first_run, is_archive};
 use crate::contents::Contents;
 
 /// Finds the previous file of the archive at `path`, to which `run` is about to be added. Of the archives whose names differ
 /// only in their numbers, it is the one that was started last. Times of files would not survive a download.
-pub fn find_previous(path: &Path, run: &Contents, observer: &mut dyn Observer) -> Option<PathBuf> {
+///
+/// A similar name alone makes no series, because dumps are also named after tickets. The run must select its topics with a
+/// pattern, or the name must have a date.
+pub fn find_previous(
+    path: &Path,
+    run: &Contents,
+    has_pattern: bool,
+    observer: &mut dyn Observer,
+) -> Option<PathBuf> {
     let own_start_ms = if is_archive(path) { first_run(path)?.started_ms? } else { i64::MAX };
 
     let mut candidates = Vec::new();
@@ -27,7 +36,29 @@ pub fn find_previous(path: &Path, run: &Contents, observer: &mut dyn Observer) -
             candidates.push((first.started_ms, other));
         }
     }
-    candidates.into_iter().max().map(|(_, path)| path)
+    let (_, newest) = candidates.into_iter().max()?;
+
+    if has_pattern || has_date(path.file_name()?.to_str()?) {
+        return Some(newest);
+    }
+    if !has_content(path) {
+        let name = newest.display().to_string();
+        observer.warn(format!(
+            "did not check for gaps since {name}; add {} if it is the backup before this one, or else --previous none",
+            option("--previous", &name)
+        ));
+    }
+    None
+}
+
+/// Returns true if a name has a year beside a month or week, as in `2027-W04`, or a date such as `20270131`.
+fn has_date(name: &str) -> bool {
+    let numbers: Vec<&str> =
+        name.split(|c: char| !c.is_ascii_digit()).filter(|part| !part.is_empty()).collect();
+    let has_month_or_week = numbers.iter().any(|number| number.len() == "MM".len());
+    let mut from_year = numbers.iter().filter(|number| number.starts_with("20"));
+    from_year
+        .any(|number| number.len() >= "YYYYMMDD".len() || (number.len() == "YYYY".len() && has_month_or_week))
 }
 
 /// Lists the other files in the directory of `path` that have content, and a name that differs only in its numbers.

@@ -39,11 +39,9 @@ impl TargetTopic {
 }
 
 impl ClusterCopy {
-    /// Gives up the topics whose first copy has records in partitions that the target lacks.
+    /// Gives up the topics whose first copy has records in partitions that the target lacks, and will not get.
     pub(super) fn drop_topics_that_cannot_fit(&mut self) {
-        // Without the progress files, only the other topics show that an empty target is part of an earlier copy.
-        let is_later_run = self.topics.values().any(|topic| topic.is_continued);
-        if self.options.only_compares || (is_later_run && self.options.follows_source) {
+        if self.options.only_compares || self.options.follows_source {
             return;
         }
 

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use kr_client::StartAt;
 use kr_client::admin::TopicPartition;
 use kr_client::private_file::write_private;
 use kr_ops::error::OpsError;
@@ -58,10 +57,7 @@ impl ClusterCopy {
     /// Returns true if all partitions of a cluster's topics are selected from their first record. An archive has its own gaps.
     pub(super) fn copies_whole_topics(&self) -> bool {
         let selection = &self.source.selection;
-        self.source.client().is_some()
-            && matches!(selection.start, StartAt::Earliest)
-            && selection.tail.is_none()
-            && selection.partitions.is_empty()
+        self.source.client().is_some() && selection.starts_at_log_start() && selection.partitions.is_empty()
     }
 
     /// Reads the topics that earlier runs have seen. For the first run, no topic is new. Call it before any topic is given up.

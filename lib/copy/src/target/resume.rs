@@ -54,6 +54,8 @@ impl ClusterCopy {
                 self.tally.fail(partition, failure);
             }
         }
+        self.source.warn_of_unchecked_offsets(observer);
+
         let mut left = self.ranges();
         left.retain(|_, range| !range.is_empty());
         self.client

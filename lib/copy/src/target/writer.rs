@@ -263,6 +263,10 @@ impl ClusterCopy {
                 self.record(partition, Entry::At { partition: index, source: range.start, target: 0 });
             }
             if range.is_empty() {
+                // Otherwise each run would warn of an idle partition again.
+                if self.source.unchecked.contains_key(partition) {
+                    self.record_leader_epoch(partition);
+                }
                 continue;
             }
             let Some(known) = self.progress(partition) else { continue };

@@ -299,6 +299,7 @@ pub(crate) fn group(kind: CauseKind) -> GroupSummary {
         stuck: None,
         problem,
         other_problems: Vec::new(),
+        unknown_lateness: None,
     }
 }
 

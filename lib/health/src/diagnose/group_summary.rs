@@ -63,6 +63,7 @@ impl GroupEvidence {
             topics: self.lag_by_topic(),
             problem: problems.next(),
             other_problems: problems.collect(),
+            unknown_lateness: if alarms.late.is_some() { None } else { judged.unknown_lateness() },
             stuck,
         };
         (summary, alarms)

@@ -32,6 +32,9 @@ pub struct GroupSummary {
     /// Further problems, each of another kind.
     #[serde(skip)]
     pub other_problems: Vec<GroupProblem>,
+    /// Sentence about a failed request that leaves open whether the group is late.
+    #[serde(skip)]
+    pub unknown_lateness: Option<String>,
 }
 
 /// Lag of a group in a topic.

@@ -108,6 +108,9 @@ pub struct PartitionTimes {
     pub after_commit: Option<AfterCommit>,
     /// Arrivals of the unread records.
     pub arrivals: Arrivals,
+    /// True if the fetch of the first unread record has failed in this observation, for another reason than a right.
+    #[serde(skip)]
+    pub has_failed_fetch: bool,
 }
 
 impl PartitionTimes {
@@ -139,6 +142,7 @@ impl PartitionTimes {
             }
             NextRecord::Denied { .. } => {}
         }
+        self.has_failed_fetch = false;
         self.next = Some(next);
     }
 }

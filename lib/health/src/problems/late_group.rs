@@ -15,7 +15,7 @@ use crate::group::catch_up::{BacklogChange, NEW_LOW_WITHIN_MS};
 use crate::group::finding::{note, problem};
 use crate::group::{
     COMMIT_INTERVAL_MS, CatchUp, FindingId, GroupEvidence, GroupFinding, GroupObservation, GroupProblem,
-    Limit, NextRecord, Since, rarely_committed_within_ms,
+    Limit, MARKERS_MAX, NextRecord, Since, rarely_committed_within_ms,
 };
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
@@ -34,6 +34,8 @@ pub(crate) const CHECK: Check = Check {
 
 /// Start of the ids that Kafka's console consumer makes up. People stop it when they have seen enough.
 const CONSOLE_CONSUMER: &str = "console-consumer-";
+
+const FAILED_FETCH: &str = "the records after the committed offset could not be fetched";
 
 fn title(name: &str, problem: &GroupProblem) -> String {
     match &problem.reason {
@@ -103,7 +105,7 @@ fn waiting_since(seen: &GroupObservation, partition: &TopicPartition) -> Option<
     let times = seen.times.partitions.get(partition)?;
     // Each transaction ends with a marker, which many clients never commit.
     let may_be_marker = seen.lag(partition) == Some(1) && !matches!(times.next, Some(NextRecord::Found(_)));
-    if may_be_marker {
+    if may_be_marker || has_unverified_lag(seen, partition) {
         return None;
     }
 
@@ -113,6 +115,12 @@ fn waiting_since(seen: &GroupObservation, partition: &TopicPartition) -> Option<
         return Some(Since { at_ms: seen.times.membership.first_ms()?, is_exact: false });
     }
     times.unread
+}
+
+/// Returns true if a small lag could not be fetched. It may consist only of markers and aborted records.
+fn has_unverified_lag(seen: &GroupObservation, partition: &TopicPartition) -> bool {
+    seen.times.partitions.get(partition).is_some_and(|times| times.has_failed_fetch)
+        && seen.lag(partition).is_some_and(|lag| lag <= MARKERS_MAX)
 }
 
 fn waited_ms(seen: &GroupObservation, partition: &TopicPartition) -> Option<i64> {
@@ -136,11 +144,33 @@ fn is_wait_unknown(seen: &GroupObservation, partition: &TopicPartition, limit: L
     }
 
     let is_lower_bound = waiting_since(seen, partition).is_some_and(|since| !since.is_exact);
+    let is_unmeasured = is_lower_bound || has_unverified_lag(seen, partition);
     let is_new = seen.arrived_after_ms(partition).is_some_and(|after_ms| seen.at_ms - after_ms <= limit.ms());
-    seen.log(partition).end.is_none() || (is_lower_bound && !is_new)
+    seen.log(partition).end.is_none() || (is_unmeasured && !is_new)
 }
 
 impl GroupEvidence {
+    /// Returns a sentence if the group has a limit, and a failed request leaves open whether it is late.
+    pub(crate) fn unknown_lateness(&self) -> Option<String> {
+        let seen = &self.second;
+        let limit = limit(self)?;
+        if self.expectations.ignores_group(&seen.group.id) {
+            return None;
+        }
+
+        let mut committed = self.read_partitions().filter(|partition| seen.committed(partition).is_some());
+        committed.find_map(|partition| {
+            let why = match self.unreadable.get(partition) {
+                Some(why) => why.as_str(),
+                None if has_unverified_lag(seen, partition) && is_wait_unknown(seen, partition, limit) => {
+                    FAILED_FETCH
+                }
+                None => return None,
+            };
+            Some(format!("cannot tell whether group {} is late in {partition}: {why}", seen.group.id))
+        })
+    }
+
     /// Returns true if the group has a backlog, and only more observations can show whether it catches up.
     pub fn may_yet_catch_up(&self) -> bool {
         self.catch_up
@@ -228,9 +258,20 @@ pub(crate) fn catching_up(case: &GroupEvidence) -> Option<GroupFinding> {
     )
 }
 
-/// Notes the partitions in which the user may not read the only offset after the commit.
+/// Notes the partitions whose lag could not be read, and may contain no record.
 pub(crate) fn unknown_wait(case: &GroupEvidence) -> Option<GroupFinding> {
-    let seen = &case.second;
+    let unverified = case.read_partitions().filter(|partition| has_unverified_lag(&case.second, partition));
+    let failed_fetch = note(
+        FindingId::UnknownWait,
+        "the lag may consist of transaction markers and aborted records",
+        unverified.map(|partition| format!("{partition}: {FAILED_FETCH}")).collect(),
+        "if the broker is slow, allow more time with --timeout",
+    );
+    failed_fetch.or_else(|| denied_single_offset(&case.second))
+}
+
+/// Notes the partitions in which the user may not read the only offset after the commit.
+fn denied_single_offset(seen: &GroupObservation) -> Option<GroupFinding> {
     let denied = seen.times.partitions.iter().filter_map(|(partition, times)| match &times.next {
         Some(NextRecord::Denied { reason, .. }) if seen.lag(partition) == Some(1) => {
             Some(format!("{partition}: {reason}"))

@@ -55,9 +55,33 @@ impl ClusterState {
             other_cluster.map(|id| format!("the Connect workers belong to another Kafka cluster, {id}"));
         open.map(|gap| gap.describe())
             .chain(of_groups)
+            .chain(self.unknown_lateness())
             .chain(of_workers)
             .chain(self.migration_gap())
             .collect()
+    }
+
+    /// Returns true if alarms may be missing for another reason than a denial.
+    pub fn has_failed_reads(&self) -> bool {
+        let gaps = self.all_gaps();
+        let mut reasons = gaps.iter().map(|gap| &gap.reason).chain(self.diagnosis.undescribed.values());
+        reasons.any(|reason| matches!(reason, UnknownReason::Unreachable(_) | UnknownReason::Failed(_)))
+            || self.unmeasured_groups() > self.diagnosis.undescribed.len()
+            || self.unknown_lateness().is_some()
+    }
+
+    /// Returns the first reason why the limit of a group cannot be checked.
+    fn unknown_lateness(&self) -> Option<String> {
+        let mut not_offered = self.excused().not_offered;
+        if self.diagnosis.undescribed.values().any(|reason| matches!(reason, UnknownReason::Unsupported(_))) {
+            not_offered.insert(Data::GroupProgress);
+        }
+        if let Some(why) = self.unrecorded.expectations.unchecked_limits(&not_offered) {
+            return Some(why.to_owned());
+        }
+
+        let mut current = self.watched.groups.values().filter(|summary| self.is_current(summary));
+        current.find_map(|summary| summary.unknown_lateness.clone())
     }
 
     /// Returns the data that the cluster does not offer, or denies as the context expects.
@@ -70,7 +94,7 @@ impl ClusterState {
         }
         let denied = &self.denied() & &self.unrecorded.expectations.denied;
         // Without the metadata log, a running view finds events by its polls.
-        Excused { not_offered, denied, unread_history: None }
+        Excused { not_offered, denied, ..Excused::default() }
     }
 
     /// Returns the data that was denied.

@@ -177,6 +177,7 @@ impl ClusterState {
             stuck: stuck.cloned(),
             problem: Some(problem),
             other_problems: Vec::new(),
+            unknown_lateness: None,
         })
     }
 
@@ -302,6 +303,7 @@ mod tests {
             stuck: None,
             problem: Some(problem.clone()),
             other_problems: Vec::new(),
+            unknown_lateness: None,
         })
     }
 

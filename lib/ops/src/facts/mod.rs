@@ -120,6 +120,16 @@ impl Reading {
         Ok(reading)
     }
 
+    /// Excuses the denied data if the user has rights only on its own topics, and returns true in that case.
+    pub async fn limit_to_own_topics(&mut self, client: &Client) -> bool {
+        let denied = &self.gaps.denied() & &BTreeSet::from(Data::DENIABLE);
+        if !denied.contains(&Data::Topics) || !client.sees_only_own_topics().await {
+            return false;
+        }
+        self.excused.not_visible = self.gaps.excuse(&denied).denied;
+        true
+    }
+
     fn excuse(&mut self, wanted: &Wanted) {
         let mut excused = self.gaps.excuse(&wanted.expectations.denied);
         excused.not_offered.extend(&self.facts.nodes.not_offered);
@@ -129,6 +139,9 @@ impl Reading {
 
         excused.not_offered.retain(|data| wanted.data.contains(data));
         excused.denied.retain(|data| wanted.data.contains(data));
+        if let Some(why) = wanted.expectations.unchecked_limits(&excused.not_offered) {
+            self.gaps.add(&[Data::GroupProgress], Failure::new("INCOMPLETE", "groups", why));
+        }
         excused.unread_history = self.facts.unread_history();
         self.excused = excused;
     }
@@ -383,6 +396,13 @@ async fn groups(
     for (group, error) in &survey.unread {
         gaps.add(&[Data::GroupProgress], Failure::of(format!("group {group}"), error));
     }
+    // A broker that does not answer is a gap already.
+    if facts.unreachable.is_empty() {
+        for why in summaries.iter().flatten().filter_map(|group| group.unknown_lateness.as_ref()) {
+            gaps.add(&[Data::GroupProgress], Failure::new("INCOMPLETE", "groups", why));
+        }
+    }
+
     let unread = survey.unread.into_iter().map(|(group, _)| group.into());
     (Fact::complete(summaries.into_iter().flatten().map(Arc::new).collect()), unread.collect())
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_client::admin::{GroupDescription, GroupType, Listing};
+use kr_client::admin::{GroupDescription, GroupType};
 use kr_client::{Client, ErrorCode};
 use tokio::time::Instant;
 
@@ -42,8 +42,7 @@ pub async fn find_changeable_groups(
     loop {
         let mut active: Vec<GroupDescription> = Vec::new();
         // The rights are checked now only to save a round trip later.
-        let (described, _) =
-            tokio::join!(client.describe_groups(&pending), client.check_rights_to(Listing::CommittedOffsets));
+        let (described, _) = tokio::join!(client.describe_groups(&pending), client.check_rights_to_offsets());
         for (id, outcome) in described {
             match outcome {
                 Ok(group) if is_active(&group) => active.push(group),

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{GroupDescription, Subtopology};
+use kr_client::admin::{GroupDescription, NameScope, Subtopology};
 use kr_client::{Client, ErrorCode};
 
 use crate::error::OpsError;
@@ -25,7 +25,8 @@ pub async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>
         reported.map(|topology| topology.subtopologies.iter().flat_map(made).collect());
     // The topics of an application `shop-v2` look like those of `shop`.
     let prefix = format!("{group}-");
-    let (mut others, _) = client.list_groups().await?;
+    let scopes = [NameScope::Prefix(prefix.clone())];
+    let (mut others, _) = client.list_groups_for(&scopes).await?;
     others.retain(|other| other.id.starts_with(&prefix));
     let is_internal = |name: &str| match &reported {
         Some(reported) => reported.contains(name),
@@ -33,7 +34,7 @@ pub async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>
             has_internal_name(group, name) && !others.iter().any(|other| has_internal_name(&other.id, name))
         }
     };
-    let topics = client.list_topics().await?.into_iter().map(|topic| topic.name);
+    let topics = client.list_topics_for(&scopes).await?.into_iter().map(|topic| topic.name);
     Ok(topics.filter(|name| is_internal(name)).collect())
 }
 

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use kr_client::admin::NameScope;
 use kr_kafka::acl::PatternType;
 use kr_kafka::topic_name;
 
@@ -47,6 +48,14 @@ impl Scope {
             self.excepted.entry(Section::Topics).or_default().extend(selectors);
         }
         self
+    }
+
+    /// Returns the names and prefixes of the included topics.
+    pub(crate) fn topic_names(&self) -> Vec<NameScope> {
+        let selectors = self.included.get(&Section::Topics).into_iter().flatten();
+        selectors
+            .map(|selector| NameScope::from_wildcard(selector.0.get("name").map_or("*", String::as_str)))
+            .collect()
     }
 
     /// Returns true if the object is included, even if it is excepted.

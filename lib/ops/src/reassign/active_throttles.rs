@@ -59,6 +59,13 @@ pub async fn find_throttles(
         found.extend(throttles(&target, entries, is_stale));
     }
 
+    if moving.is_none() && !found.is_empty() {
+        client.note_gap(
+            "reassignments",
+            "the cluster cannot list them, so no throttle counts as stale".to_owned(),
+        );
+    }
+
     for throttle in found.iter_mut().filter(|throttle| throttle.key == DIRECTORY_RATE) {
         throttle.is_stale = are_directories_idle(client, &throttle.target).await;
     }

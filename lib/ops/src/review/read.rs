@@ -110,7 +110,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
                 }
             }
             Change::DeleteGroups(groups) if !groups.is_empty() => {
-                state.hides_offsets = client.hidden(Listing::CommittedOffsets).await.is_some();
+                state.hides_offsets = client.hidden_offsets().await.is_some();
             }
             _ => {}
         }

@@ -191,6 +191,7 @@ fn delayed_deletion(topic: &Topic, state: &State) -> Option<Warning> {
 /// Returns a warning unless a topic is known to be empty and unread.
 fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
     let mut text = format!("deletes topic \"{}\" with {}", topic.name, lost_records(usage.records));
+    text.extend(usage.remote_part().map(|part| format!(", {part}")));
     match usage.groups.as_slice() {
         [] if usage.records == Some(0) => return None,
         [] => {}

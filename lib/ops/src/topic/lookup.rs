@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{NewTopic, TopicPartition};
+use kr_client::admin::{Listing, NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorCode, Route};
 use kr_kafka::profile::MetadataStore;
@@ -24,7 +24,7 @@ pub async fn existing_topics(client: &Client, names: &[&str]) -> Result<BTreeMap
 }
 
 /// Returns a failure for each topic of a filter that does not exist. Topics with `matched` partitions are not checked, because
-/// committed offsets can outlive their topic.
+/// committed offsets can outlive their topic. The client records a hidden topic as a gap.
 pub async fn missing_topics<'a>(
     client: &Client,
     filter: &[&str],
@@ -38,8 +38,10 @@ pub async fn missing_topics<'a>(
         return Ok(Vec::new());
     }
 
-    let described = client.describe_topics(&Vec::from_iter(unmatched)).await?.into_iter();
+    let described = client.describe_topics(&Vec::from_iter(unmatched)).await?;
+    client.note_denials(Listing::CommittedOffsets.name(), described.iter().map(|(_, topic)| topic));
     Ok(described
+        .into_iter()
         .filter_map(|(name, topic)| Some(Failure::of(name, &topic.err().filter(is_unknown)?)))
         .collect())
 }

@@ -46,6 +46,8 @@ pub fn selected_partitions<'a>(
 pub async fn offsets(client: &Client, partitions: &[TopicPartition], at: OffsetSpec) -> Offsets {
     let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), at)).collect();
     let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
+    client.note_failures("start and end offsets", found.values());
+
     let known = |(partition, found): (TopicPartition, Result<FoundOffset, kr_client::Error>)| {
         Some((partition, found.ok()?.offset?))
     };

@@ -14,3 +14,4 @@ pub mod retention;
 pub mod temporary;
 pub mod usage;
 pub mod users;
+pub mod writes;

@@ -1,5 +1,6 @@
 //! Patterns that select topics by name. A regular expression must match the whole name.
 
+use kr_client::admin::NameScope;
 use regex::{Regex, RegexBuilder};
 
 use crate::error::OpsError;
@@ -45,6 +46,15 @@ impl NamePattern {
             Self::Literal(literal) => literal == name,
             Self::Prefix(prefix) => name.starts_with(prefix),
             Self::Regex(regex) => regex.is_match(name),
+        }
+    }
+
+    /// Returns a scope that contains all selected topics.
+    pub fn scope(&self) -> NameScope {
+        match self {
+            Self::Literal(name) => NameScope::Exact(name.clone()),
+            Self::Prefix(prefix) => NameScope::Prefix(prefix.clone()),
+            Self::Regex(regex) => NameScope::from_anchored_regex(regex.as_str()),
         }
     }
 

@@ -7,19 +7,19 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::Client;
-use kr_client::admin::{Listing, OffsetSpec, TopicPartition};
+use kr_client::admin::{Listing, OffsetSpec};
 use kr_client::cluster_view::Topic;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::local_time::show_age;
 use kr_text::size::human_bytes;
-use kr_wire::fetch::IsolationLevel;
 
 use super::connectors::Workers;
 use super::lookup::existing_topics;
 use super::measure::{self, Ends, ReplicaBytes};
 use super::readers::{Reader, readers};
 use super::users::users_of_topics;
+use super::writes::{LastWrite, Lookups, highest_timestamp, is_unsupported, lookups};
 use crate::error::OpsError;
 
 /// Maximum time for each request.
@@ -41,8 +41,10 @@ pub struct TopicUsage {
     pub records: Option<i64>,
     /// Sum of the end offsets, which only writes raise.
     pub written: Option<i64>,
-    /// Size of all replicas in bytes.
+    /// Size of all replicas in bytes; absent if records may be in tiered storage, whose size brokers do not report.
     pub bytes: Option<u64>,
+    /// Maximum number of the records that are only in tiered storage.
+    pub remote_records: Option<i64>,
     /// Known groups that read the topic.
     pub groups: Vec<String>,
     /// True if all groups of the cluster could be examined, so that no other one reads the topic.
@@ -59,13 +61,22 @@ pub struct TopicUsage {
 }
 
 impl TopicUsage {
+    /// Describes the records that are only in tiered storage, if there are any. The text follows the number of all records.
+    pub(crate) fn remote_part(&self) -> Option<String> {
+        self.remote_records
+            .filter(|count| *count > 0)
+            .map(|count| format!("{count} of them in tiered storage"))
+    }
+
     /// Describes the usage in one line.
     pub fn line(&self, topic: &Topic, now: Timestamp) -> String {
         let unknown = |what: &str| format!("{what} unknown");
         let records =
             self.records.map_or_else(|| unknown("records"), |n| format!("at most {}", counted(n, "record")));
         let bytes = self.bytes.map_or_else(|| unknown("size"), human_bytes);
-        let mut parts = vec![counted(topic.partitions.len(), "partition"), records, bytes];
+        let mut parts = vec![counted(topic.partitions.len(), "partition"), records];
+        parts.extend(self.remote_part());
+        parts.push(bytes);
         parts.push(match (self.last_write_ms, self.records) {
             (Some(ms), _) => format!("last written {}", show_age(ms, now)),
             (None, Some(0)) => "empty".to_owned(),
@@ -110,15 +121,22 @@ pub async fn usage_of_topics(
     topics: &[&Topic],
 ) -> BTreeMap<String, TopicUsage> {
     let partitions = measure::all_partitions(topics.iter().copied());
-    let (ends, bytes, users, writes) = tokio::join!(
+    let (ends, bytes, users, newest, local_starts) = tokio::join!(
         with_timeout(client, Ends::of(client, &partitions)),
         with_timeout(client, ReplicaBytes::of(client, topics)),
         Box::pin(users_of_topics(client, workers, topics, Some(client.patience(REQUEST_TIMEOUT)))),
-        with_timeout(client, last_writes(client, &partitions)),
+        with_timeout(client, lookups(client, &partitions, OffsetSpec::MaxTimestamp)),
+        with_timeout(client, lookups(client, &partitions, OffsetSpec::EarliestLocal)),
     );
 
     let active_since_ms = Timestamp::now().as_millisecond() - ACTIVE_WITHIN_MS;
     let usage_of = |topic: &&Topic| {
+        let local_bytes = bytes.as_ref().and_then(|(bytes, _)| bytes.topic(topic).replicas);
+        let offsets = ends.as_ref().zip(local_starts.as_ref());
+        let remote_records =
+            offsets.and_then(|(ends, starts)| remote_records(topic, ends, starts, local_bytes));
+        let last_write = newest.as_ref().map(|newest| highest_timestamp(topic, newest));
+
         let usage = TopicUsage {
             records: ends.as_ref().and_then(|ends| ends.records(topic)),
             written: ends.as_ref().and_then(|ends| {
@@ -127,10 +145,11 @@ pub async fn usage_of_topics(
                     .map(|partition| Some(ends.ends.get(partition)?.0))
                     .sum()
             }),
-            bytes: bytes.as_ref().and_then(|(bytes, _)| bytes.topic(topic).replicas),
+            bytes: if remote_records == Some(0) { local_bytes } else { None },
+            remote_records,
             groups: users.groups(&topic.name).to_vec(),
             knows_all_groups: users.unknown_groups.is_empty(),
-            last_write_ms: writes.as_ref().and_then(|writes| writes.get(&topic.name).copied()),
+            last_write_ms: if let Some(LastWrite::At(ms)) = last_write { Some(ms) } else { None },
             active_producers: users.producers_since(&topic.name, active_since_ms),
             connectors: users.connectors(&topic.name),
             unknown_connectors: users.unknown_connectors().first().map(|failure| failure.message.clone()),
@@ -153,19 +172,25 @@ async fn with_timeout<T>(client: &Client, question: impl Future<Output = T>) -> 
     tokio::time::timeout(client.patience(REQUEST_TIMEOUT), question).await.ok()
 }
 
-/// Returns the highest timestamp of each topic's records.
-async fn last_writes(client: &Client, partitions: &[TopicPartition]) -> BTreeMap<String, i64> {
-    let wanted: Vec<_> =
-        partitions.iter().map(|partition| (partition.clone(), OffsetSpec::MaxTimestamp)).collect();
-    let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
-    let mut latest: BTreeMap<String, i64> = BTreeMap::new();
-    for (partition, found) in found {
-        if let Some(ms) = found.ok().and_then(|found| found.timestamp_ms) {
-            let known = latest.entry(partition.topic.to_string()).or_insert(ms);
-            *known = ms.max(*known);
+/// Returns the number of offsets before the local logs of a topic, or `None` if it is unknown.
+fn remote_records(
+    topic: &Topic,
+    ends: &Ends,
+    local_starts: &Lookups,
+    local_bytes: Option<u64>,
+) -> Option<i64> {
+    let has_records_without_bytes = ends.records(topic)? > 0 && local_bytes == Some(0);
+
+    let mut count = 0_i64;
+    for partition in measure::all_partitions([topic]) {
+        match local_starts.get(&partition)? {
+            Ok(local) => count = count.saturating_add((local.offset? - *ends.starts.get(&partition)?).max(0)),
+            // Apache Kafka without this lookup has no tiered storage, but other servers have.
+            Err(error) if is_unsupported(error) && !has_records_without_bytes => {}
+            Err(_) => return None,
         }
     }
-    latest
+    Some(count)
 }
 
 #[cfg(test)]

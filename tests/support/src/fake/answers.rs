@@ -314,7 +314,9 @@ fn list_offsets(state: &mut FakeState, node: i32, request: &ListOffsetsRequest) 
                     let (timestamp, offset) = newest.max().unwrap_or((-1, -1));
                     answer.with_offset(offset).with_timestamp(timestamp)
                 }
-                Some(p) if wanted.timestamp == -2 => answer.with_offset(p.start).with_timestamp(-1),
+                Some(p) if matches!(wanted.timestamp, -2 | -4) => {
+                    answer.with_offset(p.start).with_timestamp(-1)
+                }
                 Some(p) => answer.with_offset(p.end()).with_timestamp(-1).with_leader_epoch(p.epoch),
             }
         };

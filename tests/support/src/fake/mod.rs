@@ -125,6 +125,15 @@ impl FakeCluster {
         self.shared.lock().unwrap().script = Some(Box::new(script));
     }
 
+    /// Installs a script that gets each request before the present script does.
+    pub fn script_first(
+        &self,
+        mut first: impl FnMut(&Seen<'_>, &mut FakeState) -> Option<Reply> + Send + 'static,
+    ) {
+        let mut second = self.shared.lock().unwrap().script.take();
+        self.script(move |seen, state| first(seen, state).or_else(|| second.as_mut()?(seen, state)));
+    }
+
     /// Changes every response, scripted or not, before it is sent.
     pub fn twist(&self, twist: impl FnMut(&Seen<'_>, Vec<u8>) -> Reply + Send + 'static) {
         self.shared.lock().unwrap().twist = Some(Box::new(twist));

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use crate::commands::prelude::*;
 
-declare!("broker can-stop", selects: Cluster, needs: [], rights: []);
+declare!("broker can-stop", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -13,7 +13,7 @@ use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::dev::selector_args::SelectorArgs;
 use crate::commands::prelude::*;
 
-declare!("dev fault add", selects: DevCluster, needs: [], rights: []);
+declare!("dev fault add", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -4,7 +4,7 @@ use super::row::show_rules;
 use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
-declare!("dev fault list", selects: DevCluster, needs: [], rights: []);
+declare!("dev fault list", selects: DevCluster, needs: []);
 
 /// Arguments of `kr dev fault list`.
 #[derive(Debug, Args)]

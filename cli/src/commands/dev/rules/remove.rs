@@ -4,7 +4,7 @@ use super::row::show_rules;
 use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
-declare!("dev fault remove", selects: DevCluster, needs: [], rights: []);
+declare!("dev fault remove", selects: DevCluster, needs: []);
 
 const EXAMPLES: &str = "Examples:
   kr dev fault remove 1 2

@@ -9,7 +9,7 @@ use super::row::show_rules;
 use crate::commands::dev::clusters::{WhichArgs, remote_error, running};
 use crate::commands::prelude::*;
 
-declare!("dev fault wait", selects: DevCluster, needs: [], rights: []);
+declare!("dev fault wait", selects: DevCluster, needs: []);
 
 /// Time to wait without `--timeout`.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);

@@ -16,7 +16,7 @@ use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 use crate::output::rows::lag::LagFields;
 
-declare!("group describe", selects: Cluster, needs: [Brokers], rights: []);
+declare!("group describe", selects: Cluster, needs: [Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

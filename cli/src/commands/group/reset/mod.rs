@@ -32,8 +32,8 @@ use crate::inputs::selection::names::GroupNames;
 use apply::Words;
 use offset_change::ResetRow;
 
-declare!("group reset" | "offset reset", selects: Cluster, needs: [Records], rights: [ReadGroup, ReadTopic]);
-declare!("offset import", selects: Cluster, needs: [], rights: [ReadGroup, ReadTopic]);
+declare!("group reset" | "offset reset", selects: Cluster, needs: [Records], covers: Visible);
+declare!("offset import", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -19,7 +19,7 @@ use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::ClusterFromMetadata;
 
-declare!("migrate rehearse", selects: Migration, needs: [], rights: []);
+declare!("migrate rehearse", selects: Migration, needs: []);
 
 const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same cluster id, broker ids, racks, topics, configs,
 users, ACLs and quotas, and no records. Use it with `kr -c rehearsal`, `kr tui` and your own tools, and stop brokers with

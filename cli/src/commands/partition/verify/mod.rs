@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, OffsetSpec, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collect::config_values;
 use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed::{self, UnconfirmedState};
 use kr_ops::topic::measure::{Ends, ReplicaBytes};
@@ -23,7 +22,7 @@ use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
 use compare::{BatchDifferenceRow, BatchRow, ComparisonResult, compare, summarize_batches};
 
-declare!("partition verify", selects: Cluster, needs: [], rights: [DescribeCluster, ReadTopic]);
+declare!("partition verify", selects: Cluster, needs: []);
 
 /// Size of each fetch in bytes.
 const PART_BYTES: i32 = 1 << 20;
@@ -226,9 +225,16 @@ fn left_out(rows: &[PartitionVerifyRow]) -> Vec<Failure> {
 
 /// Returns the `cleanup.policy` of topics by name, without unknown ones.
 async fn cleanup_policies(client: &Client, topics: &[Topic]) -> BTreeMap<String, String> {
-    let targets = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
-    let configs = config_values(client, targets, &["cleanup.policy"]).await.into_iter();
-    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect_map()
+    let targets: Vec<_> = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
+    let (configs, errors) = kr_collect::configs(client, &targets, Some(&["cleanup.policy"])).await;
+    for (_, error) in errors {
+        client.note_failures::<()>("configs", [&Err(error)]);
+    }
+
+    configs
+        .into_iter()
+        .filter_map(|(name, all)| Some((name, all.get("cleanup.policy")?.value.clone())))
+        .collect_map()
 }
 
 /// Comparison of a partition.

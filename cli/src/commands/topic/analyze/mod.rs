@@ -28,7 +28,7 @@ use self::sample::{Figures, SampleLimits};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::number::type_parser;
 
-declare!("topic analyze", selects: Cluster, needs: [Records], rights: [ReadTopic]);
+declare!("topic analyze", selects: Cluster, needs: [Records], covers: Visible);
 
 /// Number of offsets in the default sample.
 const DEFAULT_OFFSETS: u64 = 100_000;

@@ -14,7 +14,7 @@ declare!(
     "topic config set" | "topic config unset" | "topic config append" | "topic config subtract",
     selects: Cluster,
     needs: [Quorum, Brokers],
-    rights: [DescribeTopic, AlterTopicConfigs]
+    covers: Named
 );
 
 /// Examples of `kr topic config set`.

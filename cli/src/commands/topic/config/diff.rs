@@ -9,7 +9,7 @@ use kr_ops::config::key_change::fallback;
 use super::topic_override;
 use crate::commands::prelude::*;
 
-declare!("topic config diff", selects: Cluster, needs: [], rights: [DescribeTopic, DescribeTopicConfigs]);
+declare!("topic config diff", selects: Cluster, needs: [], covers: Named);
 
 /// Arguments of `kr topic config diff`.
 #[derive(Debug, Args)]

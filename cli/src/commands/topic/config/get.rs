@@ -6,7 +6,7 @@ use kr_ops::config::unknown_key;
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
 
-declare!("topic config get", selects: Cluster, needs: [], rights: [DescribeTopic, DescribeTopicConfigs]);
+declare!("topic config get", selects: Cluster, needs: [], covers: Named);
 
 const EXAMPLES: &str = "\
 Examples:

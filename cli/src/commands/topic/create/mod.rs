@@ -16,12 +16,7 @@ use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::TopicNames;
 
-declare!(
-    "topic create",
-    selects: Cluster,
-    needs: [Brokers],
-    rights: [DescribeTopic if like, DescribeTopicConfigs if like, CreateTopic]
-);
+declare!("topic create", selects: Cluster, needs: [Brokers], covers: Named);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -24,7 +24,7 @@ use crate::output::rows::acl::AclRow;
 use crate::output::rows::partition::{PartitionRow, partitions_table};
 use crate::output::rows::producer::{self, ProducerRow};
 
-declare!("topic describe", selects: Cluster, needs: [Quorum, Brokers], rights: []);
+declare!("topic describe", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

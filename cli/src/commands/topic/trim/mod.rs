@@ -22,7 +22,7 @@ use crate::inputs::files::read_text;
 use crate::inputs::selection::topics::{TopicSelection, refuse_internal};
 use target::Target;
 
-declare!("topic trim", selects: Cluster, needs: [], rights: [DeleteTopic]);
+declare!("topic trim", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:

@@ -11,7 +11,7 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::OffsetFetchResponse;
 use kr_wire::messages::offset_fetch_response::OffsetFetchResponseGroup;
 
-use super::super::{Listing, all_results, by_partition, check_code, wire_text};
+use super::super::{all_results, by_partition, check_code, wire_text};
 use super::coordinators::PerGroup;
 use super::missing;
 use crate::Client;
@@ -74,7 +74,7 @@ impl Client {
     pub(super) async fn note_hidden_offsets<T>(&self, found: &PerGroup<T>) {
         self.note_denials(OFFSETS_SUBJECT, found.values());
         if found.values().any(Result::is_ok) {
-            self.hidden(Listing::CommittedOffsets).await;
+            self.hidden_offsets().await;
         }
     }
 

@@ -8,7 +8,7 @@ use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::list_groups_response::ListedGroup;
 
-use super::super::{Listing, all_results};
+use super::super::{Listing, NameScope, all_results};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::{CoordinatorKind, Route};
@@ -32,6 +32,7 @@ impl Client {
     /// Forgets the coordinators of groups that no longer exist, so that a client can run for months.
     pub fn retain_groups(&self, exists: impl Fn(&str) -> bool) {
         self.inner.coordinators().retain(|(kind, id), _| *kind != CoordinatorKind::Group || exists(id));
+        self.visibility().of_groups.retain(|id, _| exists(id));
     }
 
     /// Returns all groups, ascending by id, and the brokers that did not answer. Records whether some may be hidden.
@@ -40,13 +41,31 @@ impl Client {
         Ok(self.list_groups_on(brokers).await)
     }
 
+    /// Like [`Client::list_groups`], but only records whether groups within these scopes may be hidden.
+    pub async fn list_groups_for(
+        &self,
+        scopes: &[NameScope],
+    ) -> Result<(Vec<GroupListing>, Vec<(NodeId, Error)>), Error> {
+        let brokers = self.brokers_in_service().await?;
+        Ok(tokio::join!(self.visible_groups_on(brokers), self.hidden_within(Listing::Groups, scopes)).0)
+    }
+
+    /// Like [`Client::list_groups`], for callers that draw no conclusion from a missing group.
+    pub async fn visible_groups(&self) -> Result<(Vec<GroupListing>, Vec<(NodeId, Error)>), Error> {
+        self.list_groups_for(&[]).await
+    }
+
     /// Like [`Client::list_groups`], but asks only these brokers.
     pub async fn list_groups_on(&self, brokers: Vec<NodeId>) -> (Vec<GroupListing>, Vec<(NodeId, Error)>) {
+        tokio::join!(self.visible_groups_on(brokers), self.hidden(Listing::Groups)).0
+    }
+
+    async fn visible_groups_on(&self, brokers: Vec<NodeId>) -> (Vec<GroupListing>, Vec<(NodeId, Error)>) {
         let asked = brokers.into_iter().map(|broker| {
             let client = self.clone();
             async move { (broker, client.list_groups_of(broker).await) }
         });
-        let (answers, _) = tokio::join!(all_results(asked.collect()), self.hidden(Listing::Groups));
+        let answers = all_results(asked.collect()).await;
 
         let mut groups = BTreeMap::new();
         let mut failed = Vec::new();

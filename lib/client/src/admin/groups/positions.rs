@@ -130,7 +130,7 @@ impl Client {
         let types = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect_map();
         let rights = async {
             if only.is_none() && !groups.is_empty() {
-                self.check_rights_to(Listing::CommittedOffsets).await;
+                self.check_rights_to_offsets().await;
             }
         };
         self.consumed_with(groups, only, tokio::join!(self.visible_offsets(&types), rights).0).await
@@ -146,7 +146,7 @@ impl Client {
         let (described, mut offsets, _) = tokio::join!(
             self.describe_groups(ids),
             self.visible_offsets(&assumed),
-            self.check_rights_to(Listing::CommittedOffsets)
+            self.check_rights_to_offsets()
         );
         let existing = || described.values().flatten();
         let groups = existing().map(|group| (group.id.clone(), Subscription::from(group))).collect_map();
@@ -183,8 +183,11 @@ impl Client {
             consumed.insert(id, partitions);
         }
 
-        let names: BTreeSet<&str> = topics_by_group.values().flatten().map(|topic| &**topic).collect();
-        self.refresh_unless_current(names).await?;
+        self.learn_consumed_topics(&topics_by_group).await?;
+        // Kafka soon deletes a group without members and offsets, so such a group suggests hidden offsets.
+        if only.is_none() && topics_by_group.values().any(BTreeSet::is_empty) {
+            self.hidden(Listing::CommittedOffsets).await;
+        }
 
         // No offset is hidden in a topic whose metadata is known.
         let is_known = |topic: &&str| self.view().topic(topic).is_some();
@@ -203,13 +206,36 @@ impl Client {
         Ok(consumed)
     }
 
-    /// Updates the metadata of topics, unless a short command knows all of them: it has only just read them.
-    async fn refresh_unless_current(&self, names: BTreeSet<&str>) -> Result<(), Error> {
+    /// Records a gap if the members of these groups read a topic that is hidden from this user.
+    pub async fn check_subscriptions(&self, described: &PerGroup<GroupDescription>) -> Result<(), Error> {
+        let mut topics_by_group = BTreeMap::new();
+        for group in described.values().flatten() {
+            let Subscription { mut topics, assigned, .. } = Subscription::from(group);
+            topics.extend(assigned.into_iter().map(|partition| partition.topic));
+            topics_by_group.insert(group.id.clone(), topics);
+        }
+        self.learn_consumed_topics(&topics_by_group).await
+    }
+
+    /// Updates the metadata of the topics of groups, and records those that are hidden. A short command that knows all of them
+    /// needs no request: it has only just read them.
+    async fn learn_consumed_topics(
+        &self,
+        topics_by_group: &BTreeMap<String, BTreeSet<Arc<str>>>,
+    ) -> Result<(), Error> {
+        let names: BTreeSet<&str> = topics_by_group.values().flatten().map(|topic| &**topic).collect();
         let is_short_command = self.options().needs.brokers;
         let is_current = |name: &&str| is_short_command && self.view().topic(name).is_some();
+        let mut denied = Vec::new();
         if !names.iter().all(is_current) {
             let names: Vec<&str> = names.into_iter().collect();
-            self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
+            denied = self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
+            denied.retain(|(_, code)| *code == ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+        }
+
+        for (group, topics) in topics_by_group {
+            let hidden = denied.iter().map(|(name, _)| name.as_str()).find(|name| topics.contains(*name));
+            self.set_hidden_topic(group, hidden);
         }
         Ok(())
     }
@@ -292,6 +318,7 @@ impl Client {
         let wanted: Vec<(TopicPartition, OffsetSpec)> =
             partitions.iter().map(|partition| (partition.clone(), at)).collect();
         let found = self.offsets_now(&wanted, isolation).await;
+        self.note_failures("start and end offsets", found.values());
         found
             .into_iter()
             .map(|(partition, found)| (partition, found.ok().and_then(|found| found.offset)))

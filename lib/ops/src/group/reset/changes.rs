@@ -11,6 +11,7 @@ use kr_wire::ids::Offset;
 use super::offset_change::OffsetChange;
 use super::plan::{self, RequestedPosition};
 use crate::group::changeable::ChangeableGroup;
+use crate::group::hidden_offsets::note_if_all_hidden;
 use crate::group::record_times::record_times;
 use crate::report::{Failure, successes};
 
@@ -56,6 +57,11 @@ pub async fn offsets_of(
     let types = standing.iter().map(|(group, standing)| (group.clone(), standing.group_type)).collect_map();
     let mut failures = Vec::new();
     let offsets = successes(client.offsets_of_groups(&types).await, &mut failures);
+    for (group, offsets) in &offsets {
+        if standing.get(group).is_some_and(|group| group.state.is_some()) {
+            note_if_all_hidden(client, offsets).await;
+        }
+    }
     (offsets.into_iter().collect_map(), failures)
 }
 

@@ -81,8 +81,11 @@ pub async fn source(client: &Client, target: Target, file: Option<FileOffsets>) 
 
 /// Returns the offsets of another group to copy.
 pub async fn offsets_of_other(client: &Client, other: &str) -> Result<Offsets, OpsError> {
-    let group_type = client.describe_group(other).await?.group_type;
-    let standing = BTreeMap::from([(other.to_owned(), ChangeableGroup { group_type, state: None })]);
+    let group = client.describe_group(other).await?;
+    let existing = ChangeableGroup { group_type: group.group_type, state: Some(group.state.clone()) };
+    client.check_subscriptions(&BTreeMap::from([(other.to_owned(), Ok(group))])).await?;
+
+    let standing = BTreeMap::from([(other.to_owned(), existing)]);
     let (mut offsets, failures) = changes::offsets_of(client, &standing).await;
     if let Some(failure) = failures.into_iter().next() {
         return Err(OpsError::new(failure.kind, failure.message));
@@ -230,7 +233,7 @@ pub async fn warn_of_new_groups(
         return;
     }
     // Without the list of groups, only the suggestion is missing.
-    let known = client.list_groups().await.map(|(groups, _)| groups).unwrap_or_default();
+    let known = client.visible_groups().await.map(|(groups, _)| groups).unwrap_or_default();
     for name in created.iter().take(GROUPS_NAMED) {
         observer.warn(format!("group \"{name}\" does not exist: it will be created"));
         if let Some(near) = spelling::nearest(name, known.iter().map(|group| group.id.as_str())) {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{ConfigTarget, list_items};
+use kr_client::admin::{CONFIG_VALUE_BYTES_MAX, ConfigTarget, list_items};
 use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES, REPLICAS};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
@@ -12,9 +12,6 @@ use crate::reassign::plan::Move;
 
 /// List of throttled replicas that includes all replicas of a topic.
 pub(super) const ALL_REPLICAS: &str = "*";
-
-/// Maximum length of a config value, which is a string of Kafka's protocol (KAFKA-17993).
-const VALUE_BYTES_MAX: usize = 32_767;
 
 /// Throttle configs to set.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -79,7 +76,7 @@ pub(super) fn add_to_list(list: &str, added: &str) -> String {
     let new = list_items(added).filter(|entry| !known.contains(entry));
     let joined = list_items(list).chain(new).collect::<Vec<_>>().join(",");
 
-    if known.contains(ALL_REPLICAS) || joined.len() > VALUE_BYTES_MAX {
+    if known.contains(ALL_REPLICAS) || joined.len() > CONFIG_VALUE_BYTES_MAX {
         ALL_REPLICAS.to_owned()
     } else {
         joined
@@ -125,7 +122,7 @@ mod tests {
         let longest =
             (10_000..14_096).map(|partition| format!("{partition}:1")).collect::<Vec<_>>().join(",");
 
-        assert_eq!(add_to_list("", &longest).len(), VALUE_BYTES_MAX);
+        assert_eq!(add_to_list("", &longest).len(), CONFIG_VALUE_BYTES_MAX);
         assert_eq!(add_to_list("0:1", &longest), "*");
     }
 }

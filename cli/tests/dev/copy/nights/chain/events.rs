@@ -4,7 +4,7 @@ use rand::RngExt;
 use rand::seq::{IndexedRandom, SliceRandom};
 
 use super::Chain;
-use super::ledger::TopicName;
+use super::ledger::{Entry, TopicName};
 
 /// Topic on brokers 2 and 3. Everything else is on broker 1, which never stops.
 const REPLICATED: TopicName = "payments";
@@ -166,14 +166,22 @@ impl Chain {
 
     /// Deletes the oldest records of a partition, as retention does.
     fn expire(&mut self, topic: TopicName, partition: u32) {
-        // A broker forgets the leader epochs of deleted records, and they are the only evidence of an unclean election.
-        if topic == REPLICATED && self.ledger.has_pending_truncation() {
-            return;
-        }
         let mut entries: Vec<_> = self.ledger.source.iter().copied().collect();
         entries.retain(|entry| entry.topic == topic && entry.partition == partition);
         let Some(&last) = entries.choose(&mut self.rng) else { return };
+        self.expire_through(last);
+    }
 
+    /// Deletes all records of a partition.
+    fn expire_all(&mut self, topic: TopicName, partition: u32) {
+        let mut entries = self.ledger.source.iter().copied();
+        if let Some(last) = entries.rfind(|entry| entry.topic == topic && entry.partition == partition) {
+            self.expire_through(last);
+        }
+    }
+
+    fn expire_through(&mut self, last: Entry) {
+        let Entry { topic, partition, .. } = last;
         let line = format!("consume {topic} -c old -p {partition} --where value=={} -f %o", last.number);
         let offset: i64 = self.clusters.done(&line).trim().parse().unwrap();
         self.change(&format!("topic trim {topic} -p {partition} --to offset:{} --yes", offset + 1));
@@ -195,5 +203,12 @@ impl Chain {
 
         // The log now ends before, at or after the offset that the last night has reached.
         self.write(|topic, _| topic == REPLICATED);
+
+        // The evidence of the election may expire before a night sees it.
+        if self.ledger.has_lost_read_records() && self.rng.random_bool(0.5) {
+            for partition in 0..self.ledger.topics[REPLICATED].partitions {
+                self.expire_all(REPLICATED, partition);
+            }
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Model of a source, its weekly files and its standby, by the rules of the manual. It predicts records and exit codes.
 //!
-//! Records are numbered in the order in which they are written. The model knows no offsets, leader epochs or topic ids, and
+//! Records are numbered in the order in which they are written. The model knows no leader epochs or topic ids, and
 //! reads nothing that `kr copy` prints or stores.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,6 +23,8 @@ pub struct SourceTopic {
     pub partitions: u32,
     /// Records with lower numbers belong to earlier topics of this name.
     first_number: u32,
+    /// Log end offsets by partition.
+    ends: BTreeMap<u32, u32>,
 }
 
 /// Content of one archive.
@@ -55,8 +57,12 @@ pub struct Ledger {
     gaps: Entries,
     /// Expired records that the standby lacks, and that no copy to it has reported.
     standby_gaps: Entries,
-    /// Records that unclean elections have removed from the current topics.
+    /// Records that unclean elections have removed from the current topics, and whose offsets have not expired.
     truncated: Entries,
+    /// Offset of each record that was ever written.
+    offsets: BTreeMap<Entry, u32>,
+    /// Records that a night has read and the source has lost, and whose offsets have expired before the next night.
+    pub untraceable: Entries,
 }
 
 /// Returns the exit code of a command that can read both sides.
@@ -73,13 +79,20 @@ fn take(entries: &mut Entries, is_selected: impl Fn(&Entry) -> bool) -> Entries 
 
 impl Ledger {
     pub fn create(&mut self, topic: TopicName, partitions: u32) {
-        self.topics.insert(topic, SourceTopic { partitions, first_number: self.next_number });
+        self.topics
+            .insert(topic, SourceTopic { partitions, first_number: self.next_number, ends: BTreeMap::new() });
     }
 
     /// Deletes a topic, and with it the evidence of its losses.
     pub fn delete(&mut self, topic: TopicName) {
         self.topics.remove(topic);
-        for entries in [&mut self.source, &mut self.gaps, &mut self.standby_gaps, &mut self.truncated] {
+        for entries in [
+            &mut self.source,
+            &mut self.gaps,
+            &mut self.standby_gaps,
+            &mut self.truncated,
+            &mut self.untraceable,
+        ] {
             entries.retain(|entry| entry.topic != topic);
         }
     }
@@ -88,31 +101,49 @@ impl Ledger {
     pub fn write(&mut self, topic: TopicName, partition: u32) -> u32 {
         let number = self.next_number;
         self.next_number += 1;
-        self.source.insert(Entry { topic, partition, number });
+        let entry = Entry { topic, partition, number };
+        self.source.insert(entry);
+
+        let offset = *self.log_end(entry);
+        self.offsets.insert(entry, offset);
+        *self.log_end(entry) += 1;
         number
+    }
+
+    fn log_end(&mut self, entry: Entry) -> &mut u32 {
+        self.topics.get_mut(entry.topic).unwrap().ends.entry(entry.partition).or_default()
     }
 
     /// Removes a record and those before it in its partition.
     pub fn expire_through(&mut self, last: Entry) {
         let range = Entry { number: 0, ..last }..=last;
-        let expired = take(&mut self.source, |entry| range.contains(entry));
-        if let Some(last_read) = &self.last_read {
-            self.gaps.extend(expired.difference(last_read));
-            self.standby_gaps.extend(expired.difference(&self.standby));
+        for expired in take(&mut self.source, |entry| range.contains(entry)) {
+            // A run can no longer tell this record from the lost ones that had its offset.
+            let offset = self.offsets[&expired];
+            let replaced =
+                take(&mut self.truncated, |lost| range.contains(lost) && self.offsets[lost] == offset);
+            let lacks_offset = |copied: &Entries| !copied.contains(&expired) && copied.is_disjoint(&replaced);
+
+            let Some(last_read) = &self.last_read else { continue };
+            self.untraceable.extend(replaced.intersection(last_read));
+            if lacks_offset(last_read) {
+                self.gaps.insert(expired);
+            }
+            if lacks_offset(&self.standby) {
+                self.standby_gaps.insert(expired);
+            }
         }
     }
 
     pub fn truncate(&mut self, topic: TopicName, first_number: u32) {
-        let lost = take(&mut self.source, |entry| entry.topic == topic && entry.number >= first_number);
-        self.truncated.extend(lost);
+        for lost in take(&mut self.source, |entry| entry.topic == topic && entry.number >= first_number) {
+            *self.log_end(lost) -= 1;
+            self.truncated.insert(lost);
+        }
     }
 
-    /// Returns true if the next night has to report an unclean election.
-    pub fn has_pending_truncation(&self) -> bool {
-        self.has_lost_read_records() || !self.standby.is_disjoint(&self.truncated)
-    }
-
-    fn has_lost_read_records(&self) -> bool {
+    /// Returns true if the next backup has to report an unclean election.
+    pub fn has_lost_read_records(&self) -> bool {
         self.last_read.as_ref().is_some_and(|read| !read.is_disjoint(&self.truncated))
     }
 

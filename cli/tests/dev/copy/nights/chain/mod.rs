@@ -6,6 +6,7 @@ mod events;
 mod ledger;
 
 use std::collections::BTreeMap;
+use std::process::Output;
 
 use jiff::ToSpan;
 use jiff::civil::{Date, date};
@@ -64,13 +65,13 @@ impl Chain {
         chain
     }
 
-    /// Checks the exit code of a command, and returns its standard output.
+    /// Checks the exit code of a command, and returns its output.
     #[track_caller]
-    fn run(&self, line: &str, expected: i32) -> String {
+    fn run(&self, line: &str, expected: i32) -> Output {
         let output = self.clusters.kr(line);
         print!("{}: {line} (expecting {expected})\n{}", self.date, text(&output.stderr));
         assert_eq!(output.status.code(), Some(expected), "{line}");
-        text(&output.stdout)
+        output
     }
 
     /// Checks that topics have exactly these records, once and in order. Returns them with their timestamps.
@@ -105,7 +106,12 @@ impl Chain {
 
         let name = self.date.strftime("backup-%G-W%V.kra").to_string();
         let expected = self.ledger.back_up(&name);
-        self.run(&format!("copy --regex .* --from old --to-archive {name} --verify"), expected);
+        let output = self.run(&format!("copy --regex .* --from old --to-archive {name} --verify"), expected);
+        for Entry { topic, partition, number } in std::mem::take(&mut self.ledger.untraceable) {
+            println!("{}: the loss of record {number} has left no trace", self.date);
+            let warning = format!("cannot rule out a truncation of {topic}-{partition} ");
+            assert!(text(&output.stderr).contains(&warning), "missing: {warning}");
+        }
 
         self.update_standby();
     }
@@ -143,6 +149,7 @@ impl Chain {
         let has_gaps = !file.current.gaps.is_empty() || !file.renamed.gaps.is_empty();
         let listed =
             self.run(&format!("copy {source} --list -o jsonpath=$.items[*].source"), exit_code(has_gaps));
+        let listed = text(&listed.stdout);
         let mut records = self.restore_topics(&source, prefix, &file.current);
 
         let renamed: Vec<_> = listed.split_whitespace().filter(|topic| !TOPICS.contains(topic)).collect();

@@ -151,6 +151,10 @@ impl Client {
             not_found.clear();
             for (id, answer) in answers {
                 match answer {
+                    // Every cluster with groups has classic ones, so this does not show that the group is missing.
+                    Err(error) if group_type == GroupType::Classic && error.is_unsupported() => {
+                        described.insert(id, Err(error));
+                    }
                     Err(error) if is_not_of_that_type(&error) => not_found.push(id),
                     Ok(group) => {
                         let coordinator = self.known_coordinator(&id);
