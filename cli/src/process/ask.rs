@@ -114,13 +114,13 @@ fn read_without_echo(prompt: &str) -> io::Result<String> {
     hidden.special_codes[SpecialCodeIndex::VEOL] = interrupt;
 
     tcsetattr(&input, OptionalActions::Flush, &hidden)?;
-    let line = Term::stderr().write_str(prompt).and_then(|()| read_line(&input, interrupt));
+    let line = Term::stderr().write_str(prompt).and_then(|()| read_until_enter(&input, interrupt));
     tcsetattr(&input, OptionalActions::Now, &original)?;
     Term::stderr().write_line("")?;
     line
 }
 
-fn read_line(mut input: &File, interrupt: u8) -> io::Result<String> {
+fn read_until_enter(mut input: &File, interrupt: u8) -> io::Result<String> {
     let mut line = Vec::new();
     loop {
         let mut byte = [0];

@@ -10,7 +10,6 @@ use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
-use super::exclusions::reused_brokers;
 use super::leaders;
 use super::moves::{Move, cost};
 use super::request::{BalanceMeasure, PlanRequest, Strategy};
@@ -314,4 +313,46 @@ fn widest_spread(scope: &Scope<'_>, lists: &[Vec<NodeId>], among: &[BrokerIndex]
         start += topic.len();
     }
     widest
+}
+
+/// Returns warnings if the moves use brokers that look drained or demoted. Kafka records neither, so this is a guess from
+/// the replica `lists` of all partitions before the moves. The user has asked for the `named` brokers.
+pub fn reused_brokers<'a>(
+    lists: impl Iterator<Item = &'a [NodeId]>,
+    moves: impl Iterator<Item = &'a Move>,
+    named: &BTreeSet<NodeId>,
+) -> Vec<Caveat> {
+    let mut replica_counts = BTreeMap::<NodeId, usize>::new();
+    let mut leaders = BTreeSet::new();
+    for list in lists {
+        for id in list {
+            *replica_counts.entry(*id).or_default() += 1;
+        }
+        // Even a demoted broker leads the partitions that have no other replica.
+        if let [leader, _, ..] = list {
+            leaders.insert(*leader);
+        }
+    }
+
+    let mut empty = BTreeSet::new();
+    let mut demoted = BTreeSet::new();
+    for one in moves {
+        empty.extend(one.adding().filter(|id| !replica_counts.contains_key(id) && !named.contains(id)));
+
+        let ([old, _, ..], [new, ..]) = (&one.from[..], &one.to[..]) else { continue };
+        // With fewer replicas than the replication factor, its share is less than one leadership.
+        let would_lead = replica_counts.get(new).is_some_and(|count| *count >= one.from.len());
+        if new != old && would_lead && !leaders.contains(new) && !named.contains(new) {
+            demoted.insert(*new);
+        }
+    }
+
+    let mut caveats = Vec::new();
+    if !empty.is_empty() {
+        caveats.push(Caveat::FillsEmpty(empty));
+    }
+    if !demoted.is_empty() {
+        caveats.push(Caveat::PromotesDemoted(demoted));
+    }
+    caveats
 }

@@ -25,9 +25,9 @@ use kr_placement::layout::Layout;
 
 use self::scope::Scope;
 
-pub use caveats::{Caveat, Obstacle};
+pub use caveats::{Caveat, Obstacle, reused_brokers};
 pub use cluster::{PlanBroker, PlanCluster, PlanPartition};
-pub use exclusions::{Exclusions, reused_brokers};
+pub use exclusions::Exclusions;
 pub use file::{FileError, RequestedReplicas, read_file, write_assignment, write_file};
 pub use moves::{CORDON_HINT, Cost, Move, cost};
 pub use request::{BalanceMeasure, PlanError, PlanRequest, Strategy};

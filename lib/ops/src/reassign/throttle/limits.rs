@@ -7,11 +7,13 @@ use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES, REPLICAS};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
-use super::ThrottleKey;
 use crate::reassign::plan::Move;
 
 /// List of throttled replicas that includes all replicas of a topic.
 pub(super) const ALL_REPLICAS: &str = "*";
+
+/// One throttle config of a broker or topic.
+pub(super) type ThrottleKey = (ConfigTarget, String);
 
 /// Throttle configs to set.
 #[derive(Debug, Default, PartialEq, Eq)]

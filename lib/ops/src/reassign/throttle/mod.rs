@@ -14,15 +14,9 @@ mod saved;
 mod set;
 mod store;
 
-use kr_client::admin::ConfigTarget;
-
 pub use self::limits::{Limits, limits};
-use self::needs::Needs;
 pub use self::restore::{Leftovers, Restoration};
 pub(crate) use self::restore::{check_still_unneeded, forget_restored, restore};
 pub(crate) use self::set::Throttler;
 pub use self::set::check_rights;
 pub use self::store::ThrottleStore;
-
-/// One throttle config of a broker or topic.
-type ThrottleKey = (ConfigTarget, String);

@@ -6,8 +6,7 @@ use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition, list_items};
 use kr_client::{Client, Error};
 use kr_kafka::throttle_keys::DIRECTORY_RATE;
 
-use super::ThrottleKey;
-use super::limits::ALL_REPLICAS;
+use super::limits::{ALL_REPLICAS, ThrottleKey};
 use super::requests::{self, PresentValues};
 use crate::reassign::active_throttles::are_directories_idle;
 

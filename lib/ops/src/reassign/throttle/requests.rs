@@ -9,7 +9,7 @@ use kr_kafka::throttle_keys::KEYS;
 use kr_text::duration::show_duration;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::ThrottleKey;
+use super::limits::ThrottleKey;
 use super::saved::items;
 use crate::config::edit::{Edits, by_target};
 use crate::error::Kind;

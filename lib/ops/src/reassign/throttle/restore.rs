@@ -6,9 +6,11 @@ use kr_client::Client;
 use kr_client::admin::ConfigTarget;
 use kr_text::causes::with_causes;
 
+use super::limits::ThrottleKey;
+use super::needs::Needs;
 use super::requests::{self, NewValues};
 use super::saved::SavedValue;
-use super::{Needs, ThrottleKey, ThrottleStore};
+use super::store::ThrottleStore;
 use crate::config::edit::Edits;
 use crate::config::key_change::KeyChange;
 use crate::error::{Kind, OpsError};

@@ -10,9 +10,10 @@ use kr_kafka::throttle_keys::RATES;
 use kr_text::size::human_bytes;
 use tokio::time::timeout;
 
-use super::limits::add_to_list;
+use super::limits::{Limits, ThrottleKey, add_to_list, limits};
+use super::needs::Needs;
 use super::requests::{self, NewValues, PresentValues};
-use super::{Limits, Needs, ThrottleKey, ThrottleStore, limits};
+use super::store::ThrottleStore;
 use crate::change::ReplicaMoves;
 use crate::error::OpsError;
 use crate::observer::Observer;

@@ -10,7 +10,7 @@ use kr_client::private_file::write_private;
 use kr_client::undo::ConfigsBefore;
 use serde::{Deserialize, Serialize};
 
-use super::ThrottleKey;
+use super::limits::ThrottleKey;
 use super::saved::SavedValue;
 use crate::config::key_change::target;
 use crate::error::OpsError;
