@@ -119,6 +119,9 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     if !more.is_empty() {
         context.warn(&format!("error: and {} more", more.len()));
     }
+    if args.topics.is_empty() && failures.iter().any(|failure| failure.kind == Kind::Denied) {
+        context.note("hint: to export only your own topics, add --topic 'PREFIX*'");
+    }
 
     // `Exit::of` only asks if there are any items, so one item stands for the whole file.
     let items = if is_empty { Vec::new() } else { vec![()] };

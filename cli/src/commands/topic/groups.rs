@@ -99,7 +99,7 @@ impl Item for TopicGroupRow {
     const KIND: &'static str = "kr.topic.groups/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        page.table_or(&table(items), "no group reads this topic or has committed offsets in it");
+        page.table_or(&table(items), "found no group that reads this topic or has committed offsets in it");
     }
 
     fn name(&self) -> String {

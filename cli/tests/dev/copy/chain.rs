@@ -255,14 +255,14 @@ fn topic_that_is_deleted_during_a_run_is_no_failure() {
 #[test]
 fn run_that_cannot_read_a_group_keeps_its_earlier_offsets() {
     let clusters = Clusters::with_orders("");
-    clusters.done("group create billing -c old -t orders --to earliest");
+    clusters.done("group create audit -c old -t orders --to earliest");
     clusters.done(&night(1));
     clusters.done("dev fault add --name old --from kr --api OffsetFetch --error GROUP_AUTHORIZATION_FAILED");
     assert!(!clusters.kr(&night(1)).status.success());
     clusters.done("dev heal --name old");
-    clusters.done("group delete billing -c old --yes");
+    clusters.done("group delete audit -c old --yes");
 
-    clusters.done("copy orders --from-archive week-1.kra --as restored --group billing -c old --yes");
+    clusters.done("copy orders --from-archive week-1.kra --as restored --group audit -c old --yes");
 
-    assert!(text(&clusters.kr("group export billing -c old").stdout).contains("restored,0,0"));
+    assert!(text(&clusters.kr("group export audit -c old").stdout).contains("restored,0,0"));
 }

@@ -194,6 +194,7 @@ fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
     text.extend(usage.remote_part().map(|part| format!(", {part}")));
     match usage.groups.as_slice() {
         [] if usage.records == Some(0) => return None,
+        [] if !usage.knows_all_groups => text.push_str(", which other groups may read"),
         [] => {}
         [one] => text.push_str(&format!(", read by group \"{one}\"")),
         many => text.push_str(&format!(", read by {} groups", many.len())),

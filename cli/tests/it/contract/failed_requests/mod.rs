@@ -40,6 +40,7 @@ fn run(case: &Case, fault: Option<&Fault>) -> (Outcome, Vec<Fault>) {
 }
 
 /// Returns the violations of a case, each with its description. `limit` is the maximum number of faults.
+#[expect(clippy::print_stdout, reason = "the whole test takes minutes, and shows its progress")]
 fn check(case: &Case, limit: usize) -> Vec<(Violation, String)> {
     let (undisturbed, mut faults) = run(case, None);
     if undisturbed.ran.code != case.code || faults.is_empty() {

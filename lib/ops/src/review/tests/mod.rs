@@ -31,7 +31,12 @@ fn refusal(review: &Review) -> Option<&str> {
 
 fn deletion(name: &str, records: i64, written: i64) -> Change {
     let topic = Topic { name: name.to_owned(), id: None, is_internal: false, partitions: Vec::new() };
-    let usage = TopicUsage { records: Some(records), written: Some(written), ..TopicUsage::default() };
+    let usage = TopicUsage {
+        records: Some(records),
+        written: Some(written),
+        knows_all_groups: true,
+        ..TopicUsage::default()
+    };
     Change::DeleteTopics(vec![(topic, usage)])
 }
 
