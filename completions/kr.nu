@@ -2468,8 +2468,10 @@ module completions {
   # Change the replication factor of topics
   export extern "kr topic set-rf" [
     --topic(-t): string       # Another topic; may be repeated
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr topic set-rf by" # Balance the number of replicas per broker, or their bytes
     --throttle: string        # Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
+    --unsafe                  # Change the replicas even if a disk has too little space, or if that endangers the records of an offline partition
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr topic set-rf output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -5666,7 +5668,7 @@ module completions {
     --to: string              # Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
     --from-archive: path      # Read this archive, by default with all its topics; - is standard input
     --to-archive: path        # Write or continue this archive; - is standard output
-    --previous: path          # Report gaps since this earlier archive, or `none` [default: with --verify, the newest one whose name differs only in numbers]
+    --previous: path          # Report gaps since this earlier archive, or `none` [default: with --verify, the newest one of the same series]
     --as: string              # Name of the target topic; {topic} stands for the name of the source
     --replication-factor(-r): string # Replicas per partition of new topics [default: as in the source, at most one per broker]
     --config-entry(-C): string # Give new topics this config instead of the source's; may be repeated
@@ -6442,6 +6444,8 @@ module completions {
 
   # Move the leadership of all partitions off brokers, without copying data
   export extern "kr broker demote" [
+    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr broker demote output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -7366,8 +7370,10 @@ module completions {
 
   # Move all replicas off brokers
   export extern "kr reassign plan drain" [
-    --to: string              # Brokers that may receive replicas [default: all others]
     --topic(-t): string       # Only plan for these topics
+    --to: string              # Brokers that may receive replicas [default: all]
+    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan drain by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -7410,6 +7416,9 @@ module completions {
   # Move a fair share of replicas to new brokers
   export extern "kr reassign plan add" [
     --topic(-t): string       # Only plan for these topics
+    --to: string              # Brokers that may receive replicas [default: all]
+    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan add by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -7451,6 +7460,9 @@ module completions {
   # Balance replicas across brokers
   export extern "kr reassign plan rebalance" [
     --topic(-t): string       # Only plan for these topics
+    --to: string              # Brokers that may receive replicas [default: all]
+    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan rebalance by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -7492,6 +7504,9 @@ module completions {
   # Change the replication factor
   export extern "kr reassign plan set-rf" [
     --topic(-t): string       # Only plan for these topics
+    --to: string              # Brokers that may receive replicas [default: all]
+    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan set-rf by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -7534,6 +7549,9 @@ module completions {
   # Spread the replicas of each partition over racks
   export extern "kr reassign plan racks" [
     --topic(-t): string       # Only plan for these topics
+    --to: string              # Brokers that may receive replicas [default: all]
+    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan racks by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -7575,6 +7593,9 @@ module completions {
   # Balance preferred leaders; moves no data
   export extern "kr reassign plan leaders" [
     --topic(-t): string       # Only plan for these topics
+    --to: string              # Brokers that may receive replicas [default: all]
+    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan leaders by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
     --throttle: string        # Throttle to use for the time estimate
@@ -7650,7 +7671,7 @@ module completions {
     --pause-on-urp            # Pause between waves while other partitions are under-replicated
     --no-wait                 # Exit once the reassignment has started, and elect no leaders; not possible with throttles or --wave
     --interval: string        # Time between two checks
-    --unsafe                  # Run a plan that is out of date, or that endangers the records of an offline partition
+    --unsafe                  # Run a plan that is out of date, that does not fit on a disk, or that endangers the records of an offline partition
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr reassign run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -7808,7 +7829,7 @@ module completions {
 
   # Remove replication throttles
   export extern "kr throttle clear" [
-    --stale                   # Only remove throttles that no reassignment uses
+    --stale                   # Only remove throttles that no reassignment uses, and restore the earlier values
     --all                     # Remove all throttles, even those that a reassignment uses
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -7942,6 +7963,9 @@ module completions {
 
   # Move replicas to another log directory of the same broker
   export extern "kr logdir move" [
+    --drain: string           # Move all replicas out of this directory, into the others of its broker
+    --rebalance: string       # Balance the bytes in the directories of this broker
+    --unsafe                  # Move the replicas even if a disk has too little space
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr logdir move output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -11013,7 +11037,7 @@ module completions {
     --throttle: string        # Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
     --plan-out: path          # Save the reviewed plan in this file, and change nothing
     --plan: path              # Make the changes of a saved plan and no others; fails if what it touches has changed
-    --unsafe                  # Apply the files even if that locks out this user or the brokers
+    --unsafe                  # Apply the files even if that fills a disk, or locks out this user or the brokers
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -11082,7 +11106,7 @@ module completions {
 
   # Undo the last change, or another one from the journal
   export extern "kr undo" [
-    --unsafe                  # Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
+    --unsafe                  # Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -11183,7 +11207,7 @@ module completions {
 
   # Same as `kr undo`, but the id is required
   export extern "kr undo apply" [
-    --unsafe                  # Undo the change even if someone has changed the same thing since, or if that locks out this user or the brokers
+    --unsafe                  # Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation

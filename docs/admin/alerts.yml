@@ -25,7 +25,9 @@ groups:
     rules:
       # Members of each group, for the topics that count.
       - record: kr:group_members
-        expr: max without (instance, pod) (kr_group_lag_members unless kr_group_lag_ignored unless kr_group_lag_abandoned)
+        expr: >
+          max without (instance, pod) (kr_group_lag_members unless kr_group_lag_ignored
+            unless (kr_group_lag_abandoned unless kr_group_lag_allowed_seconds))
 
       # Clusters whose list of groups is unknown. A cluster that has not been scraped for a day is forgotten.
       - record: kr:groups_unlisted
@@ -81,3 +83,12 @@ groups:
           target: "group {{ $labels.group }}"
         annotations:
           summary: "group {{ $labels.group }} is late; run kr group explain"
+          description: >-
+            {{ $group := printf "{cluster_id=%q, group=%q}" $labels.cluster_id $labels.group -}}
+            {{ $cause := printf "{cluster_id=%q, target=%q, explains='late-group'}" $labels.cluster_id (print "group " $labels.group) -}}
+            {{ range printf "group by (cause) (kr_pulse_cause%s)" $cause | query }}Reason: {{ .Labels.cause }}. {{ end -}}
+            {{ range printf "topk(5, max by (topic) (kr_group_lag_seconds%s > 0 and on (cluster_id, group, topic) kr:group_members))" $group | query -}}
+            A record in {{ .Labels.topic }} has waited for {{ humanizeDuration .Value }}. {{ end -}}
+            {{ range printf "max(kr_group_lag_members%s)" $group | query }}Members: {{ .Value }}. {{ end -}}
+            {{ range printf "max(kr_group_lag_allowed_seconds%s)" $group | query }}Limit: {{ humanizeDuration .Value }}. {{ end -}}
+            A single command may not see this delay.

@@ -2,7 +2,7 @@
 
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
-use kr_health::{Cause, Data, Facts, Subject, causes_of, diagnose};
+use kr_health::{Cause, Data, Facts, Subject, UnclearWaits, causes_of, diagnose};
 use kr_kafka::profile::MetadataStore;
 use kr_ops::advice::{self, advise};
 use kr_ops::facts::{Reading, Wanted};
@@ -78,7 +78,9 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     if scope.can_be_limited(&reading.facts) && reading.limit_to_own_topics(&client).await {
         leave_denials_to_diagnosis(context);
     }
-    let Reading { facts, gaps, excused } = reading;
+    let Reading { facts, gaps, mut excused } = reading;
+    excused.unclear_waits =
+        UnclearWaits::from_groups(facts.groups.iter().filter(|group| scope.has_group(&group.id)));
     let (causes, ignored) = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
     if let Scope::UnknownName(name) = scope {
@@ -93,6 +95,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let result = DiagnosisAnswer {
         object: scope.describe(),
+        is_about_group: args.name.as_deref().is_some_and(|name| scope.has_group(name)),
         // Only `kr doctor` also checks the settings.
         cluster_size: None,
         entries: causes.iter().map(DiagnosisEntry::from_cause).collect(),
@@ -115,7 +118,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
     let condition = args.fail_on.or(ExitCondition::Alarm);
-    let is_complete = exit == Exit::DONE && excused.not_visible.is_empty();
+    let is_complete =
+        exit == Exit::DONE && excused.not_visible.is_empty() && excused.unclear_waits.is_empty();
     let exit = AlarmExit { alarms, condition, otherwise: exit, is_complete };
     if context.wants_answer() {
         return Ok(exit.code());
@@ -150,6 +154,14 @@ impl<'a> Scope<'a> {
                 Subject::Group(id) => !facts.unread_groups.contains(id),
                 _ => true,
             }),
+            Self::UnknownName(_) => false,
+        }
+    }
+
+    fn has_group(&self, id: &str) -> bool {
+        match self {
+            Self::Cluster => true,
+            Self::Objects(subjects) => subjects.contains(&Subject::Group(id.into())),
             Self::UnknownName(_) => false,
         }
     }
@@ -262,8 +274,13 @@ fn subjects(facts: &Facts, name: &str) -> Vec<Subject> {
             || facts.nodes.voters.iter().any(|voter| voter.id == Some(*id))
             || facts.partitions().any(|(_, partition)| partition.replicas.contains(id))
     });
-    let group =
-        facts.groups.iter().map(|group| &group.id).chain(&facts.unread_groups).find(|id| ***id == *name);
+    let group = facts
+        .groups
+        .iter()
+        .map(|group| &group.id)
+        .chain(&facts.unread_groups)
+        .chain(&facts.missing_groups)
+        .find(|id| ***id == *name);
     let connector = facts.connect.connectors.iter().find(|connector| connector.name == name);
     let all = [
         partition.map(Subject::Partition),

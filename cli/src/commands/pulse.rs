@@ -8,7 +8,7 @@ mod serve;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_health::{Cause, CauseKind, Excused, FaultTolerance};
+use kr_health::{Cause, CauseKind, Excused, FaultTolerance, UnclearWaits};
 use kr_monitor::explain;
 use kr_monitor::format::line;
 use kr_monitor::poller::{PollOptions, once};
@@ -94,10 +94,13 @@ struct Pulse {
     quorum_gap: Option<String>,
     /// Number of groups and topics that the context ignores, as a sentence; null if there are none.
     ignored: Option<String>,
-    /// Data that is not checked, because the cluster does not offer it, the context expects its denial, or only controllers have it.
+    /// Data that is not checked, because the cluster does not offer it, the context expects its denial, or only controllers
+    /// or running views have it.
     excused: Vec<String>,
     #[serde(skip)]
     margin: Option<FaultTolerance>,
+    #[serde(skip)]
+    unclear_waits: UnclearWaits,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -177,10 +180,16 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
         context.client().await?;
     }
     let cluster = once::read(options, context.client()).await?;
+    let excused = Excused {
+        unread_history: cluster.facts().unread_history(),
+        unclear_waits: UnclearWaits::from_groups(cluster.watched.groups.values()),
+        ..cluster.excused()
+    };
     let report = Report::of(vec![Pulse {
         events: events(&cluster),
         worst: worst_partitions(&cluster),
-        excused: Excused { unread_history: cluster.facts().unread_history(), ..cluster.excused() }.describe(),
+        excused: excused.describe(),
+        unclear_waits: excused.unclear_waits,
         ..Pulse::of(&cluster)
     }]);
 
@@ -243,6 +252,7 @@ impl Pulse {
             ignored: state.ignored(),
             excused: state.excused().describe(),
             margin,
+            unclear_waits: UnclearWaits::default(),
         }
     }
 }

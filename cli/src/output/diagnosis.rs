@@ -101,6 +101,8 @@ pub(crate) enum DiagnosisDetail {
 pub(crate) struct DiagnosisAnswer<'a> {
     /// Object of the question, such as `topic orders`.
     pub(crate) object: String,
+    /// True if the user has named a group.
+    pub(crate) is_about_group: bool,
     /// Size of the cluster; `None` if too little was checked to call it healthy.
     pub(crate) cluster_size: Option<String>,
     /// Entries, the most urgent first within each severity.
@@ -137,6 +139,13 @@ impl DiagnosisAnswer<'_> {
             DiagnosisDetail::Full => entries.iter().map(|entry| entry.block(usize::MAX)).collect(),
         };
 
+        let unclear_waits = &self.excused.unclear_waits;
+        if matches!(self.detail, DiagnosisDetail::Full) {
+            answer.remarks.extend(unclear_waits.describe_each().map(|line| sentence(&line)));
+        } else {
+            answer.remarks.extend(unclear_waits.describe().as_deref().map(sentence));
+        }
+
         let mut left_out = Vec::new();
         if let DiagnosisDetail::WithoutNotes(option) = self.detail {
             left_out.extend(describe_notes(notes, option));
@@ -168,14 +177,25 @@ impl DiagnosisAnswer<'_> {
                 format!("Health unknown: some data for {object} could not be read"),
             );
         }
+        let unclear = self.excused.unclear_waits.subject();
+        if self.is_about_group
+            && let Some(group) = &unclear
+        {
+            return Answer::new(TextStyle::Warning, format!("Health unknown: {group} may be late"));
+        }
+
+        let exception = unclear.map(|groups| format!(", except possibly {groups}")).unwrap_or_default();
         if !self.excused.not_visible.is_empty() {
-            return Answer::new(TextStyle::Plain, format!("No problems in the visible data for {object}"));
+            return Answer::new(
+                TextStyle::Plain,
+                format!("No problems in the visible data for {object}{exception}"),
+            );
         }
         match &self.cluster_size {
-            Some(size) if self.not_checked().is_empty() => {
+            Some(size) if self.not_checked().is_empty() && exception.is_empty() => {
                 Answer::new(TextStyle::Good, format!("Healthy: {size}"))
             }
-            _ => Answer::new(TextStyle::Plain, format!("No errors or warnings for {object}")),
+            _ => Answer::new(TextStyle::Plain, format!("No errors or warnings for {object}{exception}")),
         }
     }
 

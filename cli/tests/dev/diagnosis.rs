@@ -31,13 +31,16 @@ fn healthy_cluster_with_many_topics_and_idle_groups_takes_at_most_five_lines() {
         user.done(&words(&format!("dev up -d --port 0 -n {brokers}")));
         let topics: String = (0..200).map(|number| format!(" t{number}")).collect();
         user.done(&words(&format!("topic create --timeout 2m -p 1{topics}")));
-        user.produce_with(&["t0", "-T", "-1h"], 0..10);
         for number in 0..30 {
             user.done(&words(&format!("group create idle-{number} --topic t0 --to earliest")));
         }
 
         let printed = until_printed(&user, "doctor", "Healthy: ");
         assert!(printed.starts_with("Healthy: ") && printed.contains("30 groups"), "{printed}");
+
+        // With unread records, each group could be a service that has died.
+        user.produce_with(&["t0", "-T", "-1h"], 0..10);
+        let printed = until_printed(&user, "doctor", "for the cluster, except possibly 30 groups");
         assert!(printed.lines().map(|line| line.len().div_ceil(80).max(1)).sum::<usize>() <= 5, "{printed}");
         assert_eq!(user.done(&words("doctor --all")).matches("[stopped-group]").count(), 30);
     }

@@ -43,7 +43,7 @@ impl Exporter {
     fn stays_late_until(&self, wanted: &str) {
         until(wanted, || {
             let metrics = self.get("/metrics");
-            assert!(metrics.contains(LATE), "{metrics}");
+            assert!(metrics.contains(LATE) && !metrics.contains("missing-group"), "{metrics}");
             metrics
         });
     }
@@ -91,7 +91,7 @@ fn group_stays_late_while_the_cluster_is_down() {
 }
 
 #[test]
-fn group_stays_late_without_a_coordinator_and_vanishes_when_it_is_deleted() {
+fn group_stays_late_without_a_coordinator_and_is_missing_when_it_is_deleted() {
     let user = user_with_limit("-n 3 --port 0 --set offsets.topic.replication.factor=1");
     user.produce_with(&words("orders -T -1h"), 0..7);
     let exporter = Exporter::start(&user, &["-c", "ops"]);
@@ -103,7 +103,9 @@ fn group_stays_late_without_a_coordinator_and_vanishes_when_it_is_deleted() {
     exporter.stays_late_until("kr_group_lag_records{");
 
     user.done(&words("group delete billing --yes"));
-    assert!(within(Duration::from_secs(180), || !exporter.get("/metrics").contains("billing")));
+    assert!(within(Duration::from_secs(180), || !exporter.get("/metrics").contains(LATE)));
+    let metrics = exporter.until(r#"cause="missing-group",severity="warning",target="group billing"}"#);
+    assert_eq!(metrics.matches("billing").count(), 1, "{metrics}");
 }
 
 #[test]

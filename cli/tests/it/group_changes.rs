@@ -239,6 +239,34 @@ fn groups_can_be_created_exported_and_deleted() {
     assert!(!cluster.state().groups.contains_key("fresh"));
 }
 
+#[test]
+fn deletion_of_offsets_counts_the_unread_records() {
+    // Both logs end at 3, so the lag at offset 9 is unknown.
+    for (offsets, warning) in [
+        ([1, 2], "abandons up to 3 unread records;"),
+        ([2, 9], "abandons up to 1 unread record and an unknown number in 1 more partition;"),
+        ([3, 9], "abandons an unknown number of unread records;"),
+        ([3, 3], ""),
+    ] {
+        let cluster = cluster();
+        for (partition, offset) in (0..).zip(offsets) {
+            let mut state = cluster.state();
+            state
+                .groups
+                .get_mut("billing")
+                .unwrap()
+                .committed
+                .insert(("orders".to_owned(), partition), offset);
+        }
+
+        for flag in ["--dry-run", "--yes"] {
+            let ran = kr_on(&cluster, &["offset", "delete", "billing", "-t", "orders", flag]);
+            assert!(ran.code == 0 && ran.stderr.contains(warning), "{}", ran.page());
+            assert_eq!(ran.stderr.contains("warning"), !warning.is_empty(), "{}", ran.page());
+        }
+    }
+}
+
 /// A single failure determines the exit code.
 #[test]
 fn failed_group_exits_with_1() {

@@ -230,6 +230,41 @@ fn peek_shows_how_to_see_more_and_what_a_skip_includes() {
 }
 
 #[test]
+fn peek_counts_records_across_the_gaps_of_compaction() {
+    let cluster = cluster();
+    let offsets = [0, 1, 2, 40, 2_000, 2_001, 9_000];
+    for offset in &offsets[3..] {
+        let mut bytes = batch(&["kept"], Codec::None).to_vec();
+        kr_wire::batch::set_base_offset(&mut bytes, kr_wire::ids::Offset(*offset)).unwrap();
+        cluster.state().partition("orders", 0).batches.push(bytes.into());
+    }
+
+    for committed in [0, 2, 10, 1_000, 2_001, 9_001] {
+        cluster
+            .state()
+            .groups
+            .get_mut("billing")
+            .unwrap()
+            .committed
+            .insert(("orders".to_owned(), 0), committed);
+        let next = offsets.partition_point(|offset| *offset < committed);
+        for (before, after) in [(0, 1), (2, 0), (3, 2), (9, 9)] {
+            let line = format!("group peek billing -B {before} -A {after} -o name");
+            let ran = kr_on(&cluster, &line.split(' ').collect::<Vec<_>>());
+
+            let wanted = offsets.iter().take(next + after).skip(next.saturating_sub(before));
+            let wanted: Vec<_> = wanted.map(|offset| format!("orders-0:{offset}")).collect();
+            assert_eq!(ran.stdout.lines().collect::<Vec<_>>(), wanted, "{line} at {committed}");
+            assert_eq!(
+                ran.stderr.contains("later records"),
+                next + after < offsets.len(),
+                "{line} at {committed}"
+            );
+        }
+    }
+}
+
+#[test]
 fn peek_shows_records_around_the_position_without_joining() {
     let cluster = cluster();
     let ran = kr_on(&cluster, &["group", "peek", "billing", "-B", "5", "-A", "1", "-o", "json"]);

@@ -79,6 +79,8 @@ fn group_without_members_is_a_note_in_every_command_until_its_limit_is_declared(
     }
 
     operator.run("context edit prod --ignore-group billing");
+    let notes = operator.run("group explain billing").stderr;
+    assert!(notes.contains("the context ignores group billing") && !notes.contains("waited"), "{notes}");
     for line in COMMANDS {
         operator.diagnose(&format!("{line} --fail-on alarm"), 0);
     }
@@ -169,4 +171,44 @@ fn answer_with_two_findings_has_at_most_24_lines() {
     let ran = operator.run("explain");
     assert_eq!(ran.stdout.matches("[late-group]").count(), 2, "{}", ran.page());
     assert!(ran.stdout.lines().count() <= 24 && ran.stderr.is_empty(), "{}", ran.page());
+}
+
+#[test]
+fn no_command_clears_a_stopped_group_until_it_has_caught_up() {
+    let operator = Operator::new(&["billing"]);
+    operator.run("context add prod -b ADDRESS");
+    for (committed, lines) in [(0, 1), (3, 0)] {
+        operator
+            .cluster
+            .state()
+            .groups
+            .get_mut("billing")
+            .unwrap()
+            .committed
+            .insert(("orders".to_owned(), 0), committed);
+        for line in COMMANDS {
+            let page = operator.diagnose(&format!("{line} --fail-on alarm"), 0);
+            assert_eq!(page.matches("cannot tell whether group billing").count(), lines, "{page}");
+        }
+    }
+}
+
+#[test]
+fn missing_group_is_an_alarm_only_if_it_is_declared_by_name_and_groups_can_be_listed() {
+    let operator = Operator::new(&[]);
+    operator.run("context add prod -b ADDRESS --max-lag bill*=5m");
+    for (line, code) in COMMANDS.into_iter().zip([0, 1, 1, 0]) {
+        operator.diagnose(&format!("{line} --fail-on alarm"), code);
+    }
+
+    operator.run("context edit prod --max-lag billing=5m");
+    for line in COMMANDS {
+        let ran = operator.run(&format!("{line} --fail-on alarm"));
+        assert!(ran.code == 3 && ran.page().contains("context declares"), "{line}\n{}", ran.page());
+    }
+
+    operator.cluster.state().apis.remove(&(ApiKey::ListGroups as i16));
+    for line in ["doctor", "explain", "pulse"] {
+        operator.diagnose(&format!("{line} --fail-on alarm"), 1);
+    }
 }

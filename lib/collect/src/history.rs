@@ -1,4 +1,4 @@
-//! Reads the recent fencings and elections from the end of the metadata log, for a command that does not follow the log.
+//! Reads the recent events from the end of the metadata log, for a command that does not follow the log.
 
 use std::time::Duration;
 
@@ -6,12 +6,15 @@ use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_health::{BrokerStep, Fact, History, Missing, PastEvent};
+use kr_health::{BrokerStep, Fact, FaultTolerance, Handover, History, Missing, PastEvent};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
+use kr_wire::control::ControlRecord;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::metadata_records::{FencedChange, LeaderRecoveryState, MetadataRecord};
 use tokio::time::timeout;
+
+use crate::isr_history::lag_episodes;
 
 /// Number of records to read. An idle controller writes 1,200 in ten minutes, and a fencing one for each partition that
 /// it affects.
@@ -25,7 +28,8 @@ const WAIT_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
 /// Returns the recent events of the nodes and of these topics, or the reason why they were not read.
 pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> Fact<History> {
-    let has_signs = topics.iter().flat_map(|topic| &topic.partitions).any(shows_recent_failure);
+    let has_signs = topics.iter().flat_map(|topic| &topic.partitions).any(shows_recent_failure)
+        || !FaultTolerance::of(quorum, None).lost.is_empty();
     // A controller's listener has its own security settings. Regular checks should not fill its log with failed logins.
     if client.options().security.protocol().is_sasl() && !has_signs {
         let why =
@@ -86,9 +90,12 @@ async fn read_tail(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> 
 
 /// Returns the events in batches of the metadata log, with their ages. Skips what cannot be decoded.
 fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> Vec<(Duration, PastEvent)> {
-    let age_of = |timestamp_ms: i64| Duration::from_millis(u64::try_from(now_ms - timestamp_ms).unwrap_or(0));
+    let age_of = |timestamp_ms: i64| elapsed(timestamp_ms, now_ms);
     let mut events = Vec::new();
     let mut epoch = None;
+    let mut controller = None;
+    let mut last_ms = None;
+    let mut partition_changes = Vec::new();
 
     // The last batch may be incomplete.
     for batch in Batches::new(batches).map_while(Result::ok) {
@@ -102,21 +109,40 @@ fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> Vec<(Duration, Pa
         if is_new_epoch && let Some(first) = records.peek() {
             events.push((age_of(first.timestamp_ms), PastEvent::ControllerChange));
         }
-        if header.attributes.is_control() {
-            continue;
-        }
 
         for record in records {
-            let age = age_of(record.timestamp_ms);
+            let time_ms = record.timestamp_ms;
+            let age = age_of(time_ms);
+            let previous_ms = last_ms.replace(time_ms);
+            if header.attributes.is_control() {
+                if let Ok(ControlRecord::LeaderChange(change)) =
+                    ControlRecord::decode(record.key, record.value)
+                {
+                    let from = controller.replace(change.leader_id);
+                    let pause = previous_ms.map(|previous_ms| elapsed(previous_ms, time_ms));
+                    events.extend(pause.map(|pause| (age, PastEvent::Handover(Handover { from, pause }))));
+                }
+                continue;
+            }
+
             let Ok((record, _)) = MetadataRecord::decode(record.value.unwrap_or_default()) else { continue };
             if let Some((broker, step)) = step_of(&record) {
                 events.push((age, PastEvent::Broker(broker, step)));
             } else if let Some(partition) = unclean_election(&record, topics) {
                 events.push((age, PastEvent::UncleanElection(partition)));
             }
+            if let MetadataRecord::PartitionChange(change) = record {
+                partition_changes.push((time_ms, change));
+            }
         }
     }
+
+    events.extend(lag_episodes(&partition_changes, topics).events(now_ms));
     events
+}
+
+fn elapsed(from_ms: i64, to_ms: i64) -> Duration {
+    Duration::from_millis(u64::try_from(to_ms.saturating_sub(from_ms)).unwrap_or(0))
 }
 
 /// Returns the partition that a record puts into recovery, as the controller does after an unclean election (KIP-704).

@@ -5,6 +5,7 @@ mod certificates;
 mod connectors;
 mod groups;
 mod history;
+mod isr_history;
 mod nodes;
 mod offered;
 mod overdue;

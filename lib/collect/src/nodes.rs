@@ -10,7 +10,7 @@ use kr_client::connection::raw::dial;
 use kr_client::expected_cluster::ExpectedCluster;
 use kr_client::{Address, Client, Error, Options, Route, Topics};
 use kr_health::nodes::{Disk, NodeFacts, Process, QuorumView, Setting, Settings, VoterProbe};
-use kr_health::{BrokerState, Data, Facts, FaultTolerance};
+use kr_health::{BrokerState, Data, Facts, FaultTolerance, Handover};
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
@@ -23,7 +23,7 @@ use crate::{CertificateReader, ThrottleWatch, offered, zookeeper};
 /// Maximum time to wait for a node that may be down.
 pub(crate) const NODE_WAIT: Duration = Duration::from_secs(2);
 /// Configs of brokers that the causes depend on.
-const CAUSE_KEYS: &[&str] = &["offsets.topic.replication.factor", RATES[0], RATES[1]];
+const CAUSE_KEYS: &[&str] = &["offsets.topic.replication.factor", RATES[0], RATES[1], Handover::TIMEOUT_KEY];
 /// Configs in which a node lists the controllers.
 const VOTER_KEYS: &[&str] = &["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
 /// ApiVersions v0 from the client `kr`. A listener answers it before any login; one with TLS sends an alert.

@@ -180,13 +180,7 @@ impl<'a> GroupSurvey<'a> {
         let mut newest: Vec<&mut GroupObservation> = done.iter_mut().map(|case| &mut case.second).collect();
         read_next_records(self.client, &mut newest, RECORDS).await;
         for case in &mut done {
-            // If timestamps are out of order, only the records show a backlog.
-            if case.catch_up.is_none() {
-                case.follow_backlog(|case| case.oldest().clone());
-            }
-            if let Some(catch_up) = &mut case.catch_up {
-                catch_up.conclude();
-            }
+            case.conclude_backlog();
         }
         add_group_facts(self.client, &mut done).await;
         Ok(done)

@@ -69,6 +69,7 @@ kr_text::named_enum! {
         BlockedGroup = "G07",
         AbandonedTopic = "G08",
         LateGroup = "G09",
+        MissingGroup = "G10",
 
         FailedConnector = "C01",
         UnassignedConnector = "C02",

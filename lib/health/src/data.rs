@@ -70,6 +70,8 @@ pub struct Excused {
     pub not_visible: BTreeSet<Data>,
     /// Reason why recent events were not read. Many healthy clusters close their controllers to clients.
     pub unread_history: Option<String>,
+    /// Groups that only a running view can judge.
+    pub unclear_waits: crate::UnclearWaits,
 }
 
 impl Excused {
@@ -93,6 +95,12 @@ impl Excused {
             .unread_history
             .iter()
             .map(|why| format!("not checked: recent failures and elections: {why}"));
-        reasons.into_iter().filter(|(_, data)| !data.is_empty()).map(sentence).chain(of_history).collect()
+        reasons
+            .into_iter()
+            .filter(|(_, data)| !data.is_empty())
+            .map(sentence)
+            .chain(of_history)
+            .chain(self.unclear_waits.describe())
+            .collect()
     }
 }

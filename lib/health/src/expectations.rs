@@ -73,6 +73,16 @@ impl Expectations {
         Some(*allowed)
     }
 
+    /// Returns the groups that must exist: those with a limit for their exact name, unless they are ignored.
+    pub fn required_groups(&self) -> impl Iterator<Item = &str> {
+        self.max_lag.keys().map(String::as_str).filter(|id| !id.contains('*') && !self.ignores_group(id))
+    }
+
+    /// Returns true if a group is one of the [`Self::required_groups`].
+    pub fn requires_group(&self, id: &str) -> bool {
+        self.required_groups().any(|required| required == id)
+    }
+
     /// Says what is expected of a group, if anything.
     pub fn describe_group(&self, id: &str) -> Option<String> {
         if self.ignores_group(id) {

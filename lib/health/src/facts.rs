@@ -67,6 +67,8 @@ pub struct Facts {
     pub groups: Fact<Vec<Arc<GroupSummary>>>,
     /// Groups that could not be measured.
     pub unread_groups: Vec<Arc<str>>,
+    /// Groups that the context declares by name, and that are known not to exist.
+    pub missing_groups: Vec<Arc<str>>,
     /// Transactions that hang or may hang.
     pub transactions: Fact<Vec<BlockingTransaction>>,
     /// Connectors of the workers that the context names.
@@ -97,6 +99,7 @@ impl Facts {
             connect: Fact::unread(),
             history: Fact::unread(),
             unread_groups: Vec::new(),
+            missing_groups: Vec::new(),
             profile: ClusterProfile::default(),
             now_ms: 0,
         }

@@ -3,7 +3,7 @@
 //! Commands find the events at the end of the metadata log, and running views collect them over time. Both pass them to
 //! [`History::from_events`], which alone decides which of them still count.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
@@ -14,6 +14,9 @@ pub(crate) const RESTART_TAKES: Duration = Duration::from_secs(120);
 
 /// Time in which a broker that was unfenced opens its listeners, and a poll finds them open.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+
+/// Time before and after a broker's stop in which that explains why it has left an ISR.
+const STOP_EXPLAINS: Duration = Duration::from_secs(30);
 
 /// Recent events in a cluster.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +29,33 @@ pub struct History {
     pub is_controller_new: bool,
     /// Known events of brokers. Those of one broker are in chronological order.
     pub broker_events: Vec<BrokerEvent>,
+    /// Followers that fell out of sync in [`Self::WINDOW`], unless a stop or restart explains it.
+    pub lagging_followers: BTreeMap<NodeId, RepeatedLag>,
+    /// Latest election of a controller with its age, while the previous one may still be restarting.
+    pub handover: Option<(Duration, Handover)>,
+}
+
+/// Summary of the episodes in which a follower was out of sync.
+#[derive(Clone, Debug, Default)]
+pub struct RepeatedLag {
+    /// Number of episodes.
+    pub episodes: usize,
+    /// Leaders behind which it fell.
+    pub leaders: BTreeSet<NodeId>,
+}
+
+/// Election of a controller according to the metadata log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Handover {
+    /// Previous controller; absent if its own election was not read.
+    pub from: Option<NodeId>,
+    /// Time between its last record and the first one of its successor.
+    pub pause: Duration,
+}
+
+impl Handover {
+    /// Config with the time for which voters wait for a silent leader. Only a resignation causes an earlier election.
+    pub const TIMEOUT_KEY: &str = "controller.quorum.fetch.timeout.ms";
 }
 
 /// Event that the diagnosis depends on.
@@ -33,6 +63,15 @@ pub struct History {
 pub enum PastEvent {
     /// A controller has replaced an earlier one.
     ControllerChange,
+    /// The metadata log shows how quickly a controller was replaced.
+    Handover(Handover),
+    /// A follower has fallen out of sync, in any number of partitions.
+    OutOfSync {
+        /// Id of the follower.
+        follower: NodeId,
+        /// Leaders of these partitions.
+        leaders: BTreeSet<NodeId>,
+    },
     /// The registration of a broker has changed.
     Broker(NodeId, BrokerStep),
     /// A replica that was not in sync has become the leader.
@@ -71,6 +110,8 @@ impl History {
     pub fn from_events(events: impl IntoIterator<Item = (Duration, PastEvent)>) -> Self {
         let mut history = Self::default();
         let mut unclean = Vec::new();
+        let mut episodes = Vec::new();
+        let mut handovers = Vec::new();
         for (age, event) in events {
             match event {
                 PastEvent::Broker(broker, step) => {
@@ -80,13 +121,41 @@ impl History {
                 PastEvent::UncleanElection(partition) if age < Self::UNCLEAN_FOR => {
                     unclean.push((age, partition))
                 }
-                PastEvent::ControllerChange | PastEvent::UncleanElection(_) => {}
+                PastEvent::OutOfSync { follower, leaders } if age < Self::WINDOW => {
+                    episodes.push((age, follower, leaders))
+                }
+                PastEvent::Handover(handover) if age < RESTART_TAKES => handovers.push((age, handover)),
+                PastEvent::ControllerChange
+                | PastEvent::UncleanElection(_)
+                | PastEvent::OutOfSync { .. }
+                | PastEvent::Handover(_) => {}
             }
         }
+
+        for (age, follower, leaders) in episodes {
+            if !history.was_stopped_around(follower, age) {
+                let lag = history.lagging_followers.entry(follower).or_default();
+                lag.episodes += 1;
+                lag.leaders.extend(leaders);
+            }
+        }
+        history.handover = handovers.into_iter().min_by_key(|(age, _)| *age);
 
         unclean.sort();
         history.unclean_elections = unclean.into_iter().map(|(_, partition)| partition).collect();
         history
+    }
+
+    /// Returns true if a broker stopped about `age` ago, or was in a clean restart then.
+    fn was_stopped_around(&self, id: NodeId, age: Duration) -> bool {
+        self.broker_events.iter().filter(|event| event.broker == id).any(|event| {
+            let explains_for = match event.step {
+                BrokerStep::ShuttingDown => RESTART_TAKES,
+                BrokerStep::Fenced => STOP_EXPLAINS,
+                BrokerStep::Unfenced => return false,
+            };
+            (age.saturating_sub(STOP_EXPLAINS)..age + explains_for).contains(&event.age)
+        })
     }
 
     /// Returns the events of a broker in [`Self::WINDOW`].

@@ -65,7 +65,7 @@ kr_text::named_enum! {
         StoppedGroup = "stopped-group",
         /// A group reads more slowly than producers write.
         SlowGroup = "slow-group",
-        /// The controller fences a broker again and again.
+        /// A broker is fenced or falls out of sync again and again.
         FlappingBroker = "flapping-broker",
         /// The certificate of a broker is about to expire, or has expired.
         ExpiringCertificate = "expiring-certificate",
@@ -81,6 +81,8 @@ kr_text::named_enum! {
         LateGroup = "late-group",
         /// No worker of Kafka Connect answers.
         ConnectDown = "connect-down",
+        /// A group whose limit is declared by its exact name does not exist.
+        MissingGroup = "missing-group",
     }
     /// Returns the name in output.
     pub fn name;
@@ -115,7 +117,7 @@ impl CauseKind {
             Throttle | SlowLink | SlowBroker => Family::Replication,
             UncleanElection | UnsteadyController => Family::Past,
             RebalanceLoop | StuckRebalance | LostRecords | ExpiringRecords | BlockedGroup | StuckGroup
-            | StoppedGroup | SlowGroup | LateGroup => Family::Group,
+            | StoppedGroup | SlowGroup | LateGroup | MissingGroup => Family::Group,
             FailedConnector | IdleConnector | ConnectDown => Family::Connector,
             DiskFailed | DiskFull | ControllerDiskLost | ControllerDown | NoOffsetsTopic | NoLeader
             | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate | ZooKeeperDown

@@ -20,6 +20,7 @@ mod facts;
 mod group;
 mod history;
 mod kind;
+mod lag_episodes;
 mod links;
 pub mod nodes;
 pub mod partition;
@@ -41,15 +42,18 @@ pub use diagnose::{causes_of, diagnose};
 pub use expectations::{ContextCommand, Expectations};
 pub use fact::{Fact, Missing};
 pub use facts::{ConnectFacts, Facts};
+pub use group::unread::describe_unread;
 pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
     GroupProblem, GroupSummary, GroupTimes, GroupVerdict, LEFT_BEHIND_AFTER_MS, LagSample, Limit,
     MARKERS_MAX, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance,
-    TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
+    TopicLag, UnclearWaits, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
+    stays_blocked,
 };
-pub use history::{BrokerEvent, BrokerStep, History, PastEvent};
+pub use history::{BrokerEvent, BrokerStep, Handover, History, PastEvent, RepeatedLag};
 pub use kind::{CauseKind, Family};
 pub use kr_kafka::finding::Severity;
+pub use lag_episodes::{IsrUpdate, LagEpisodes};
 pub use partition::{
     AddedReplicas, BrokerState, Confidence, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication,
 };

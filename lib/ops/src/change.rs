@@ -265,6 +265,13 @@ pub struct GroupOffsets {
     pub offsets: Vec<OffsetEdit>,
 }
 
+impl GroupOffsets {
+    /// Returns the edits that delete an existing offset.
+    pub(crate) fn deletions(&self) -> impl Iterator<Item = &OffsetEdit> {
+        self.offsets.iter().filter(|edit| edit.before.is_some() && edit.after.is_none())
+    }
+}
+
 /// Change of one committed offset.
 #[derive(Clone, Debug)]
 pub struct OffsetEdit {

@@ -58,8 +58,10 @@ class Alerts(unittest.TestCase):
             {"expr": query, "eval_time": f"{minute}m", "exp_samples": one if minute in firing else []}
             for minute in range(len(scrapes))
         ]
-        test = {"interval": "1m", "input_series": input_series(scrapes), "promql_expr_test": checks}
+        self.evaluate(scrapes, promql_expr_test=checks)
 
+    def evaluate(self, scrapes, **checks):
+        test = {"interval": "1m", "input_series": input_series(scrapes), **checks}
         with tempfile.NamedTemporaryFile("w") as file:
             json.dump({"rule_files": [str(RULES)], "evaluation_interval": "30s", "tests": [test]}, file)
             file.flush()
@@ -70,6 +72,18 @@ class Alerts(unittest.TestCase):
         stuck, slow = (LATE | cause(name, explains="late-group") for name in ("stuck-group", "slow-group"))
         for end in (HEALTHY, BEHIND, NO_GROUPS, lag(members=0, seconds=1000, ignored=1), HEALTHY | COORDINATOR_DOWN):
             self.check([stuck] * 5 + [slow] * 5 + [end] * 10 + [EXPORTER_DOWN] * 5, firing=range(1, 13))
+
+    def test_alert_has_the_evidence_of_the_exporter(self):
+        scrape = lag(topics=["refunds"], members=2, seconds=1000, allowed_seconds=60, abandoned=1)
+        scrape |= cause("late-group") | cause("stuck-group", explains="late-group")
+        labels = {"cluster_id": "c", "group": "billing", "severity": "warning", "cause": "late-group", "target": "group billing"}
+        annotations = {
+            "summary": "group billing is late; run kr group explain",
+            "description": "Reason: stuck-group. A record in refunds has waited for 16m 40s. Members: 2. Limit: 1m 0s. "
+            "A single command may not see this delay.",
+        }
+        alerts = [{"exp_labels": labels, "exp_annotations": annotations}]
+        self.evaluate([scrape] * 4, alert_rule_test=[{"eval_time": "3m", "alertname": "KafkaGroupBehind", "exp_alerts": alerts}])
 
     def test_group_with_a_line_feed_in_its_name_recovers(self):
         odd = 'a "b"\nc'

@@ -18,19 +18,20 @@ pub struct ExpectationArgs {
     /// Report no problems of these topics; * stands for any text
     #[arg(long, value_name = "PATTERN", add = Names::TOPICS)]
     ignore_topic: Vec<String>,
-    /// Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    /// Age that the unread records of these groups may have, such as billing=5m or '*=1h'; billing=none removes it
     #[arg(long, value_name = "PATTERN=DURATION", value_parser = parse_limit)]
     #[arg(add = Names::Pairs(&Names::GROUPS))]
-    max_lag: Vec<(String, Duration)>,
+    max_lag: Vec<(String, Option<Duration>)>,
     /// Do not fail the diagnosis if the cluster denies this data
     #[arg(long, value_name = "DATA", value_delimiter = ',', value_parser = Data::DENIABLE.map(Data::name))]
     expect_denied: Vec<String>,
 }
 
-fn parse_limit(text: &str) -> Result<(String, Duration), String> {
+fn parse_limit(text: &str) -> Result<(String, Option<Duration>), String> {
     let (pattern, allowed) =
         text.rsplit_once('=').ok_or("expected a group and a duration, such as billing=5m")?;
-    Ok((pattern.to_owned(), parse_with_unit(allowed)?))
+    let allowed = if allowed == "none" { None } else { Some(parse_with_unit(allowed)?) };
+    Ok((pattern.to_owned(), allowed))
 }
 
 impl ExpectationArgs {
@@ -47,9 +48,11 @@ impl ExpectationArgs {
 
         for (pattern, allowed) in &self.max_lag {
             let limits = table.entry("max_lag").or_insert_with(|| Item::Value(InlineTable::new().into()));
-            if let Some(limits) = limits.as_table_like_mut() {
-                limits.insert(pattern, value(duration_value(*allowed)));
-            }
+            let Some(limits) = limits.as_table_like_mut() else { continue };
+            match allowed {
+                Some(allowed) => limits.insert(pattern, value(duration_value(*allowed))),
+                None => limits.remove(pattern),
+            };
         }
     }
 }
@@ -62,5 +65,23 @@ fn add_patterns(table: &mut dyn TableLike, key: &str, patterns: &[String]) {
         {
             list.push(pattern);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn none_removes_one_limit_and_keeps_the_others() {
+        let mut table = toml_edit::Table::new();
+        let max_lag =
+            ["billing=5m", "search=1h", "billing=none"].map(|text| parse_limit(text).unwrap()).into();
+
+        ExpectationArgs { max_lag, ..ExpectationArgs::default() }.enter(&mut table);
+
+        let patterns: Vec<&str> =
+            table["max_lag"].as_table_like().unwrap().iter().map(|(pattern, _)| pattern).collect();
+        assert_eq!(patterns, ["search"]);
     }
 }

@@ -35,6 +35,7 @@ impl Diagnosis {
 
         let result = DiagnosisAnswer {
             object: object.to_owned(),
+            is_about_group: false,
             cluster_size: is_complete.then(|| describe_size(&reading.facts)),
             entries: self.entries(args.fail_on, shows_all),
             detail: if shows_all { DiagnosisDetail::Full } else { DiagnosisDetail::WithoutNotes("--all") },

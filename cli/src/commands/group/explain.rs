@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use kr_client::{Client, Error, ErrorClass};
+use kr_client::{Client, Error, ErrorClass, ErrorCode};
 use kr_collect::GroupSurvey;
 use kr_connect::Connect;
 use kr_health::{Cause, Fact, Facts, FindingId, GroupEvidence, GroupFinding, Subject, diagnose};
@@ -199,14 +199,18 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         let hidden = client.hidden_offsets_of(&case.second.group.id).await.map(|hidden| hidden.to_string());
         report.items.push(explanation(GroupEvidence { hidden, ..case }, &causes, context));
     }
+    let mut missing = 0;
     for (id, error) in &survey.unread {
-        let failure = Failure::of(id, error);
-        let group = Subject::Group(id.as_str().into());
-        let cause = causes
-            .iter()
-            .find(|cause| cause.concerns(&group))
-            .map(|cause| format!("{}; see `kr explain`", cause.title));
-        report.failures.push(Failure { hint: cause.or(failure.hint), ..failure });
+        let mut failure = failure_with_cause(id, error, &causes);
+        if error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND)
+            && context.config.expectations.requires_group(id)
+        {
+            missing += 1;
+            failure.hint = Some(
+                "this is an alarm, because the context declares its max_lag; see `kr explain`".to_owned(),
+            );
+        }
+        report.failures.push(failure);
     }
 
     let exit = context.show(&report)?;
@@ -216,16 +220,19 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         Some(problem) if exit == Exit::DONE => {
             ExitCondition::Met(format!("found the problem \"{}\"", problem.id))
         }
+        _ if missing > 0 => ExitCondition::Met("a declared group does not exist".to_owned()),
         _ => ExitCondition::NotMet,
     };
     let blocks_unread_group = |cause: &&Cause| {
         survey.unread.iter().any(|(id, _)| cause.concerns(&Subject::Group(id.as_str().into())))
     };
     let outages = causes.iter().filter(|cause| cause.is_alarm()).filter(blocks_unread_group).count();
-    let gaps = [FindingId::HiddenTopics, FindingId::Unreadable, FindingId::UnknownWait].map(FindingId::name);
+    let gaps =
+        [FindingId::HiddenTopics, FindingId::Unreadable, FindingId::UnknownWait, FindingId::NeedsWatching]
+            .map(FindingId::name);
     let has_gap = findings().any(|finding| gaps.contains(&finding.id));
     let result = AlarmExit {
-        alarms: findings().filter(|finding| finding.alarm).count() + outages,
+        alarms: findings().filter(|finding| finding.alarm).count() + outages + missing,
         condition: args.fail_on.or(by_default),
         otherwise: if may_be_late { Exit::FAILED } else { exit },
         is_complete: exit == Exit::DONE && !has_gap,
@@ -233,14 +240,29 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     Ok(result.finish(context))
 }
 
+/// Returns the failure for a group that cannot be read. Its hint names the cause in the cluster, if there is one.
+fn failure_with_cause(id: &str, error: &Error, causes: &[Cause]) -> Failure {
+    let failure = Failure::of(id, error);
+    let cause = causes.iter().find(|cause| cause.concerns(&Subject::Group(id.into())));
+    let hint = cause.map(|cause| format!("{}; see `kr explain`", cause.title));
+    Failure { hint: hint.or(failure.hint), ..failure }
+}
+
 /// Lists the causes in the cluster that block a group, and then its own findings. Prints a note if the context expects a
 /// finding.
 fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> Explanation {
-    let findings = case.findings();
+    let mut findings = case.findings();
+    findings.extend(case.unclear_wait_note());
     let verdict = case.verdict(&findings);
     let is_late = findings.iter().any(|found| found.id == FindingId::Late);
-    let is_wait_known = findings.iter().all(|found| found.id != FindingId::UnknownWait);
-    if is_wait_known && findings.iter().any(|found| case.is_expected(found)) {
+    let is_wait_known =
+        findings.iter().all(|found| !matches!(found.id, FindingId::UnknownWait | FindingId::NeedsWatching));
+    if case.expectations.ignores_group(&case.second.group.id) {
+        context.note(&format!(
+            "the context ignores group {}, so its problems are only notes",
+            case.second.group.id
+        ));
+    } else if is_wait_known && findings.iter().any(|found| case.is_expected(found)) {
         context.note(&format!(
             "no record of group {} is known to have waited longer than the context allows",
             case.second.group.id

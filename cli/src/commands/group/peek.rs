@@ -4,17 +4,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_client::ConsumedRecord;
 use kr_client::admin::{Bounds, ConsumedPartitions, GroupType, TopicPartition};
-use kr_client::{ConsumedRecord, Consumer, ConsumerOptions, OffsetRange, ReadEvent};
 use kr_maps::CollectMap;
+use kr_ops::group::excerpt::{Excerpt, ExcerptSize, read_excerpts};
 use kr_ops::group::hidden_offsets::note_if_all_hidden;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::json as record_json;
 use kr_records::output::Undecoded;
 use kr_records::schemas::{Decoded, Fields, RecordDecoder};
 use kr_text::shell::{operand, option};
-use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::Offset;
 use serde_json::Value;
 
 use crate::commands::prelude::*;
@@ -43,10 +42,10 @@ pub struct PeekArgs {
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
     #[arg(add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
-    /// Number of offsets to show before the committed offset
+    /// Number of records to show before the committed offset
     #[arg(short = 'B', long, value_name = "N", default_value_t = 3)]
     before: u32,
-    /// Number of offsets to show from the committed offset on
+    /// Number of records to show from the committed offset on
     #[arg(short = 'A', long, value_name = "N", default_value_t = 3)]
     after: u32,
     /// Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe or with -o json
@@ -133,8 +132,11 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         .hint("list its offsets with `kr group describe`"));
     }
 
-    let window = window_around(&client, args, &committed, &mut report.failures, context).await;
-    let records = read(&client, window.ranges, &mut report.failures).await?;
+    let mut excerpts = excerpts_around(&client, args, &committed, &mut report.failures, context).await;
+    report.failures.extend(read_excerpts(&client, &mut excerpts).await?);
+    let has_more = excerpts.values().any(Excerpt::has_more);
+    let records: Vec<_> = excerpts.into_values().flat_map(|excerpt| excerpt.records).collect();
+
     let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
     if undecoded.count > 0 && decoder.outage().is_none() {
         context.warn(&format!("warning: {undecoded}"));
@@ -145,7 +147,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     }
 
     let exit = context.show(&report)?;
-    if window.has_more {
+    if has_more {
         let after = args.after.saturating_mul(10).max(RECORDS_PER_POLL);
         context.note(&format!(
             "a consumer can fail well past its last commit; to see later records, use -A {after}"
@@ -168,7 +170,7 @@ fn note_how_to_skip(group: &str, example: &NextRecordRow, context: &mut Context)
         "  this also skips all records between the commit and that one, even if they were never processed",
     );
     context.note(&format!(
-        "  example for offset {offset}: `kr group reset {selection} --to offset:{following} --dry-run`"
+        "  to skip 1 record, at offset {offset}: `kr group reset {selection} --to offset:{following} --dry-run`"
     ));
 }
 
@@ -202,29 +204,21 @@ async fn committed(
     Ok(committed)
 }
 
-/// Offsets to show.
-#[derive(Default)]
-struct PeekWindow {
-    ranges: Vec<OffsetRange>,
-    /// True if a log continues after its range.
-    has_more: bool,
-}
-
-/// Returns the offsets to read before and after each committed offset, within the bounds of its log. Warns of a committed
-/// offset outside of them.
-async fn window_around(
+/// Returns an empty excerpt for each committed offset. Warns of one that is outside its log.
+async fn excerpts_around(
     client: &Client,
     args: &PeekArgs,
     committed: &BTreeMap<TopicPartition, i64>,
     failures: &mut Vec<Failure>,
     context: &mut Context,
-) -> PeekWindow {
+) -> BTreeMap<TopicPartition, Excerpt> {
     let partitions: ConsumedPartitions =
         committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect_map();
     // Only the start and end offsets of the logs are needed from this.
     let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), Bounds::All).await;
 
-    let mut window = PeekWindow::default();
+    let size = ExcerptSize { before: args.before, after: args.after };
+    let mut excerpts = BTreeMap::new();
     for (topic_partition, position) in found.into_values().flatten() {
         let offset = committed.get(&topic_partition).copied().unwrap_or_default();
         let (Some(start), Some(end)) = (position.log.start, position.log.end) else {
@@ -240,45 +234,9 @@ async fn window_around(
             ));
         }
 
-        let from = offset.saturating_sub(args.before.into()).max(start.0);
-        let until = offset.saturating_add(args.after.into()).min(end.0);
-        window.has_more |= until.max(start.0) < end.0;
-        if from < until {
-            window.ranges.push(OffsetRange {
-                topic_partition,
-                from: Offset(from),
-                until: Some(Offset(until)),
-            });
-        }
+        excerpts.insert(topic_partition, Excerpt::new(offset, start.0..end.0, size));
     }
-    window
-}
-
-/// Returns the records in these ranges, ordered by partition and offset.
-async fn read(
-    client: &Client,
-    spans: Vec<OffsetRange>,
-    failures: &mut Vec<Failure>,
-) -> Result<Vec<ConsumedRecord>, CliError> {
-    let options =
-        ConsumerOptions { isolation: IsolationLevel::ReadUncommitted, ..ConsumerOptions::default() };
-    let mut consumer = Consumer::new(client, options);
-    consumer.assign(spans);
-    let mut found = Vec::new();
-    while let Some(event) = consumer.next_event().await? {
-        let (topic_partition, records) = match event {
-            ReadEvent::Records(chunk) => (chunk.topic_partition.clone(), chunk.to_records()),
-            ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
-            _ => continue,
-        };
-        found.extend(records.unwrap_or_else(|error| {
-            failures.push(Failure::of(topic_partition.to_string(), &error));
-            consumer.finish(&topic_partition);
-            Vec::new()
-        }));
-    }
-    found.sort_by(|a, b| (&a.topic, a.partition, a.offset).cmp(&(&b.topic, b.partition, b.offset)));
-    Ok(found)
+    excerpts
 }
 
 /// Decodes the records, and adds their rows to the report. Returns those that could not be decoded.

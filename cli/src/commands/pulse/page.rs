@@ -156,7 +156,10 @@ impl Pulse {
         };
 
         let alarms = match self.alarms.len() {
-            0 if self.unchecked.is_empty() => "none".to_owned(),
+            0 if self.unchecked.is_empty() => match self.unclear_waits.subject() {
+                Some(groups) => format!("unknown for {groups}; otherwise none"),
+                None => "none".to_owned(),
+            },
             0 => "unknown: none found, but not everything could be checked".to_owned(),
             1..=3 => self.alarms.join("; "),
             count => format!("{}; and {} more", self.alarms[0], count - 1),

@@ -26,8 +26,7 @@ pub(super) fn of(kind: Names, current: &str, typed: &TypedCommand) -> Vec<String
         Names::AnyOf(kinds) => kinds.iter().flat_map(|kind| of(*kind, current, typed)).collect(),
         Names::Listed(listing) => {
             let mut names = cache::names(listing, typed).unwrap_or_default();
-            // Like hidden files, these need their first character. Their many partitions would bury the user's.
-            names.retain(|name| !current.is_empty() || !kr_kafka::topic_name::is_reserved(name));
+            names.retain(|name| !is_hidden(name, current));
             names
         }
         Names::Words(words) => texts(words),
@@ -146,4 +145,21 @@ fn of_dev_clusters(kind: Names, typed: &TypedCommand) -> Option<Vec<String>> {
         Names::DevRacks => state(&cluster_dir?)?.nodes.into_iter().filter_map(|node| node.rack).collect(),
         _ => texts(state(&cluster_dir?)?.nodes.iter().map(|node| node.id)),
     })
+}
+
+/// Returns true for a reserved topic until its first character is typed. Their many partitions would bury the user's.
+fn is_hidden(name: &str, current: &str) -> bool {
+    current.is_empty() && kr_kafka::topic_name::is_reserved(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reserved_topics_are_offered_only_after_their_first_character() {
+        assert!(is_hidden("__consumer_offsets", ""));
+        assert!(!is_hidden("__consumer_offsets", "_"));
+        assert!(!is_hidden("_orders", ""));
+    }
 }

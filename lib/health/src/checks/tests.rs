@@ -255,6 +255,7 @@ pub(crate) const CASES: &[Case] = &[
     ("G05", |f| f.groups.push(group(ExpiringRecords).into())),
     ("G06", |f| f.groups.push(group(LostRecords).into())),
     ("G07", |f| f.groups.push(group(BlockedGroup).into())),
+    ("G10", |f| f.missing_groups.push("billing".into())),
     ("G09", |f| f.groups.push(group(LateGroup).into())),
     ("G08", |f| {
         let topic = TopicLag {
@@ -300,6 +301,7 @@ pub(crate) fn group(kind: CauseKind) -> GroupSummary {
         problem,
         other_problems: Vec::new(),
         unknown_lateness: None,
+        unclear_wait: None,
     }
 }
 

@@ -6,6 +6,7 @@ use kr_text::shell::option;
 use crate::group::finding::{FindingId, GroupFinding, names, note};
 use crate::group::progress::{commits_rarely, left_behind};
 use crate::group::rebalance::{members_changed, rebalancing, reconciling};
+use crate::group::unread::describe_unread;
 use crate::group::{GroupAlarms, GroupEvidence, GroupVerdict, Since, quota};
 use crate::problems::{
     blocked_group, expiring_records, late_group, lost_records, rebalance_loop, slow_group, stopped_group,
@@ -194,10 +195,16 @@ fn hidden_topics(case: &GroupEvidence) -> Option<GroupFinding> {
 fn abandoned_topics(case: &GroupEvidence) -> Option<GroupFinding> {
     let topics: Vec<String> = case.second.times.abandoned.iter().map(ToString::to_string).collect();
     let selection: Vec<String> = topics.iter().map(|topic| option("--topic", topic)).collect();
+    let abandoned = case
+        .second
+        .positions
+        .iter()
+        .filter(|(partition, _)| case.second.times.abandoned.contains(&partition.topic));
     let advice = format!(
-        "their lag counts until you delete the offsets: `kr offset delete {} {}`",
+        "if that is a mistake, keep the offsets and subscribe again; if it is intended, `kr offset delete {} {}` abandons {}",
         case.operand(),
-        selection.join(" ")
+        selection.join(" "),
+        describe_unread(abandoned.map(|(_, position)| position).collect())
     );
 
     note(

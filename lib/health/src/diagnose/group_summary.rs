@@ -29,9 +29,9 @@ fn distinct_evidence<'a>(findings: impl Iterator<Item = &'a GroupFinding>) -> Ve
 }
 
 impl GroupEvidence {
-    /// Judges the group.
+    /// Judges the group for a command, which does not know its past.
     pub fn summary(&self) -> GroupSummary {
-        self.summary_and_alarms().0
+        GroupSummary { unclear_wait: self.unclear_wait().cloned(), ..self.summary_and_alarms().0 }
     }
 
     pub(crate) fn summary_and_alarms(&self) -> (GroupSummary, GroupAlarms) {
@@ -64,6 +64,7 @@ impl GroupEvidence {
             problem: problems.next(),
             other_problems: problems.collect(),
             unknown_lateness: if alarms.late.is_some() { None } else { judged.unknown_lateness() },
+            unclear_wait: None,
             stuck,
         };
         (summary, alarms)
@@ -72,6 +73,12 @@ impl GroupEvidence {
     /// Adds the explanation to the problem of a late group.
     fn explain(&self, late: &mut GroupProblem, alarm: &LateAlarm, explanation: Option<GroupProblem>) {
         late.stalled = alarm.partitions.iter().take(STALLED_MAX).cloned().collect();
+        if late.reason.is_some() {
+            // The members have dropped a topic. Their behaviour in other topics does not explain that.
+            late.explanation = Some(CauseKind::StuckGroup);
+            return;
+        }
+
         let Some(explanation) = explanation else {
             // Programs that select the older kinds must see every late group.
             let has_members = !self.second.group.members.is_empty();

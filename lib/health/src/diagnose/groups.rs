@@ -16,6 +16,7 @@ use crate::cause::Cause;
 use crate::facts::Facts;
 use crate::group::{GroupProblem, GroupSummary};
 use crate::kind::CauseKind;
+use crate::problems::missing_group;
 
 /// Group that may suffer from a cause in the cluster.
 struct DelayedGroup<'a> {
@@ -64,6 +65,7 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         Reverse(if is_stopped { group.unread_since().map(|since| since.at_ms) } else { None })
     });
     causes.extend(own_causes.into_iter().map(|(_, cause)| cause));
+    causes.extend(missing_group::find(facts));
 }
 
 /// Adds a group to the causes that block it. Returns the title of the first one.

@@ -10,6 +10,7 @@ mod replicas;
 mod subject;
 #[cfg(test)]
 pub(crate) mod tests;
+mod unclear_wait;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -47,7 +47,7 @@ pub(crate) fn lagging(links: &[(i32, usize)]) -> Facts {
 
 #[test]
 fn every_symptom_has_a_cause_with_a_command_and_advice_has_none() {
-    let symptoms = "P01 P02 P03 P04 P13 B01 B02 B03 B04 B05 B09 S07 Q01 Q02 Q08 Q09 Q10 A05 A06 A07 A08 G01 G02 G03 G04 G05 G06 G07 G09 C01 C02";
+    let symptoms = "P01 P02 P03 P04 P13 B01 B02 B03 B04 B05 B09 S07 Q01 Q02 Q08 Q09 Q10 A05 A06 A07 A08 G01 G02 G03 G04 G05 G06 G07 G09 G10 C01 C02";
     for (id, stage) in CASES {
         let mut facts = healthy();
         stage(&mut facts);

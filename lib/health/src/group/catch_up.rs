@@ -1,4 +1,4 @@
-//! Recognizes a group that catches up: its backlog keeps falling to new lows. Pure.
+//! Recognizes a partition in which a group catches up: its backlog keeps falling to new lows. Pure.
 //!
 //! The lag of a slow group falls as well, with each commit and between bursts of writes, but it reaches no new low.
 
@@ -51,7 +51,7 @@ impl CatchUp {
         let margin_ms = if is_established { RECOVERY_MS } else { change.commit_interval_ms };
         let mut margin = self.written.saturating_mul(margin_ms) / self.watched_ms.max(1);
         if is_established {
-            // The average rate is too low if a busy partition has just become part of the backlog.
+            // The average rate is too low if the partition has just become busy.
             margin = margin
                 .max(change.written.saturating_mul(margin_ms) / change.elapsed_ms.max(RATE_SPAN_MIN_MS));
         }
@@ -66,12 +66,22 @@ impl CatchUp {
     }
 
     /// Notes that no observation follows, so that the backlog is judged by those so far.
-    pub fn conclude(&mut self) {
+    pub(crate) fn conclude(&mut self) {
         self.is_unclear = false;
     }
 
     pub(crate) fn is_catching_up(self) -> bool {
         self.low_ms.is_some_and(|low_ms| self.watched_ms - low_ms < NEW_LOW_WITHIN_MS)
+    }
+
+    /// Returns true if the backlog falls, or is read and may still turn out to fall.
+    pub(crate) fn may_be_draining(self) -> bool {
+        self.is_catching_up() || (self.is_unclear && self.has_read)
+    }
+
+    /// Returns true if the time for the first low has not passed yet.
+    pub(crate) fn is_new(self) -> bool {
+        self.watched_ms < NEW_LOW_WITHIN_MS
     }
 
     /// Returns true if the backlog has not been watched for long enough.

@@ -214,8 +214,8 @@ pub struct GroupEvidence {
     pub quotas: Option<Arc<Quotas>>,
     /// Expectations of the context.
     pub expectations: Arc<Expectations>,
-    /// Course of the backlog; `None` unless it can decide whether the group is late.
-    pub catch_up: Option<CatchUp>,
+    /// Course of the backlog in each partition in which it can decide whether the group is late.
+    pub catch_up: BTreeMap<TopicPartition, CatchUp>,
     /// Alarms after the previous observation of a running view.
     pub earlier_alarms: GroupAlarms,
     /// True if the group has not been observed long enough for the findings that need a comparison.
@@ -237,7 +237,7 @@ impl GroupEvidence {
             transactional_ids: BTreeMap::new(),
             quotas: None,
             expectations: Arc::default(),
-            catch_up: None,
+            catch_up: BTreeMap::new(),
             earlier_alarms: GroupAlarms::default(),
             is_provisional: false,
         }
@@ -285,10 +285,15 @@ impl GroupEvidence {
         Cow::Owned(case)
     }
 
-    /// Returns the partitions, except for those of abandoned topics.
+    /// Returns the partitions that the group is expected to read.
     pub(crate) fn read_partitions(&self) -> impl Iterator<Item = &TopicPartition> {
-        let abandoned = &self.second.times.abandoned;
-        self.second.positions.keys().filter(move |partition| !abandoned.contains(&*partition.topic))
+        self.second.positions.keys().filter(|partition| self.should_read(&partition.topic))
+    }
+
+    /// Returns false for a topic that the members have dropped, unless the group has a declared limit.
+    pub(crate) fn should_read(&self, topic: &str) -> bool {
+        !self.second.times.abandoned.contains(topic)
+            || self.expectations.max_lag_of(&self.second.group.id).is_some()
     }
 
     /// Returns the id of the group as an argument of a command.

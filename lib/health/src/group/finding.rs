@@ -57,6 +57,8 @@ kr_text::named_enum! {
         CatchingUp = "catching-up",
         /// The user may not read the only offset after the commit, which may be a transaction marker.
         UnknownWait = "unknown-wait",
+        /// Only a running view can tell whether the group is late.
+        NeedsWatching = "needs-watching",
     }
 
     /// Returns the stable name in output.

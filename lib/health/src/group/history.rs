@@ -1,9 +1,9 @@
 //! Observations of a group that is watched continuously. Keeps the few that the rules compare. Pure.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use kr_client::admin::{GroupDescription, Positions};
+use kr_client::admin::{GroupDescription, Positions, TopicPartition};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
@@ -30,7 +30,7 @@ pub struct GroupHistory {
     partition_times: Option<PackedList<PartitionTimes>>,
     /// Observations that are at least one commit apart, oldest first.
     checkpoints: VecDeque<Arc<PackedObservation>>,
-    catch_up: Option<CatchUp>,
+    catch_up: BTreeMap<TopicPartition, CatchUp>,
     alarms: GroupAlarms,
 }
 
@@ -101,12 +101,12 @@ impl GroupHistory {
         let comparable = self.checkpoints.iter().rev().filter(|checkpoint| is_old_enough(checkpoint));
         let mut evidence = GroupEvidence {
             expectations: Arc::clone(expectations),
-            catch_up: self.catch_up,
+            catch_up: std::mem::take(&mut self.catch_up),
             earlier_alarms: self.alarms.clone(),
             ..compare(seen, comparable.map(|checkpoint| checkpoint.unpack()))
         };
         evidence.follow_backlog(|_| self.latest.as_ref().unwrap_or(&packed).unpack());
-        self.catch_up = evidence.catch_up;
+        self.catch_up.clone_from(&evidence.catch_up);
 
         if self.checkpoints.back().is_none_or(is_old_enough) {
             self.checkpoints.push_back(Arc::clone(&packed));

@@ -26,6 +26,8 @@ pub(crate) mod rebalance;
 pub(crate) mod scenarios;
 mod summary;
 mod times;
+pub(crate) mod unclear_wait;
+pub(crate) mod unread;
 mod verdict;
 
 use std::collections::BTreeSet;
@@ -44,6 +46,7 @@ pub use history::GroupHistory;
 pub use progress::stays_blocked;
 pub use summary::{GroupProblem, GroupSummary, OffsetSums, TopicLag};
 pub use times::{AfterCommit, GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
+pub use unclear_wait::UnclearWaits;
 pub use verdict::GroupVerdict;
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.

@@ -459,4 +459,5 @@ fn topic_that_no_member_reads_is_named_but_is_no_problem() {
     seen.positions.insert(TopicPartition::new("old", PartitionId(0)), deleted);
     let case = case(seen.clone(), GroupObservation::new(6_000, seen.group, seen.positions, None));
     assert_eq!((found(&case), case.summary().problem), (vec!["abandoned-topics".to_owned()], None));
+    assert!(case.findings()[0].advice.ends_with("--topic old` abandons up to 5 unread records"));
 }

@@ -35,6 +35,9 @@ pub struct GroupSummary {
     /// Sentence about a failed request that leaves open whether the group is late.
     #[serde(skip)]
     pub unknown_lateness: Option<String>,
+    /// Partition in which a running view could find the group late, although this command does not.
+    #[serde(skip)]
+    pub unclear_wait: Option<TopicPartition>,
 }
 
 /// Lag of a group in a topic.

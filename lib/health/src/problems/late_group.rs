@@ -3,9 +3,11 @@
 //! This is the only alarm about the delay of a group. It depends on no other finding: those only explain it.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
+use kr_text::count::counted;
 use kr_text::duration::{millis, show_duration};
 
 use super::declaration::{GroupRule, Problem};
@@ -14,8 +16,8 @@ use crate::group::alarms::LateAlarm;
 use crate::group::catch_up::{BacklogChange, NEW_LOW_WITHIN_MS};
 use crate::group::finding::{note, problem};
 use crate::group::{
-    COMMIT_INTERVAL_MS, CatchUp, FindingId, GroupEvidence, GroupFinding, GroupObservation, GroupProblem,
-    Limit, MARKERS_MAX, NextRecord, Since, rarely_committed_within_ms,
+    COMMIT_INTERVAL_MS, FindingId, GroupEvidence, GroupFinding, GroupObservation, GroupProblem, Limit,
+    MARKERS_MAX, NextRecord, Since, rarely_committed_within_ms,
 };
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
@@ -51,25 +53,41 @@ pub(crate) fn alarm(case: &GroupEvidence) -> Option<LateAlarm> {
     let limit = limit(case)?;
     let was_late = earlier.iter().flat_map(|earlier| &earlier.partitions);
 
-    // Progress in other partitions says nothing about a late one that cannot be read.
-    let is_unreadable = was_late
-        .clone()
-        .filter_map(|partition| seen.positions.get(partition))
-        .any(|position| position.log.end.is_none());
-    if limit == Limit::WithMembers && !is_unreadable {
-        let is_catching_up = case.catch_up.is_some_and(CatchUp::is_catching_up);
-        if is_catching_up || (earlier.is_none() && case.may_yet_catch_up()) {
-            return None;
-        }
-    }
-
     let mut partitions: Vec<TopicPartition> = waiting_longer_than(case, limit.ms()).cloned().collect();
-    partitions.extend(was_late.filter(|partition| is_wait_unknown(seen, partition, limit)).cloned());
+    partitions.extend(was_late.filter(|partition| is_wait_unknown(case, partition, limit)).cloned());
+    if limit == Limit::WithMembers {
+        let excused = excused_backlogs(case);
+        partitions.retain(|partition| !excused.contains(partition));
+    }
     partitions.sort_by_cached_key(|partition| (Reverse(waited_ms(seen, partition)), partition.clone()));
     partitions.dedup();
 
     let raised_ms = earlier.map_or(seen.at_ms, |earlier| earlier.raised_ms);
     (!partitions.is_empty()).then_some(LateAlarm { limit, raised_ms, partitions })
+}
+
+/// Returns the partitions that catch up. Unless the group is late already, adds those that cannot be judged yet.
+fn excused_backlogs(case: &GroupEvidence) -> BTreeSet<&TopicPartition> {
+    let times = &case.second.times;
+    let draining = case.catch_up.iter().filter(|(_, course)| course.may_be_draining());
+    let busy_members: BTreeSet<&str> =
+        draining.flat_map(|(partition, _)| owner_ids(case, partition)).collect();
+
+    let mut excused = BTreeSet::new();
+    for (partition, course) in &case.catch_up {
+        // A consumer processes one partition after another.
+        let awaits_turn = course.is_new() && owner_ids(case, partition).any(|id| busy_members.contains(id));
+        let is_undecided = awaits_turn || course.is_unclear() || times.membership.is_starting();
+        if course.is_catching_up() || (is_undecided && case.earlier_alarms.late.is_none()) {
+            excused.insert(partition);
+        }
+    }
+    excused
+}
+
+fn owner_ids<'a>(case: &'a GroupEvidence, partition: &TopicPartition) -> impl Iterator<Item = &'a str> {
+    let times = case.second.times.partitions.get(partition);
+    times.into_iter().flat_map(|times| &times.owners).map(|owner| owner.member.as_str())
 }
 
 /// Returns the limit of a group, if it has one.
@@ -101,7 +119,7 @@ fn fails_before_first_commit(seen: &GroupObservation) -> bool {
 }
 
 /// Returns the time since which the oldest unread record of a partition has waited, if it is known to have one.
-fn waiting_since(seen: &GroupObservation, partition: &TopicPartition) -> Option<Since> {
+pub(crate) fn waiting_since(seen: &GroupObservation, partition: &TopicPartition) -> Option<Since> {
     let times = seen.times.partitions.get(partition)?;
     // Each transaction ends with a marker, which many clients never commit.
     let may_be_marker = seen.lag(partition) == Some(1) && !matches!(times.next, Some(NextRecord::Found(_)));
@@ -135,11 +153,12 @@ fn waiting_longer_than(case: &GroupEvidence, limit_ms: i64) -> impl Iterator<Ite
 }
 
 /// Returns true if the data of a partition cannot show that it is within the limit.
-fn is_wait_unknown(seen: &GroupObservation, partition: &TopicPartition, limit: Limit) -> bool {
+fn is_wait_unknown(case: &GroupEvidence, partition: &TopicPartition, limit: Limit) -> bool {
+    let seen = &case.second;
     if !seen.positions.contains_key(partition) {
         return fails_before_first_commit(seen);
     }
-    if seen.times.abandoned.contains(&partition.topic) {
+    if !case.should_read(&partition.topic) {
         return false;
     }
 
@@ -162,7 +181,7 @@ impl GroupEvidence {
         committed.find_map(|partition| {
             let why = match self.unreadable.get(partition) {
                 Some(why) => why.as_str(),
-                None if has_unverified_lag(seen, partition) && is_wait_unknown(seen, partition, limit) => {
+                None if has_unverified_lag(seen, partition) && is_wait_unknown(self, partition, limit) => {
                     FAILED_FETCH
                 }
                 None => return None,
@@ -173,45 +192,62 @@ impl GroupEvidence {
 
     /// Returns true if the group has a backlog, and only more observations can show whether it catches up.
     pub fn may_yet_catch_up(&self) -> bool {
-        self.catch_up
-            .is_some_and(|catch_up| catch_up.is_unclear() || self.second.times.membership.is_starting())
+        self.catch_up.values().any(|course| course.is_unclear() || self.second.times.membership.is_starting())
     }
 
-    /// Adds the change of the backlog since the `previous` observation, which is needed only if there is a backlog.
+    /// Returns true if the group catches up in some partition, and is late in none.
+    pub(crate) fn is_catching_up(&self) -> bool {
+        self.catch_up.values().any(|course| course.is_catching_up()) && alarm(self).is_none()
+    }
+
+    /// Adds the change of each backlog since the `previous` observation, which is needed only if there is a backlog.
     pub fn follow_backlog(&mut self, previous: impl FnOnce(&Self) -> GroupObservation) {
-        // The backlog is followed early enough for its course to be known when it reaches the limit.
-        let backlog: Vec<_> =
-            waiting_longer_than(self, Limit::WithMembers.ms() - NEW_LOW_WITHIN_MS).collect();
-        let is_late = self.earlier_alarms.late.is_some();
-        if (backlog.is_empty() && !is_late)
-            || limit(self) != Some(Limit::WithMembers)
-            || !self.second.has_offsets()
-        {
-            self.catch_up = None;
+        let courses = std::mem::take(&mut self.catch_up);
+        let seen = &self.second;
+        let late: BTreeSet<_> = self.earlier_alarms.late.iter().flat_map(|late| &late.partitions).collect();
+
+        // A backlog is followed early enough for its course to be known when it reaches the limit.
+        let delayed = waiting_longer_than(self, Limit::WithMembers.ms() - NEW_LOW_WITHIN_MS);
+        let unreadable = courses.keys().filter(|partition| {
+            seen.positions.get(*partition).is_some_and(|position| position.log.end.is_none())
+        });
+        let followed: BTreeSet<_> = delayed.chain(unreadable).chain(late.iter().copied()).cloned().collect();
+        if followed.is_empty() || limit(self) != Some(Limit::WithMembers) || !seen.has_offsets() {
             return;
         }
 
-        let seen = &self.second;
         let previous = previous(self);
-        let mut change = BacklogChange {
+        let has_members = !(previous.group.members.is_empty() && seen.group.members.is_empty());
+        let unchanged = BacklogChange {
             elapsed_ms: seen.at_ms - previous.at_ms,
             commit_interval_ms: rarely_committed_within_ms(&seen.group).unwrap_or(COMMIT_INTERVAL_MS),
-            is_late,
             ..BacklogChange::default()
         };
-        let has_members = !(previous.group.members.is_empty() && seen.group.members.is_empty());
-        for partition in backlog {
-            let (Some(before), Some(after)) = (previous.sample(partition), seen.sample(partition)) else {
-                continue;
-            };
-            let written = (after.end - before.end).max(0);
-            change.written += written;
-            // Retention lowers the lag as well, and so does a reset of a group without members.
-            if has_members && previous.committed(partition) != seen.committed(partition) {
-                change.read += written + before.lag - after.lag;
+        for partition in followed {
+            let mut change = BacklogChange { is_late: late.contains(&partition), ..unchanged };
+            if let (Some(before), Some(after)) = (previous.sample(&partition), seen.sample(&partition)) {
+                change.written = (after.end - before.end).max(0);
+                // Retention lowers the lag as well, and so does a reset of a group without members.
+                if has_members && previous.committed(&partition) != seen.committed(&partition) {
+                    change.read = change.written + before.lag - after.lag;
+                }
             }
+
+            let mut course = courses.get(&partition).copied().unwrap_or_default();
+            course.add(change);
+            self.catch_up.insert(partition, course);
         }
-        self.catch_up.get_or_insert_default().add(change);
+    }
+
+    /// Judges each backlog by the observations so far. A command calls this after it has read the first unread records.
+    pub fn conclude_backlog(&mut self) {
+        let followed = std::mem::take(&mut self.catch_up);
+        // If timestamps are out of order, only the records show a backlog.
+        self.follow_backlog(|case| case.oldest().clone());
+        self.catch_up.extend(followed);
+        for course in self.catch_up.values_mut() {
+            course.conclude();
+        }
     }
 }
 
@@ -227,9 +263,19 @@ pub(crate) fn finding(case: &GroupEvidence, alarm: &LateAlarm) -> Option<GroupFi
     let mut evidence: Vec<String> =
         alarm.partitions.iter().map(|partition| describe_wait(&case.second, partition)).collect();
     evidence.insert(1, limit);
-    let advice = format!("see `kr group lag {} --time`", case.operand());
+
+    let mut topics = alarm.partitions.iter().map(|partition| &partition.topic);
+    let dropped = topics.find(|topic| case.second.times.abandoned.contains(*topic));
+    let reason = dropped.map(|topic| format!("it no longer reads {topic}"));
+    let advice = match dropped {
+        Some(topic) => format!(
+            "subscribe its consumers to {topic} again, unless it was dropped on purpose; see `kr group explain {}`",
+            case.operand()
+        ),
+        None => format!("see `kr group lag {} --time`", case.operand()),
+    };
     let found = problem(FindingId::Late, "a record has waited longer than the limit", evidence, advice)?;
-    Some(GroupFinding { is_alarm: true, ..found })
+    Some(GroupFinding { is_alarm: true, reason, ..found })
 }
 
 fn describe_wait(seen: &GroupObservation, partition: &TopicPartition) -> String {
@@ -244,16 +290,16 @@ fn describe_wait(seen: &GroupObservation, partition: &TopicPartition) -> String 
     format!("{partition}: a record has waited for {}{source}", since.describe(seen.at_ms))
 }
 
-/// Notes a group that would be late if it did not catch up.
+/// Notes the partitions that would make the group late if it did not catch up in them.
 pub(crate) fn catching_up(case: &GroupEvidence) -> Option<GroupFinding> {
-    if !case.catch_up?.is_catching_up() {
-        return None;
-    }
-    let overdue = waiting_longer_than(case, Limit::WithMembers.ms());
+    let evidence: Vec<String> = waiting_longer_than(case, Limit::WithMembers.ms())
+        .filter(|partition| case.catch_up.get(*partition).is_some_and(|course| course.is_catching_up()))
+        .map(|partition| describe_wait(&case.second, partition))
+        .collect();
     note(
         FindingId::CatchingUp,
-        "the group catches up, so it is not late",
-        overdue.map(|partition| describe_wait(&case.second, partition)).collect(),
+        format!("the group catches up in {}", counted(evidence.len(), "partition")),
+        evidence,
         format!("follow its progress with `kr group lag {} --time`", case.operand()),
     )
 }
@@ -291,7 +337,7 @@ mod tests {
     use std::sync::Arc;
     use std::time::Duration;
 
-    use kr_client::admin::GroupType;
+    use kr_client::admin::{GroupMember, GroupType};
 
     use super::*;
     use crate::group::scenarios::*;
@@ -394,6 +440,53 @@ mod tests {
             let case = history.add(seen, &Arc::default());
             assert_eq!(history.summarize(&case).is_late(), second >= 735, "{second}");
         }
+    }
+
+    #[test]
+    fn dropped_topic_counts_only_with_a_declared_limit_and_unless_it_is_ignored() {
+        fn dropped(case: &mut GroupEvidence) {
+            case.second.times.abandoned.insert("t".into());
+            case.second.group.members[0].assignment = Some(Vec::new());
+            case.subscribed.clear();
+        }
+        fn declared(case: &mut GroupEvidence) {
+            dropped(case);
+            Arc::make_mut(&mut case.expectations).max_lag.insert("g".to_owned(), Duration::from_secs(60));
+        }
+        fn ignored(case: &mut GroupEvidence) {
+            declared(case);
+            Arc::make_mut(&mut case.expectations).ignored_topics.push("t".to_owned());
+        }
+
+        assert_eq!(problem_after(61, declared), LATE);
+        assert_eq!(
+            [problem_after(60, declared), problem_after(900, dropped), problem_after(900, ignored)],
+            [None; 3]
+        );
+    }
+
+    /// Watches two old backlogs, of which `read` gives the progress. Returns the first second with an alarm.
+    fn first_alarm_of_backlogs(members: &[GroupMember], read: fn(i64) -> [i64; 2]) -> Option<i64> {
+        let mut group = Watched { has_timestamps: true, ..Watched::default() };
+        (0..600).step_by(5).find(|&second| {
+            group.see(9_000 + second, "Stable", members.to_vec(), &read(second)).summary().is_late()
+        })
+    }
+
+    #[test]
+    fn draining_partition_does_not_hide_a_stuck_one() {
+        let read = |second| [second * 9, 0];
+        assert_eq!(first_alarm_of_backlogs(&[member("a", &[0, 1])], read), Some(120));
+        assert_eq!(first_alarm_of_backlogs(&[member("a", &[0]), member("b", &[1])], read), Some(10));
+    }
+
+    #[test]
+    fn member_that_drains_its_partitions_in_turns_is_not_late() {
+        let read = |second: i64| {
+            let in_first = second / 120 * 60 + (second % 120).min(60);
+            [in_first * 9, (second - in_first) * 9]
+        };
+        assert_eq!(first_alarm_of_backlogs(&[member("a", &[0, 1])], read), None);
     }
 
     #[test]

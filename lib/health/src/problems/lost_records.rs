@@ -21,7 +21,7 @@ pub(crate) const CHECK: Check = Check {
     id: CheckId::LostRecords,
     severity: Severity::Warning,
     title: "committed offset is outside the log",
-    fix: "records were deleted unread, or the log was truncated; choose where to continue with `kr group reset GROUP --to POSITION`",
+    fix: "records were deleted unread, or the log was truncated; choose where to continue with `kr group reset GROUP --to POSITION --dry-run`, which counts the skipped records",
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::LostRecords) },
 };
 
@@ -79,9 +79,19 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         return Some(note(FindingId::OutOfRange, what, evidence, advice)?.because(Some(doubt.to_owned())));
     }
 
+    let is_truncated = case
+        .second
+        .positions
+        .values()
+        .any(|position| position.log.end.is_some() && position.offset() > position.log.end);
+    let skipped = if is_truncated {
+        "an unknown number of records written since the truncation"
+    } else {
+        "no record that still exists"
+    };
     // A shift by 0 moves an offset to the nearest end of its log, and leaves all others where they are.
     let advice = format!(
-        "if this repeats, raise the retention or speed up the group; members continue at the position set by auto.offset.reset; to move only these offsets into the log, stop them and run `kr group reset {} --all-topics --to +0 --dry-run`",
+        "if this repeats, raise the retention or speed up the group; members continue at the position set by auto.offset.reset; to move only these offsets into the log, which skips {skipped}, stop them and run `kr group reset {} --all-topics --to +0 --dry-run`",
         case.operand()
     );
     problem(FindingId::OutOfRange, what, evidence, advice)
@@ -105,6 +115,8 @@ mod tests {
         assert!(found(&expired).contains(&"!out-of-range".to_owned()));
         let cut = case(observation(0, Some(30), 5, 10, 10), observation(6_000, Some(30), 5, 10, 10));
         assert_eq!(found(&cut), ["!out-of-range"]);
+        assert!(expired.findings()[0].advice.contains("skips no record"));
+        assert!(cut.findings()[0].advice.contains("skips an unknown number"));
     }
 
     /// Adds an observation of a log that ends at 10. Returns for a loss whether it is an alarm.

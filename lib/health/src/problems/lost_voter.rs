@@ -1,14 +1,19 @@
 //! A voter does not follow the leader of the quorum.
 
+use std::time::Duration;
+
 use kr_kafka::finding::Severity;
+use kr_text::duration::show_duration;
 use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
 use crate::check_id::CheckId;
 use crate::facts::Facts;
+use crate::history::{Handover, RESTART_TAKES};
 use crate::kind::CauseKind;
 use crate::nodes::{Process, VoterProbe};
+use crate::quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER};
 use crate::symptoms::quorum::replaced_disks;
 
 pub(super) const DISK_LOST: Problem = Problem::of_cluster(90, &[CheckId::VoterDiskLost]);
@@ -43,10 +48,41 @@ pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         }
         if cause.kind == CauseKind::ControllerDown && facts.history.is_restarting(id) {
             cause.severity = Severity::Information;
+        } else if cause.kind == CauseKind::ControllerDown && has_just_resigned(facts, &margin, id) {
+            cause.severity = Severity::Information;
+            cause.evidence.push(format!(
+                "the active controller has resigned, as in a restart, so this is an alarm only after {}",
+                show_duration(RESTART_TAKES)
+            ));
         } else if margin.can_fail() == Some(0) {
             cause.severity = Severity::Error;
         }
     }
+}
+
+/// Returns true if a lost voter has just given up the leadership, as in a clean shutdown, and a majority remains.
+fn has_just_resigned(facts: &Facts, margin: &FaultTolerance, id: NodeId) -> bool {
+    let Some((age, handover)) = facts.history.handover else { return false };
+    let Some(quorum) = facts.quorum.as_ref() else { return false };
+    let Some(voter) = quorum.voters.iter().find(|voter| voter.id == id) else { return false };
+
+    let is_resignation = handover.pause < SILENT_AFTER && crash_causes_pause(facts);
+    let was_leader = handover.from.map_or(margin.lost == [id], |from| from == id);
+
+    // A controller can still fetch from its successor while it shuts down.
+    let progress = ReplicaProgress::of(quorum, voter);
+    let has_fetched_since = progress.fetch_age.is_some_and(|fetch_age| fetch_age + SILENT_AFTER < age);
+    let has_failed_since = has_fetched_since && progress.state() == ReplicaState::Silent;
+
+    is_resignation && was_leader && !has_failed_since && margin.can_fail().is_some()
+}
+
+/// Returns true if voters wait at least Kafka's default time for a crashed leader, judging by the brokers' configs. A dev
+/// cluster with shorter timeouts replaces a killed leader as quickly as one that resigns.
+fn crash_causes_pause(facts: &Facts) -> bool {
+    let settings = facts.nodes.configs.values().filter_map(|settings| settings.get(Handover::TIMEOUT_KEY));
+    let shortest_ms = settings.filter_map(|setting| setting.value.parse::<u64>().ok()).min();
+    shortest_ms.is_some_and(|ms| Duration::from_millis(ms) >= SILENT_AFTER)
 }
 
 fn lost_voter(facts: &Facts, id: NodeId) -> Cause {
@@ -70,4 +106,52 @@ fn lost_voter(facts: &Facts, id: NodeId) -> Cause {
         .because(probe.map(VoterProbe::describe))
         .then(format!("{next} {name}, then `kr wait --for quorum`"))
         .on([id])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checks::tests::{healthy, settings};
+    use crate::{Fact, History, PastEvent};
+
+    const RESIGNED: Handover = Handover { from: Some(NodeId(3)), pause: Duration::from_millis(300) };
+
+    fn silence(facts: &mut Facts, id: usize, seconds: i64) {
+        let voters = &mut facts.quorum.as_mut().unwrap().voters;
+        voters[id - 1].last_fetch_ms = voters[0].last_fetch_ms.map(|now| now - seconds * 1000);
+    }
+
+    fn set_timeout(facts: &mut Facts, ms: &str) {
+        facts.nodes.configs.insert(NodeId(1), settings(&[(Handover::TIMEOUT_KEY, ms, false)]));
+    }
+
+    /// Judges voter 3, which has been silent since a handover this many seconds ago.
+    fn is_alarm(seconds: u32, handover: Handover, change: fn(&mut Facts)) -> bool {
+        let events = [(Duration::from_secs(seconds.into()), PastEvent::Handover(handover))];
+        let mut facts = Facts { history: Fact::complete(History::from_events(events)), ..healthy() };
+        set_timeout(&mut facts, "2000");
+        silence(&mut facts, 3, seconds.into());
+        change(&mut facts);
+
+        let mut causes = Vec::new();
+        add(&facts, &mut causes);
+        causes.last().unwrap().is_alarm()
+    }
+
+    #[test]
+    fn resigned_controller_gets_time_to_restart() {
+        assert!(!is_alarm(20, RESIGNED, |_| {}));
+        assert!(!is_alarm(20, Handover { from: None, ..RESIGNED }, |_| {}));
+        assert!(is_alarm(120, RESIGNED, |_| {}), "stays away");
+        assert!(is_alarm(20, RESIGNED, |facts| silence(facts, 2, 5)), "no majority");
+        assert!(is_alarm(20, RESIGNED, |facts| silence(facts, 3, 5)), "returned and failed");
+    }
+
+    #[test]
+    fn lost_voter_without_a_resignation_is_an_alarm() {
+        assert!(is_alarm(20, Handover { pause: SILENT_AFTER, ..RESIGNED }, |_| {}));
+        assert!(is_alarm(20, Handover { from: Some(NodeId(2)), ..RESIGNED }, |_| {}));
+        assert!(is_alarm(20, RESIGNED, |facts| set_timeout(facts, "500")));
+        assert!(is_alarm(20, RESIGNED, |facts| facts.nodes.configs.clear()));
+    }
 }

@@ -16,6 +16,7 @@ pub(crate) mod lost_quorum;
 pub(crate) mod lost_records;
 pub(crate) mod lost_voter;
 pub(crate) mod lost_zookeeper;
+pub(crate) mod missing_group;
 pub(crate) mod no_answer;
 pub(crate) mod no_offsets_topic;
 pub(crate) mod rebalance_loop;
@@ -65,6 +66,7 @@ impl CauseKind {
             Self::ExpiringRecords => &expiring_records::PROBLEM,
             Self::BlockedGroup => &blocked_group::PROBLEM,
             Self::LateGroup => &late_group::PROBLEM,
+            Self::MissingGroup => &missing_group::PROBLEM,
             Self::StuckGroup => &stuck_group::PROBLEM,
             Self::StoppedGroup => &stopped_group::PROBLEM,
             Self::SlowGroup => &slow_group::PROBLEM,

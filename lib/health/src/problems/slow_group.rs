@@ -9,7 +9,7 @@ use crate::check_id::CheckId;
 use crate::group::finding::{names, note, problem};
 use crate::group::progress::{is_blocked, stalled_partitions};
 use crate::group::quota::{ReadQuota, possible_quota};
-use crate::group::{CatchUp, FindingId, GroupEvidence, GroupFinding, GroupProblem, Pace};
+use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupProblem, Pace};
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
 use crate::symptoms::groups::{LAG_DATA, problems};
@@ -46,7 +46,7 @@ struct Growth<'a> {
 /// Finds partitions that the group reads more slowly than producers write.
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let Growth { partitions, owners, mut evidence } = growing(case, Pace::FallsBehind);
-    if partitions.is_empty() || case.catch_up.is_some_and(CatchUp::is_catching_up) {
+    if partitions.is_empty() || case.is_catching_up() {
         return None;
     }
     let what = format!("{}: growing lag", counted(partitions.len(), "partition"));

@@ -19,7 +19,7 @@ pub const CHECKS: &[Check] = &[Check {
     id: CheckId::AbandonedTopic,
     severity: Severity::Information,
     title: "group has offsets in a topic that it no longer reads",
-    fix: "its lag there keeps growing; run `kr offset delete GROUP --topic TOPIC`",
+    fix: "if that is a mistake, keep the offsets and subscribe again; if it is intended, `kr offset delete GROUP --topic TOPIC` abandons the records in that lag",
     rule: Rule { needs: LAG_DATA, judge: abandoned_topics },
 }];
 

@@ -49,6 +49,7 @@ pub(super) struct GroupWatch {
     unlisted: BTreeMap<Arc<str>, Option<Time>>,
     /// Reason why topics, and with them committed offsets, may be hidden from the user.
     hidden: Option<Arc<str>>,
+    has_checked_rights: bool,
     watched: BTreeMap<Arc<str>, WatchedGroup>,
     expectations: Arc<Expectations>,
 }
@@ -72,7 +73,10 @@ impl GroupWatch {
             Observation::Groups(ObservedValue { value: (groups, gaps), .. }) => {
                 self.complete_list(groups, !gaps.is_empty(), silent);
             }
-            Observation::Hidden(seen) => self.hidden.clone_from(&seen.value.topics),
+            Observation::Hidden(seen) => {
+                self.hidden.clone_from(&seen.value.topics);
+                self.has_checked_rights = true;
+            }
             _ => {}
         }
     }
@@ -89,7 +93,7 @@ impl GroupWatch {
                 Some(watched) => has_gaps || is_silent || watched.history.must_be_kept(),
                 None => has_gaps && is_silent,
             };
-            if is_kept {
+            if is_kept || self.expectations.requires_group(&group.id) {
                 self.unlisted.insert(Arc::clone(&group.id), attempts.get(&group.id).copied().flatten());
                 groups.push(Group { state: None, ..group });
             }
@@ -111,6 +115,11 @@ impl GroupWatch {
             }
         }
         turn
+    }
+
+    /// Returns false while a required group that is only hidden would count as missing from the list.
+    pub(super) fn is_ready_to_list(&self) -> bool {
+        self.has_checked_rights || self.expectations.required_groups().next().is_none()
     }
 
     /// Returns true if any group is listed.

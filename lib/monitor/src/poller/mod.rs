@@ -567,7 +567,7 @@ impl Poller {
         want(PollTask::Moves, focus.moves && !self.follows_log);
 
         let watches_groups = focus.alarms && self.detector.known_state().has_all_topics;
-        want(PollTask::GroupList, focus.group_list || watches_groups);
+        want(PollTask::GroupList, (focus.group_list || watches_groups) && self.groups.is_ready_to_list());
         want(PollTask::OtherGroups, watches_groups && self.groups.has_groups());
         want(PollTask::GroupDetails, !focus.groups.is_empty());
 

@@ -134,9 +134,10 @@ mod tests {
     fn entries_of_release_0_1_are_read_and_written_unchanged() {
         let (mut input, mut written, mut lines) = (ENTRIES, Vec::new(), Vec::new());
         let unrecorded = format!(
-            ", watched: {:?}, migration: {:?}, derived: {:?}, unrecorded: {:?}",
+            ", watched: {:?}, migration: {:?}, event_summary: {:?}, derived: {:?}, unrecorded: {:?}",
             Watched::default(),
             ClusterState::default().migration,
+            ClusterState::default().event_summary,
             Derived::default(),
             Unrecorded::default()
         );

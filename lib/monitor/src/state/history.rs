@@ -11,9 +11,18 @@ use super::quorum::{is_new_leader, leader_now};
 use crate::event::{Change, Event};
 use crate::snapshot::{ObservedValue, Reachability, Source};
 
+impl ClusterState {
+    /// Adds the newest event to the summary.
+    pub(super) fn summarize_event(&mut self, event: &Event) {
+        let leader = event.change.topic_partition().and_then(|partition| self.partition(partition)?.leader);
+        self.event_summary.add(event, leader);
+    }
+}
+
 /// Returns the recent events.
 pub(super) fn of(cluster: &ClusterState) -> History {
     let mut events = controller_changes(cluster);
+    events.extend(cluster.event_summary.events(cluster.now));
     events.extend(cluster.brokers().iter().flat_map(|broker| broker_events(cluster, broker.id)));
     for event in unclean_elections(cluster) {
         let Some(partition) = event.change.topic_partition() else { continue };

@@ -9,6 +9,7 @@ mod configs;
 pub mod diagnosis;
 pub mod event_groups;
 pub mod event_index;
+pub mod event_summary;
 mod facts;
 mod gaps;
 mod groups;
@@ -53,6 +54,7 @@ use age::OFFSETS_CURRENT;
 use diagnosis::{Derived, Diagnosis, Watched};
 use event_groups::EventGroup;
 use event_index::EventIndex;
+use event_summary::EventSummary;
 use health::Counts;
 use migration::MigrationState;
 use partition_columns::PartitionColumns;
@@ -168,6 +170,9 @@ pub struct ClusterState {
     /// Migration from ZooKeeper to KRaft.
     #[serde(skip)]
     pub migration: Shared<MigrationState>,
+    /// Summary of the events for the diagnosis.
+    #[serde(skip)]
+    pub event_summary: Shared<EventSummary>,
     /// Cached results, such as that of [`ClusterState::causes`].
     #[serde(skip)]
     pub derived: Derived,
@@ -365,6 +370,7 @@ impl ClusterState {
                 self.changed.insert(partition.clone(), event.when);
             }
             self.record_controller_event(&event);
+            self.summarize_event(&event);
 
             // An unfenced broker responds to the controller, so an earlier failure to respond is outdated.
             if let Change::Unfence(BrokerChange { broker, .. }) = &event.change
@@ -412,7 +418,7 @@ impl ClusterState {
         }
     }
 
-    /// Rebuilds the event groups and the event index.
+    /// Rebuilds the groups, the index and the summary of the events.
     pub fn rebuild_event_groups(&mut self) {
         let mut event_groups = VecDeque::new();
         let mut event_index = EventIndex::default();
@@ -422,6 +428,12 @@ impl ClusterState {
         }
         self.event_groups = event_groups.into();
         self.event_index = event_index.into();
+
+        self.event_summary = Shared::default();
+        let events = self.events.clone();
+        for event in &events {
+            self.summarize_event(event);
+        }
     }
 
     /// Records a fault in the Lab, and adds it to the events, next to its effects.

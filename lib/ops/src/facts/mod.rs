@@ -116,6 +116,7 @@ impl Reading {
             Box::pin(reading.read_from_brokers(client, wanted)).await?;
         }
         reading.gaps.mark(&mut reading.facts);
+        reading.find_missing_groups(&wanted.expectations);
         reading.excuse(wanted);
         Ok(reading)
     }
@@ -128,6 +129,13 @@ impl Reading {
         }
         self.excused.not_visible = self.gaps.excuse(&denied).denied;
         true
+    }
+
+    fn find_missing_groups(&mut self, expectations: &Expectations) {
+        if let Some(groups) = self.facts.groups.if_complete() {
+            self.facts.missing_groups =
+                expectations.missing_groups(&self.facts, |id| groups.iter().any(|group| *group.id == *id));
+        }
     }
 
     fn excuse(&mut self, wanted: &Wanted) {

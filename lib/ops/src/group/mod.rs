@@ -2,6 +2,7 @@
 
 pub mod changeable;
 pub(crate) mod drained;
+pub mod excerpt;
 pub mod hidden_offsets;
 pub mod internal_topics;
 pub mod record_times;

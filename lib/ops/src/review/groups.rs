@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use kr_client::admin::{GroupType, TotalLag};
 use kr_client::safety::Operation;
+use kr_health::describe_unread;
 use kr_text::count::counted;
 use kr_text::local_time::show_time;
 
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Risk, Step, Warning};
 use crate::change::{DeletedGroup, GroupOffsets, OffsetEdit, RemovedMember};
 
 /// Maximum number of partitions listed in the question.
@@ -62,6 +64,23 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
         targets: groups.iter().map(|group| group.group.clone()).collect(),
         partitions: edits.iter().map(|(_, edit)| &edit.partition).collect::<BTreeSet<_>>().len(),
     }
+}
+
+/// Returns a warning if a group may have unread records after the offsets that are deleted.
+pub(super) fn abandoned_records(group: &GroupOffsets, state: &State) -> Option<Warning> {
+    let positions = state.deleted_positions.get(&group.group);
+    let lag: TotalLag = group.deletions().map(|edit| positions?.get(&edit.partition)?.unread()).collect();
+    if lag.partitions() == 0 || lag.exact() == Some(0) {
+        return None;
+    }
+
+    let config =
+        if group.group_type == GroupType::Share { "share.auto.offset.reset" } else { "auto.offset.reset" };
+    Some(Warning::unsaved(format!(
+        "group \"{}\" abandons {}; keep the offsets if it should resume there, because without them {config} decides where it starts",
+        group.group,
+        describe_unread(lag)
+    )))
 }
 
 /// Returns `group "a"` for one group, and otherwise their number.

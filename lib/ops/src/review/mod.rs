@@ -144,7 +144,10 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::RenewTokens(tokens, _) => users::renew_tokens(tokens),
         Change::ExpireTokens(tokens, _) => users::expire_tokens(tokens),
         Change::CreateGroups(groups) => Step { risk: Risk::Routine, ..groups::set_offsets(groups) },
-        Change::SetOffsets(groups) => groups::set_offsets(groups),
+        Change::SetOffsets(groups) => {
+            review.warn(groups.iter().filter_map(|group| groups::abandoned_records(group, state)));
+            groups::set_offsets(groups)
+        }
         Change::CopyRecords(copy) => copies::copy(copy, review),
         Change::DeleteGroups(groups) => groups::delete(groups, state, review),
         Change::RemoveMembers { group, members, remaining, .. } => {

@@ -6,8 +6,8 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::ClusterNode;
 use kr_client::admin::{
-    AclFilter, AclIndex, AclOperation, ConfigTarget, Listing, NewTopic, OffsetSpec, ResourceType,
-    TopicPartition,
+    AclFilter, AclIndex, AclOperation, Bounds, ConfigTarget, ConsumedPartitions, Listing, NewTopic,
+    OffsetSpec, ResourceType, TopicPartition,
 };
 use kr_client::cluster_view::Topic;
 use kr_client::connection::{CertificateView, distinguished_name, identity};
@@ -30,7 +30,7 @@ use super::state::{AccessState, Caller, ScramLogin, State};
 use super::{limits, predict};
 use crate::acl::authorizer::{Authorizer, broker_configs, knows_subnets, super_users, why_not_enforced};
 use crate::acl::right::Right;
-use crate::change::Change;
+use crate::change::{Change, GroupOffsets};
 use crate::cluster::unconfirmed;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
@@ -109,6 +109,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
                     read_throttles(client, &mut state.facts).await;
                 }
             }
+            Change::SetOffsets(groups) => read_deleted_positions(client, groups, &mut state).await,
             Change::DeleteGroups(groups) if !groups.is_empty() => {
                 state.hides_offsets = client.hidden_offsets().await.is_some();
             }
@@ -121,6 +122,24 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
 
     identities.add_known_topics(client, changes);
     Ok(State { identities, ..state })
+}
+
+/// Reads the bounds of the logs in which committed offsets are deleted.
+async fn read_deleted_positions(client: &Client, groups: &[GroupOffsets], state: &mut State) {
+    let mut deleted: BTreeMap<String, ConsumedPartitions> = BTreeMap::new();
+    for group in groups {
+        for edit in group.deletions() {
+            deleted
+                .entry(group.group.clone())
+                .or_default()
+                .insert(edit.partition.clone(), edit.before.clone());
+        }
+    }
+
+    if !deleted.is_empty() {
+        let positions = Box::pin(client.positions(deleted, Bounds::OfLag));
+        state.deleted_positions.extend(optional(client, positions).await);
+    }
 }
 
 /// Topics that changes touch.

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use kr_client::admin::{Acl, TopicPartition};
+use kr_client::admin::{Acl, Positions, TopicPartition};
 use kr_client::options::Secret;
 use kr_health::Facts;
 use kr_health::nodes::Settings;
@@ -41,6 +41,8 @@ pub struct State {
     pub elections_after_moves: Vec<TopicPartition>,
     /// Upper bound of the records that a new `retention.ms` no longer keeps, by topic.
     pub expiring_records: BTreeMap<String, i64>,
+    /// Positions whose committed offsets are deleted, by group.
+    pub deleted_positions: BTreeMap<String, Positions>,
     /// Groups that read the topics to trim or to grow.
     pub readers: Vec<Reader>,
     /// True if there may be further readers.
@@ -68,6 +70,7 @@ impl Default for State {
             own_moves: BTreeMap::new(),
             elections_after_moves: Vec::new(),
             expiring_records: BTreeMap::new(),
+            deleted_positions: BTreeMap::new(),
             readers: Vec::new(),
             hides_readers: false,
             hides_topics: false,

@@ -8,12 +8,14 @@
 //!   an eighth of the longest wait so far.
 //! - Without the right to read, a marker may count as a record, and a single record as a marker.
 //! - An old backlog that is lower than after its previous fall may count as a new low. It must count if it is lower than
-//!   ever by the writes of [`CLEAR_FALL`], in each partition.
+//!   ever by the writes of [`CLEAR_FALL`].
 //! - A view may take [`SETTLING`] to notice that members have come or gone, or that they do not catch up.
 //! - Twelve minutes with members may count if they were interrupted.
 //! - A partition that cannot be read need not start an alarm, and need not end one.
+//! - A new backlog may wait for its turn for [`NEW_LOW_WITHIN`], while another one falls.
+//! - A record need not count if compaction has removed it before the view could read it, or read it again after an outage.
 
-use super::workload::{LogEntry, MINUTE, PartitionLog, Workload};
+use super::workload::{LogEntry, MINUTE, PartitionLog, Phase, Workload};
 
 const DEFAULT_LIMIT: i64 = 12 * MINUTE;
 const STOPPED_LIMIT: i64 = 2 * MINUTE;
@@ -28,6 +30,10 @@ const TOLERANCE: i64 = 5;
 /// Part of the rule that decides a poll.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Outcome {
+    OverLimitInDroppedTopic,
+    LateWhileOthersCatchUp,
+    LateAfterCompaction,
+    DeclaredButDeleted,
     OverDeclaredLimit,
     OverDefaultLimit,
     OverLimitByTimestamp,
@@ -39,12 +45,18 @@ pub(super) enum Outcome {
     OnlyOldMarkers,
     CatchingUp,
     NoLimit,
+    DroppedWithoutLimit,
+    Deleted,
     WithinTolerance,
 }
 
 impl Outcome {
     /// Outcomes that require the alarm.
-    pub const LATE: [Self; 6] = [
+    pub const LATE: [Self; 10] = [
+        Self::OverLimitInDroppedTopic,
+        Self::LateWhileOthersCatchUp,
+        Self::LateAfterCompaction,
+        Self::DeclaredButDeleted,
         Self::OverDeclaredLimit,
         Self::OverDefaultLimit,
         Self::OverLimitByTimestamp,
@@ -53,12 +65,14 @@ impl Outcome {
         Self::LateBeforeOutage,
     ];
     /// Outcomes that forbid it.
-    pub const NOT_LATE: [Self; 5] = [
+    pub const NOT_LATE: [Self; 7] = [
         Self::WithinLimit,
         Self::WithinLimitDespiteTimestamp,
         Self::OnlyOldMarkers,
         Self::CatchingUp,
         Self::NoLimit,
+        Self::DroppedWithoutLimit,
+        Self::Deleted,
     ];
 }
 
@@ -78,6 +92,11 @@ struct Readings {
     /// Wait of the oldest unread record at the last poll.
     wait: Wait,
     longest_wait: i64,
+    possible_low: Option<i64>,
+    /// Committed offset, with the first remaining record at the first poll that found one after it.
+    first_found: Option<(usize, usize)>,
+    /// Time of the last poll at which the members were seen not to read the topic.
+    seen_dropped: Option<i64>,
     /// Start of the current series of polls in which the wait was surely over the default limit.
     overdue_since: Option<i64>,
     /// True if the partition required the alarm at the last poll.
@@ -113,6 +132,17 @@ impl Readings {
         self.longest_wait = self.longest_wait.max(record.map_or(0, |record| now - record.arrived));
         self.wait = record.map(|record| self.wait_of(record, workload)).unwrap_or_default();
 
+        if self.first_found.is_none_or(|(committed, _)| committed != log.committed) {
+            self.first_found = log.remaining_from(log.committed).map(|offset| (log.committed, offset));
+        }
+        if let Some((_, offset)) = self.first_found {
+            let remaining = self.wait_of(log.entries[offset], workload);
+            self.wait = Wait {
+                least: remaining.least.min(self.wait.least),
+                most: remaining.most.max(self.wait.most),
+            };
+        }
+
         if workload.setup.is_read_denied
             && let [first, rest @ ..] = &log.entries[log.committed..]
         {
@@ -142,7 +172,8 @@ impl Readings {
 pub(super) struct Ledger {
     partitions: Vec<Readings>,
     last_poll: i64,
-    possible_low: Option<i64>,
+    /// Time of the last poll that followed an outage of the coordinator.
+    resumed: i64,
     first_members: Option<i64>,
     last_members: Option<i64>,
     /// Start of the current series of polls with members.
@@ -158,13 +189,27 @@ impl Ledger {
     pub fn add_poll(&mut self, workload: &Workload) {
         let now = workload.now;
         self.partitions.resize(workload.logs.len(), Readings::default());
+        if now - self.last_poll > workload.setup.poll_interval {
+            self.resumed = now;
+        }
+
         for (partition, log) in workload.logs.iter().enumerate() {
             let readings = &mut self.partitions[partition];
             let may_be_low =
                 workload.has_leader(partition) && readings.add(now, log.entries.len() - log.committed);
+            if workload.is_dropped(partition)
+                && workload.member.is_some()
+                && workload.phase != Phase::Rebalancing
+            {
+                readings.seen_dropped = Some(now);
+            }
+            if self.resumed == now {
+                readings.first_found = None;
+            }
             readings.update_wait(log, workload);
             if !workload.has_leader(partition) {
                 readings.overdue_since = None;
+                readings.first_found = None;
             }
             // In a new backlog, and after an interruption, the first fall is a low.
             if !readings.is_near_default_limit()
@@ -174,7 +219,7 @@ impl Ledger {
                 readings.backlog_after_fall = None;
             }
             if may_be_low && readings.is_near_default_limit() {
-                self.possible_low = Some(now);
+                readings.possible_low = Some(now);
             }
         }
 
@@ -197,8 +242,14 @@ impl Ledger {
         let mut outcomes = Vec::new();
         for partition in 0..self.partitions.len() {
             let outcome = self.judge_partition(workload, partition, had_alarm);
+            let outcome = with_variation(outcome, workload, partition);
             self.partitions[partition].was_late = Outcome::LATE.contains(&outcome);
             outcomes.push(outcome);
+        }
+
+        if outcomes.contains(&Outcome::CatchingUp) && self.partitions.iter().any(|readings| readings.was_late)
+        {
+            return Outcome::LateWhileOthersCatchUp;
         }
 
         // One late partition makes the group late. Of the reasons against the alarm, the special ones are reported.
@@ -210,6 +261,14 @@ impl Ledger {
 
     fn judge_partition(&self, workload: &Workload, partition: usize, had_alarm: bool) -> Outcome {
         let readings = &self.partitions[partition];
+        if let (Some(time), None) = (readings.seen_dropped, workload.setup.max_lag) {
+            return if time >= self.resumed {
+                Outcome::DroppedWithoutLimit
+            } else {
+                Outcome::WithinTolerance
+            };
+        }
+
         let has_leader = workload.has_leader(partition);
         if !has_leader && had_alarm {
             return if readings.was_late { Outcome::LateBeforeOutage } else { Outcome::WithinTolerance };
@@ -228,10 +287,13 @@ impl Ledger {
             return when_over;
         }
 
-        let is_settling = self.is_recent(self.members_since.max(readings.overdue_since), SETTLING);
-        if self.catches_up_clearly(workload) {
+        let may_await_turn =
+            self.partitions.iter().any(|other| self.is_recent(other.possible_low, NEW_LOW_WITHIN));
+        let patience = if may_await_turn { NEW_LOW_WITHIN } else { SETTLING };
+        let is_settling = self.is_recent(self.members_since.max(readings.overdue_since), patience);
+        if self.catches_up_clearly(workload, partition) {
             Outcome::CatchingUp
-        } else if self.is_recent(self.possible_low, NEW_LOW_WITHIN) || (is_settling && !had_alarm) {
+        } else if self.is_recent(readings.possible_low, NEW_LOW_WITHIN) || (is_settling && !had_alarm) {
             Outcome::WithinTolerance
         } else if workload.member.is_some() && self.is_recent(readings.times.first().copied(), limit) {
             Outcome::OverLimitByTimestamp
@@ -273,14 +335,9 @@ impl Ledger {
         have_left && self.may_be_service && !workload.setup.is_console_consumer
     }
 
-    fn catches_up_clearly(&self, workload: &Workload) -> bool {
-        let mut behind = self
-            .partitions
-            .iter()
-            .zip(&workload.logs)
-            .filter(|(readings, _)| readings.is_near_default_limit());
+    fn catches_up_clearly(&self, workload: &Workload, partition: usize) -> bool {
         self.members_since.is_some_and(|since| workload.now - since >= NEW_LOW_WITHIN)
-            && behind.all(|(readings, log)| readings.has_fallen_clearly(workload.now, log))
+            && self.partitions[partition].has_fallen_clearly(workload.now, &workload.logs[partition])
     }
 
     fn is_recent(&self, time: Option<i64>, span: i64) -> bool {
@@ -297,4 +354,36 @@ fn within_limit(workload: &Workload, partition: usize, limit: i64) -> Outcome {
         Some(entry) if entry.timestamp.is_some_and(is_old) => Outcome::WithinLimitDespiteTimestamp,
         _ => Outcome::WithinLimit,
     }
+}
+
+/// Names the circumstance that could have hidden a late partition.
+fn with_variation(outcome: Outcome, workload: &Workload, partition: usize) -> Outcome {
+    let log = &workload.logs[partition];
+    let is_compacted = log.remaining_from(log.committed) != log.record_from(log.committed);
+    match outcome {
+        Outcome::OverDeclaredLimit if workload.is_dropped(partition) && workload.member.is_some() => {
+            Outcome::OverLimitInDroppedTopic
+        }
+        Outcome::OverDeclaredLimit | Outcome::OverDefaultLimit if is_compacted => {
+            Outcome::LateAfterCompaction
+        }
+        other => other,
+    }
+}
+
+/// Judges a deleted group. Only a pattern declares the limit of the console consumer.
+pub(super) fn judge_deletion(workload: &Workload) -> Outcome {
+    let is_named = workload.setup.max_lag.is_some() && !workload.setup.is_console_consumer;
+    if is_named { Outcome::DeclaredButDeleted } else { Outcome::Deleted }
+}
+
+/// Returns true in the two cases in which the manual allows a command to underestimate a wait: a timestamp from a clock
+/// that is ahead has passed, or compaction has removed exactly one offset.
+pub(super) fn misleads_commands(workload: &Workload) -> bool {
+    workload.logs.iter().any(|log| {
+        let Some(offset) = log.remaining_from(log.committed) else { return false };
+        let record = log.entries[offset];
+        record.timestamp.is_some_and(|time| record.arrived < time && time <= workload.now)
+            || (offset == log.committed + 1 && !log.entries[log.committed].is_marker)
+    })
 }

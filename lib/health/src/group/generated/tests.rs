@@ -5,9 +5,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use kr_kafka::finding::Severity;
+use kr_kafka::profile::MetadataStore;
 
-use super::ledger::{Ledger, Outcome};
-use super::view::RunningView;
+use super::ledger::{Ledger, Outcome, judge_deletion, misleads_commands};
+use super::view::{RunningView, SingleCommand, expectations};
 use super::workload::{MINUTE, Outage, Workload};
 use crate::checks::tests::{healthy, orders, partition, transaction};
 use crate::diagnose::tests::fence;
@@ -16,13 +17,23 @@ use crate::group::{GroupEvidence, GroupSummary};
 use crate::nodes::Process;
 use crate::{CauseKind, CheckId, Facts, Subject, Target, causes_of, checks, diagnose};
 
-const USUAL_SEEDS: Range<u64> = 0..20;
+const USUAL_SEEDS: Range<u64> = 0..17;
+
+/// Seeds in which a variation decides: a declared group that is deleted, one that drops a topic, and uneven speeds.
+const VARIED_SEEDS: [u64; 3] = [111, 148, 250];
 
 /// Seeds with rare situations: a long gap between polls, a commit next to the limit, and an outage during a recovery.
+/// They run without a variation.
 const RARE_SEEDS: [u64; 10] = [39, 73, 133, 144, 151, 182, 186, 356, 399, 820];
 
 /// Time for which each workload is watched.
 const WATCHED: i64 = 45 * MINUTE;
+
+/// Number of polls from one command to the next.
+const COMMAND_EVERY: i64 = 10;
+
+/// Time for which a command watches the group.
+const COMMAND_TAKES: i64 = 6;
 
 /// States of the cluster that could explain a late group.
 const CLUSTERS: [fn(&mut Facts); 5] = [
@@ -48,7 +59,7 @@ fn alarm_follows_the_true_wait_of_generated_consumers() {
             let (first, end) = range.split_once("..").expect("a range such as 0..200");
             (first.parse().expect("a number")..end.parse().expect("a number")).collect()
         }
-        None => USUAL_SEEDS.chain(RARE_SEEDS).collect(),
+        None => USUAL_SEEDS.chain(VARIED_SEEDS).chain(RARE_SEEDS).collect(),
     };
 
     let mut polls = BTreeMap::new();
@@ -69,7 +80,12 @@ fn alarm_follows_the_true_wait_of_generated_consumers() {
 /// Watches a workload until the first wrong answer, and counts the polls by outcome.
 fn watch(seed: u64, polls: &mut BTreeMap<Outcome, usize>) -> Result<(), String> {
     let mut workload = Workload::from_seed(seed);
+    if RARE_SEEDS.contains(&seed) {
+        workload.setup.variation = None;
+    }
     let setup = workload.setup;
+    let command_interval = COMMAND_EVERY * setup.poll_interval;
+    let mut command = None;
     let mut view = RunningView::new(setup);
     let mut ledger = Ledger::default();
     let mut had_alarm = false;
@@ -77,6 +93,15 @@ fn watch(seed: u64, polls: &mut BTreeMap<Outcome, usize>) -> Result<(), String> 
 
     while workload.now < setup.view_start + WATCHED {
         workload.step();
+        if workload.is_deleted() {
+            let outcome = judge_deletion(&workload);
+            *polls.entry(outcome).or_default() += 1;
+            return check_deletion(&workload, outcome);
+        }
+        if (workload.now + COMMAND_TAKES) % command_interval == 0 {
+            command.insert(SingleCommand::default()).look(&workload);
+        }
+
         let is_due = workload.now >= setup.view_start && workload.now % setup.poll_interval == 0;
         if !is_due || workload.outage == Some(Outage::Group) {
             continue;
@@ -96,12 +121,46 @@ fn watch(seed: u64, polls: &mut BTreeMap<Outcome, usize>) -> Result<(), String> 
             ));
         }
 
+        if let Some(command) = command.take_if(|_| workload.now % command_interval == 0) {
+            check_command(&command.finish(&workload), &workload, outcome)?;
+        }
         if is_late != had_alarm || last_verdict != Some(summary.verdict) {
             check_findings(case, &summary)?;
             check_diagnosis(&summary)?;
         }
         had_alarm = is_late;
         last_verdict = Some(summary.verdict);
+    }
+    Ok(())
+}
+
+/// Checks that a command never clears a late group, and always clears one without lag.
+fn check_command(summary: &GroupSummary, workload: &Workload, outcome: Outcome) -> Result<(), String> {
+    let is_all_clear =
+        !summary.is_late() && summary.unclear_wait.is_none() && summary.lag().exact().is_some();
+    let is_caught_up =
+        workload.has_leader(0) && workload.logs.iter().all(|log| log.committed == log.entries.len());
+    let is_wrong = if is_all_clear {
+        Outcome::LATE.contains(&outcome) && !misleads_commands(workload)
+    } else {
+        is_caught_up
+    };
+    if is_wrong {
+        return Err(format!(
+            "a command contradicts {outcome:?} at {} s, with {:?}: {summary:?}",
+            workload.now, workload.setup
+        ));
+    }
+    Ok(())
+}
+
+fn check_deletion(workload: &Workload, outcome: Outcome) -> Result<(), String> {
+    let mut facts = healthy();
+    facts.profile.store = MetadataStore::KRaft;
+    facts.missing_groups = expectations(workload.setup).missing_groups(&facts, |_| false);
+    let causes = diagnose(&facts);
+    if causes.iter().any(|cause| cause.is_alarm()) != Outcome::LATE.contains(&outcome) {
+        return Err(format!("{causes:?} contradict {outcome:?}"));
     }
     Ok(())
 }

@@ -20,6 +20,20 @@ pub(super) struct Setup {
     pub is_read_denied: bool,
     pub view_start: i64,
     pub poll_interval: i64,
+    pub variation: Option<Variation>,
+}
+
+/// Further property of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Variation {
+    /// The first partition has its own topic, which the consumers drop at this time.
+    DroppedTopic(i64),
+    /// The group is deleted once it has no members after this time.
+    DeletedGroup(i64),
+    /// Only the newest record and those of the last two minutes remain.
+    Compaction,
+    /// The first partition is read at a tenth of the speed of the others.
+    UnevenSpeeds,
 }
 
 /// Behaviour of the consumers for some time.
@@ -74,6 +88,8 @@ pub(super) struct PartitionLog {
     pub producer: Producer,
     pub entries: Vec<LogEntry>,
     pub committed: usize,
+    /// Offset before which compaction has removed all records.
+    compacted: usize,
     /// Offset after the last processed record.
     position: usize,
     /// Number of records that the consumer has had time to process.
@@ -89,12 +105,22 @@ impl PartitionLog {
             is_transactional: rng.random_bool(0.3),
             end: pick(rng, &[10 * MINUTE, 30 * MINUTE, i64::MAX, i64::MAX]),
         };
-        Self { producer, entries: Vec::new(), committed: 0, position: 0, capacity: 0.0 }
+        Self { producer, entries: Vec::new(), committed: 0, compacted: 0, position: 0, capacity: 0.0 }
     }
 
     /// Returns the offset of the first record from this one on.
     pub fn record_from(&self, offset: usize) -> Option<usize> {
         (offset..self.entries.len()).find(|offset| !self.entries[*offset].is_marker)
+    }
+
+    /// Like [`Self::record_from`], without the records that compaction has removed.
+    pub fn remaining_from(&self, offset: usize) -> Option<usize> {
+        self.record_from(offset.max(self.compacted))
+    }
+
+    fn compact(&mut self, now: i64) {
+        let newest = self.entries.iter().rposition(|entry| !entry.is_marker).unwrap_or(0);
+        self.compacted = newest.min(self.entries.partition_point(|entry| now - entry.arrived > 2 * MINUTE));
     }
 
     fn produce(&mut self, now: i64) {
@@ -113,7 +139,7 @@ impl PartitionLog {
 
     fn consume(&mut self, percent: i64) {
         self.capacity += (self.producer.batch_size * percent) as f64 / (self.producer.interval * 100) as f64;
-        while let Some(offset) = self.record_from(self.position) {
+        while let Some(offset) = self.remaining_from(self.position) {
             if self.capacity < 1.0 {
                 return;
             }
@@ -124,7 +150,7 @@ impl PartitionLog {
     }
 }
 
-/// Group that reads one topic.
+/// Group that reads up to three partitions.
 pub(super) struct Workload {
     pub setup: Setup,
     pub now: i64,
@@ -150,6 +176,7 @@ impl Workload {
             is_read_denied: rng.random_bool(0.15),
             view_start: rng.random_range(1..30 * MINUTE),
             poll_interval: pick(&mut rng, &[5, 13, 20, 30, 30]),
+            variation: draw_variation(seed),
         };
         let logs = (0..rng.random_range(1..=3)).map(|_| PartitionLog::new(&mut rng)).collect();
 
@@ -159,6 +186,16 @@ impl Workload {
 
     pub fn has_leader(&self, partition: usize) -> bool {
         partition > 0 || self.outage != Some(Outage::FirstPartition)
+    }
+
+    pub fn is_dropped(&self, partition: usize) -> bool {
+        partition == 0
+            && matches!(self.setup.variation, Some(Variation::DroppedTopic(time)) if self.now >= time)
+    }
+
+    pub fn is_deleted(&self) -> bool {
+        self.member.is_none()
+            && matches!(self.setup.variation, Some(Variation::DeletedGroup(time)) if self.now >= time)
     }
 
     /// Advances the time by one second.
@@ -182,10 +219,17 @@ impl Workload {
     }
 
     fn step_partition(&mut self, partition: usize) {
+        let is_dropped = self.is_dropped(partition);
+        let is_slow = partition == 0 && self.setup.variation == Some(Variation::UnevenSpeeds);
         let log = &mut self.logs[partition];
         log.produce(self.now);
+        if self.setup.variation == Some(Variation::Compaction) && self.now % MINUTE == 0 {
+            log.compact(self.now);
+        }
 
         match self.phase {
+            _ if is_dropped => {}
+            Phase::Reading(percent) if is_slow => log.consume(percent / 10),
             Phase::Reading(percent) => log.consume(percent),
             Phase::StuckInFirstPartition if partition > 0 => log.consume(10_000),
             Phase::StuckInFirstPartition | Phase::Paused => {}
@@ -213,6 +257,16 @@ impl Workload {
             self.outage_end = self.now + pick(rng, &[20, MINUTE, 4 * MINUTE, 11 * MINUTE]);
         }
     }
+}
+
+/// Uses its own generator, so that a new variation changes nothing else about a seed.
+fn draw_variation(seed: u64) -> Option<Variation> {
+    use Variation::*;
+
+    let mut rng = StdRng::seed_from_u64(!seed);
+    let time = rng.random_range(MINUTE..50 * MINUTE);
+    rng.random_bool(0.7)
+        .then(|| pick(&mut rng, &[DroppedTopic(time), DeletedGroup(time), Compaction, UnevenSpeeds]))
 }
 
 fn pick<T: Copy>(rng: &mut StdRng, choices: &[T]) -> T {

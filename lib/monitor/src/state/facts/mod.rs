@@ -65,6 +65,10 @@ impl ClusterState {
         let has_silent_broker = !self.unreachable().is_empty();
         let mut facts = self.facts_with(self.topic_facts(has_silent_broker), self.groups_with_problems());
         self.mark_gaps(&mut facts);
+        if self.is_group_list_complete() && self.diagnosis.hidden.groups.is_none() {
+            facts.missing_groups =
+                self.unrecorded.expectations.missing_groups(&facts, |id| self.listed_group(id).is_some());
+        }
         self.unrecorded.expectations.apply(&mut facts);
         facts
     }
