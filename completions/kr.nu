@@ -1929,7 +1929,7 @@ module completions {
     --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
     --ignore-group: string    # Report no problems of these groups; * stands for any text
     --ignore-topic: string    # Report no problems of these topics; * stands for any text
-    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'; billing=none removes it
     --expect-denied: string@"nu-complete kr context add expect_denied" # Do not fail the diagnosis if the cluster denies this data
     --use                     # Make it the current context
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -1986,7 +1986,7 @@ module completions {
     --secrets-to: path        # Directory for files with secrets [default: `secrets` next to the configuration file]
     --ignore-group: string    # Report no problems of these groups; * stands for any text
     --ignore-topic: string    # Report no problems of these topics; * stands for any text
-    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'
+    --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'; billing=none removes it
     --expect-denied: string@"nu-complete kr context edit expect_denied" # Do not fail the diagnosis if the cluster denies this data
     --unset: string           # Remove a property or key, such as sasl.username, protected or color
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -3334,8 +3334,8 @@ module completions {
   # Show the records around a group's committed offsets
   export extern "kr group peek" [
     --topic(-t): string       # Only show this topic, or some of its partitions (orders:0,2-5); may be repeated
-    --before(-B): string      # Number of offsets to show before the committed offset
-    --after(-A): string       # Number of offsets to show from the committed offset on
+    --before(-B): string      # Number of records to show before the committed offset
+    --after(-A): string       # Number of records to show from the committed offset on
     --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe or with -o json
     --raw                     # Show the stored bytes, also at a terminal
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
