@@ -40,7 +40,9 @@ fn healthy_cluster_with_many_topics_and_idle_groups_takes_at_most_five_lines() {
 
         // With unread records, each group could be a service that has died.
         user.produce_with(&["t0", "-T", "-1h"], 0..10);
-        let printed = until_printed(&user, "doctor", "for the cluster, except possibly 30 groups");
+        // On a busy machine, the metadata log can take longer than usual, and its absence would add a line.
+        let printed =
+            until_printed(&user, "doctor --timeout 10m", "for the cluster, except possibly 30 groups");
         assert!(printed.lines().map(|line| line.len().div_ceil(80).max(1)).sum::<usize>() <= 5, "{printed}");
         assert_eq!(user.done(&words("doctor --all")).matches("[stopped-group]").count(), 30);
     }

@@ -80,7 +80,7 @@ fn unknown_writes_hint(topics: &[&Topic]) -> &'static str {
     if topics.iter().flat_map(|topic| &topic.partitions).any(|partition| partition.leader.is_none()) {
         "each partition needs a leader; see `kr partition list --offline`"
     } else {
-        "a leader did not answer, or the records have no timestamps; see `kr doctor` and `kr consume TOPIC --tail 1 -J`"
+        "a broker did not answer, or the records have no timestamps; see `kr doctor` and `kr consume TOPIC --tail 1 -J`"
     }
 }
 

@@ -49,7 +49,7 @@ async fn client_falls_back_to_the_version_of_an_older_broker() {
         cluster.state().apis.insert(key, (0, max));
     }
     let client = connect(&cluster).await;
-    client.list_topics().await.unwrap();
+    client.visible_topics().await.unwrap();
     assert_eq!(
         cluster.requests(),
         [(1, 18, 4), (1, 3, 7), (1, 18, 3), (1, 18, 0), (1, 3, 7)],
@@ -86,10 +86,10 @@ async fn metadata_comes_from_another_broker_when_one_is_silent() {
     let first = cluster.requests().last().unwrap().0;
     cluster.script(move |seen, _| (seen.node == first).then_some(Reply::Silence));
     let began = Instant::now();
-    assert_eq!(client.list_topics().await.unwrap().len(), 1);
+    assert_eq!(client.visible_topics().await.unwrap().len(), 1);
     assert!(began.elapsed() < client.options().request_timeout, "{:?}", began.elapsed());
     let again = Instant::now();
-    client.list_topics().await.unwrap();
+    client.visible_topics().await.unwrap();
     assert!(again.elapsed() < client.options().request_timeout / 4, "{:?}", again.elapsed());
 }
 
