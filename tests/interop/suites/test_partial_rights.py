@@ -44,8 +44,8 @@ _OPERATIONS = "Read|Write|Create|Delete|Alter|Describe|ClusterAction|DescribeCon
 _RIGHT = re.compile(rf"\b({_OPERATIONS}) on (?:the |all )?({'|'.join(_RESOURCES)})")
 # Fields that depend on the moment, the clock or the user's own name.
 _VOLATILE = re.compile(r"_ms$|^rate_seconds$|^offsets_per_second$|^usable|^free|^context$")
-# End of a suggested command, which selects the context of its user.
-_OWN_CONTEXT = re.compile(r" -c \w+`")
+# Part of a suggested command that names the context of its user.
+_OWN_CONTEXT = re.compile(r" -c \w+`|`kr context edit \w+")
 
 
 def page_of(words):
