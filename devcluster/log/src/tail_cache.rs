@@ -7,8 +7,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use kr_wire::batch::Batches;
+use kr_wire::frame;
 use kr_wire::ids::Offset;
 
 /// Approximate overhead of an entry in bytes.
@@ -204,7 +205,7 @@ impl Tail {
                 break;
             }
         }
-        Some(concatenated(pieces))
+        Some(frame::join(&pieces))
     }
 }
 
@@ -240,17 +241,6 @@ pub(crate) fn select(bytes: &[u8], span: &Span) -> (usize, usize, bool) {
         end = range.end;
     }
     (start.unwrap_or(end), end, false)
-}
-
-fn concatenated(mut pieces: Vec<Bytes>) -> Bytes {
-    if pieces.len() < 2 {
-        return pieces.pop().unwrap_or_default();
-    }
-    let mut all = BytesMut::with_capacity(pieces.iter().map(Bytes::len).sum());
-    for piece in pieces {
-        all.extend_from_slice(&piece);
-    }
-    all.freeze()
 }
 
 impl Shared {

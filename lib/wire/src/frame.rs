@@ -3,9 +3,11 @@
 //! [`FrameReader`] splits the byte stream of a connection into frames. It limits their size, and never buffers more
 //! than one frame and one read. It does not access sockets itself.
 
+use std::collections::VecDeque;
+
 use bytes::{Buf, Bytes, BytesMut};
 
-use crate::primitives::Writer;
+use crate::primitives::{Decoded, Reader, Writer};
 
 /// Frame to send. The first four bytes of the first piece are the length. Pieces can share memory with their owner, for
 /// example a log, so that record batches are sent without copying.
@@ -139,6 +141,48 @@ impl<P: Piece> FrameBuilder<P> {
             frame.push(head.into());
         }
         frame
+    }
+}
+
+/// Returns the bytes of several pieces in one. A single piece is not copied.
+pub fn join(pieces: &[Bytes]) -> Bytes {
+    match pieces {
+        [whole] => whole.clone(),
+        _ => pieces.concat().into(),
+    }
+}
+
+/// Pieces that a [`FrameBuilder`] has shared and that are not decoded yet, each with its position in the other bytes.
+#[derive(Debug, Default)]
+pub(crate) struct SharedPieces(VecDeque<(usize, Bytes)>);
+
+impl SharedPieces {
+    /// Reverses [`FrameBuilder::finish`], after which every second piece is a shared one. Also returns the other bytes.
+    pub(crate) fn separate(pieces: &[Bytes]) -> (Bytes, Self) {
+        let mut head = Vec::new();
+        let mut shared = VecDeque::new();
+        for pair in pieces.chunks(2) {
+            head.extend_from_slice(&pair[0]);
+            shared.extend(pair.get(1).map(|piece| (head.len(), piece.clone())));
+        }
+        (head.into(), Self(shared))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Reads nullable bytes, which are either the next shared piece or a part of `head`. `reader` must read from `head`.
+    pub(crate) fn nullable_bytes(&mut self, head: &Bytes, reader: &mut Reader<'_>) -> Decoded<Option<Bytes>> {
+        if let Some((position, piece)) = self.0.front() {
+            let mut after_length = reader.clone();
+            let length = usize::try_from(after_length.unchecked_long_len()?);
+            if after_length.position() == *position && length == Ok(piece.len()) {
+                *reader = after_length;
+                return Ok(self.0.pop_front().map(|(_, piece)| piece));
+            }
+        }
+        Ok(reader.nullable_bytes()?.map(|bytes| head.slice_ref(bytes)))
     }
 }
 

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::{FIRST_BY_ID, KEY};
 use crate::api;
 use crate::error_code::ErrorCode;
-use crate::frame::{Frame, FrameBuilder, Piece};
+use crate::frame::{self, Frame, FrameBuilder, Piece, SharedPieces};
 use crate::header;
 use crate::ids::{LeaderEpoch, NodeId, Offset, PartitionId, ProducerId};
 use crate::leader_hint::{CurrentLeader, NodeEndpoint};
@@ -155,6 +155,24 @@ impl<P: Piece> FetchResponse<P> {
 impl FetchResponse {
     /// Decodes the body of a response. Bytes after its end are an error.
     pub fn decode(version: i16, body: &Bytes) -> Decoded<Self> {
+        Self::decode_with(version, body, &mut SharedPieces::default())
+    }
+
+    /// Like [`FetchResponse::decode`], for a body in pieces. If they are those of [`FetchResponse::encode`], large
+    /// record batches are not copied.
+    pub fn decode_pieces(version: i16, body: &[Bytes]) -> Decoded<Self> {
+        if body.len() > 1 {
+            let (head, mut shared) = SharedPieces::separate(body);
+            if let Ok(response) = Self::decode_with(version, &head, &mut shared)
+                && shared.is_empty()
+            {
+                return Ok(response);
+            }
+        }
+        Self::decode(version, &frame::join(body))
+    }
+
+    fn decode_with(version: i16, body: &Bytes, shared: &mut SharedPieces) -> Decoded<Self> {
         let row = api::row_of_version(KEY, version)?;
         let mut reader = Reader::new(body, row.is_flexible(version));
         let mut response = Self { throttle_time_ms: reader.i32()?, ..Self::default() };
@@ -164,7 +182,8 @@ impl FetchResponse {
         }
         response.topics = reader.array(|reader| {
             let topic = TopicRef::decode(version >= FIRST_BY_ID, body, reader)?;
-            let partitions = reader.array(|reader| FetchPartitionResponse::decode(version, body, reader))?;
+            let partitions =
+                reader.array(|reader| FetchPartitionResponse::decode(version, body, shared, reader))?;
             reader.skip_tags()?;
             Ok(FetchTopicResponse { topic, partitions })
         })?;
@@ -224,8 +243,13 @@ impl<P: Piece> FetchPartitionResponse<P> {
 }
 
 impl FetchPartitionResponse {
-    /// Decodes one partition of a response. Its records share the memory of `frame`, which `reader` must read from.
-    fn decode(version: i16, frame: &Bytes, reader: &mut Reader<'_>) -> Decoded<Self> {
+    /// Decodes one partition of a response. Its records are in `shared` or in `frame`, which `reader` must read from.
+    fn decode(
+        version: i16,
+        frame: &Bytes,
+        shared: &mut SharedPieces,
+        reader: &mut Reader<'_>,
+    ) -> Decoded<Self> {
         let mut partition = Self {
             index: PartitionId(reader.i32()?),
             error: ErrorCode(reader.i16()?),
@@ -246,7 +270,7 @@ impl FetchPartitionResponse {
         if version >= 11 {
             partition.preferred_read_replica = NodeId::from_wire(reader.i32()?);
         }
-        partition.records = reader.nullable_bytes()?.map(|records| frame.slice_ref(records));
+        partition.records = shared.nullable_bytes(frame, reader)?;
 
         reader.tags(|tag, field| {
             match tag {
@@ -276,5 +300,56 @@ impl SnapshotId {
         let epoch = LeaderEpoch::from_wire(reader.i32()?);
         reader.skip_tags()?;
         Ok(end_offset.zip(epoch).map(|(end_offset, epoch)| Self { end_offset, epoch }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Buf as _;
+
+    use super::*;
+
+    /// Returns a response with records of these sizes, and the pieces of its body.
+    fn encoded(version: i16, sizes: &[usize]) -> (FetchResponse, Vec<Bytes>) {
+        let partition = |size: &usize| FetchPartitionResponse {
+            records: Some(Bytes::from(vec![*size as u8; *size])),
+            ..FetchPartitionResponse::default()
+        };
+        let partitions = sizes.iter().map(partition).collect();
+        let topics = vec![FetchTopicResponse { topic: TopicRef::Name("orders".into()), partitions }];
+        let response = FetchResponse { topics, ..FetchResponse::default() };
+
+        let mut pieces = response.encode(1, version).unwrap();
+        pieces[0].advance(frame::LENGTH_BYTES);
+        let (_, header_bytes) = header::decode_response_header(KEY, version, &pieces[0]).unwrap();
+        pieces[0].advance(header_bytes);
+        (response, pieces)
+    }
+
+    #[test]
+    fn large_records_are_decoded_from_their_pieces_without_a_copy() {
+        for version in [4, 12] {
+            let (response, pieces) = encoded(version, &[600, 0, 7, 900]);
+
+            let decoded = FetchResponse::decode_pieces(version, &pieces).unwrap();
+
+            assert_eq!(decoded, response);
+            let address =
+                |index: usize| decoded.topics[0].partitions[index].records.as_ref().unwrap().as_ptr();
+            assert_eq!([address(0), address(3)], [pieces[1].as_ptr(), pieces[3].as_ptr()]);
+        }
+    }
+
+    #[test]
+    fn result_does_not_depend_on_where_the_body_is_cut() {
+        let (response, pieces) = encoded(12, &[3, 3]);
+        let body = frame::join(&pieces);
+        for first in 0..=body.len() {
+            for second in first..=body.len() {
+                let pieces = [body.slice(..first), body.slice(first..second), body.slice(second..)];
+                assert_eq!(FetchResponse::decode_pieces(12, &pieces).unwrap(), response, "{first}, {second}");
+            }
+        }
+        assert!(FetchResponse::decode_pieces(12, &[body, Bytes::from_static(b"surplus")]).is_err());
     }
 }

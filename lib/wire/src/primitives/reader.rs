@@ -198,8 +198,13 @@ impl<'a> Reader<'a> {
     ///
     /// The result never exceeds the number of remaining bytes, because every element takes at least one byte.
     pub fn long_len(&mut self) -> Decoded<Option<usize>> {
-        let claimed = if self.flexible { i64::from(self.uvarint()?) - 1 } else { i64::from(self.i32()?) };
+        let claimed = self.unchecked_long_len()?;
         self.checked_length(claimed)
+    }
+
+    /// Like [`Reader::long_len`], for bytes that are stored elsewhere. -1 means null.
+    pub(crate) fn unchecked_long_len(&mut self) -> Decoded<i64> {
+        Ok(if self.flexible { i64::from(self.uvarint()?) - 1 } else { i64::from(self.i32()?) })
     }
 
     fn required<T>(&self, value: Option<T>) -> Decoded<T> {
