@@ -10,7 +10,7 @@ use kr_kafka::topic_name;
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 use kr_node::{Listeners, Profile, Seed};
-use kr_server::{DeferredSyncs, FlushPool, Syncs};
+use kr_server::{DeferredSyncs, FlushPool, MemoryNetwork, Syncs};
 use kr_wire::metadata_records::MetadataRecord;
 use tokio::net::UnixListener;
 use tokio::sync::{broadcast, mpsc, watch};
@@ -321,6 +321,7 @@ pub(crate) async fn start(
         state: state.clone(),
         disk: RealDisk::new(file_shares.data_files),
         flush: FlushPool::default(),
+        network: MemoryNetwork::default(),
         syncs: syncs(&state),
         shares: file_shares,
         seed,

@@ -101,8 +101,8 @@ pub enum Event {
     LinkFrame {
         /// Connection that received it.
         link: LinkId,
-        /// Response header and body.
-        frame: Bytes,
+        /// Response header and body: in one piece, or in the pieces that the other node has sent.
+        frame: Vec<Bytes>,
     },
     /// An outbound connection failed or was closed.
     LinkDown {

@@ -32,6 +32,7 @@ pub use crate::handle::{Exit, Freeze, NodeHandle};
 pub use crate::limits::Limits;
 pub use crate::locked_node::{LockedNode, RequestSink};
 pub use crate::net::login::{check_tls, tls_config};
+pub use crate::net::memory::MemoryNetwork;
 pub use crate::server::{LogSink, NodeServer, ServerConfig};
 pub use crate::syncs::{DeferredSyncs, Syncs};
 

@@ -24,6 +24,7 @@ use crate::limits::Limits;
 use crate::net::channel::Channel;
 use crate::net::hub::Hub;
 use crate::net::login::LoginRules;
+use crate::net::memory::{MemoryNetwork, PipeListener};
 use crate::net::slow_links::SlowLinks;
 use crate::net::{listener, peers, sweep};
 use crate::panics;
@@ -45,6 +46,8 @@ pub struct ServerConfig {
     pub name: String,
     /// Sockets that are already listening, with the kind of each listener.
     pub listeners: Vec<(Listener, TcpListener)>,
+    /// Nodes that reach each other without sockets.
+    pub network: MemoryNetwork,
     /// Limits for connections.
     pub limits: Limits,
     /// Flush threads, shared by several nodes.
@@ -74,13 +77,19 @@ impl NodeServer {
         make: impl FnOnce(Now) -> Result<C, String> + Send + 'static,
     ) -> io::Result<NodeHandle<C::Status>> {
         panics::record_locations();
+        // Otherwise, the links that are opened while the node recovers would use sockets for good.
+        let mut pipes = Vec::new();
+        for (kind, socket) in &config.listeners {
+            pipes.push((*kind, config.network.listen(socket.local_addr()?)));
+        }
+
         let control = Arc::new(Control::new());
         let (sender, inbox) = mpsc::unbounded_channel();
         let (exit_sender, exit) = watch::channel(None);
         let handle = NodeHandle { control: control.clone(), sender: sender.clone(), exit };
         std::thread::Builder::new().name(config.name.clone()).spawn(move || {
             let mailbox = Mailbox { control, sender, inbox };
-            let ended = catch_unwind(AssertUnwindSafe(|| run(config, make, mailbox)));
+            let ended = catch_unwind(AssertUnwindSafe(|| run(config, pipes, make, mailbox)));
             let exit = ended.unwrap_or_else(|panic| Exit::Panicked(panics::describe(&*panic)));
             exit_sender.send_replace(Some(exit));
         })?;
@@ -98,6 +107,7 @@ struct Mailbox<S> {
 /// Creates the core with `make`, and runs its loop, listeners and connections on the current thread until it ends.
 fn run<C: Core>(
     config: ServerConfig,
+    pipes: Vec<(Listener, PipeListener)>,
     make: impl FnOnce(Now) -> Result<C, String>,
     mailbox: Mailbox<C::Status>,
 ) -> Exit {
@@ -112,7 +122,7 @@ fn run<C: Core>(
         Err(error) => return Exit::NotStarted(format!("cannot start its event loop: {error}")),
     };
 
-    let hub = Rc::new(Hub::new(config.limits));
+    let hub = Rc::new(Hub::new(config.limits, config.network));
     for rules in core.socket_rules() {
         match LoginRules::load(&rules) {
             Ok(loaded) => drop(hub.rules.borrow_mut().insert(rules.port, loaded)),
@@ -144,6 +154,9 @@ fn run<C: Core>(
                 Ok(socket) => drop(spawn_local(listener::accept(hub.clone(), socket, kind))),
                 Err(error) => return Ok(Exit::NotStarted(format!("cannot accept connections: {error}"))),
             }
+        }
+        for (kind, pipes) in pipes {
+            drop(spawn_local(listener::accept_pipes(hub.clone(), pipes, kind)));
         }
         drop(spawn_local(sweep::run(hub)));
         spawn_local(node.run()).await

@@ -93,7 +93,7 @@ impl Simulation {
                     _ if !machine.is_on => {}
                     _ if !is_known => self.close(id, Way::ToServer),
                     Parcel::Accepted => self.feed(node, Event::LinkUp { link }),
-                    Parcel::Frame(frame) => self.feed(node, Event::LinkFrame { link, frame }),
+                    Parcel::Frame(frame) => self.feed(node, Event::LinkFrame { link, frame: vec![frame] }),
                     Parcel::End => self.end_at_dialler(id, LinkDownReason::Closed),
                 }
             }

@@ -156,8 +156,10 @@ impl Simulation {
         let now = machine.now(at);
         let Some(node) = &mut machine.node else { return };
         self.trace.note(&[at, 3, id as u64]);
-        if let Event::Frame { frame, .. } | Event::LinkFrame { frame, .. } = &event {
-            self.trace.bytes(frame);
+        match &event {
+            Event::Frame { frame, .. } => self.trace.bytes(frame),
+            Event::LinkFrame { frame, .. } => frame.iter().for_each(|piece| self.trace.bytes(piece)),
+            _ => {}
         }
         self.trace.line(at, || format!("node {id} <- {}", describe_event(&event)));
         node.handle(event, now);
@@ -342,10 +344,10 @@ fn describe_event(event: &Event) -> String {
     };
     match event {
         Event::Frame { conn, frame } => format!("Frame({}, {}, {} bytes)", conn.0, key(frame), frame.len()),
-        Event::LinkFrame { link, frame } if frame.len() <= 32 => {
-            format!("LinkFrame({}, {frame:02x?})", link.0)
-        }
-        Event::LinkFrame { link, frame } => format!("LinkFrame({}, {} bytes)", link.0, frame.len()),
+        Event::LinkFrame { link, frame } => match kr_wire::frame::join(frame) {
+            frame if frame.len() <= 32 => format!("LinkFrame({}, {frame:02x?})", link.0),
+            frame => format!("LinkFrame({}, {} bytes)", link.0, frame.len()),
+        },
         other => format!("{other:?}"),
     }
 }

@@ -12,7 +12,8 @@ use kr_node::{
     Event, FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter,
 };
 use kr_server::{
-    DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, RequestSink, ServerConfig, Syncs,
+    DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, MemoryNetwork, NodeHandle, RequestSink,
+    ServerConfig, Syncs,
 };
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
@@ -42,6 +43,7 @@ pub(crate) struct Site {
     pub(crate) state: State,
     pub(crate) disk: RealDisk,
     pub(crate) flush: FlushPool,
+    pub(crate) network: MemoryNetwork,
     pub(crate) syncs: Syncs,
     pub(crate) shares: Shares,
     pub(crate) seed: Option<Arc<Seed>>,
@@ -174,12 +176,22 @@ pub(crate) struct Host {
     ports: Vec<(Listener, Port)>,
     /// Created at the first start.
     disk: Option<FaultyDisk>,
+    /// Network in which the node listens, once it was started.
+    network: Option<MemoryNetwork>,
 }
 
 impl Host {
     /// Creates a node that is not running yet. The ports stay reserved for it.
     pub(crate) fn new(node: NodeState, ports: Vec<(Listener, Port)>) -> Self {
-        Self { node, state: HostState::Stopped, run: 0, working_nodes: BTreeSet::new(), ports, disk: None }
+        Self {
+            node,
+            state: HostState::Stopped,
+            run: 0,
+            working_nodes: BTreeSet::new(),
+            ports,
+            disk: None,
+            network: None,
+        }
     }
 
     /// Starts the node with the data on its disk, which may be an empty directory.
@@ -199,6 +211,7 @@ impl Host {
         let server = ServerConfig {
             name: format!("kr-node-{}", self.node.id),
             listeners,
+            network: self.network.insert(site.network.clone()).clone(),
             limits,
             flush: site.flush.clone(),
             log: logs::sink(&site.cluster_dir.logs(), &logs::node_log(self.node.id)),
@@ -257,6 +270,9 @@ impl Host {
     pub(crate) fn refuse(&mut self) {
         for (_, port) in &mut self.ports {
             port.refuse();
+            if let Some(network) = &self.network {
+                network.refuse(port.number());
+            }
         }
     }
 

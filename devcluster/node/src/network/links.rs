@@ -7,9 +7,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use bytes::Bytes;
+use bytes::{Buf as _, Bytes};
 use kr_maps::CollectMap;
 use kr_wire::fetch::{FetchRequest, FetchResponse};
+use kr_wire::frame;
 use kr_wire::header::{self, RequestHeader};
 use kr_wire::ids::{NodeId, ProducerId};
 use kr_wire::message::{self, RequestKind, ResponseKind};
@@ -273,14 +274,14 @@ impl Links {
     }
 
     /// Handles a received frame. An unexpected or invalid frame closes the connection.
-    pub(crate) fn frame(&mut self, id: LinkId, frame: Bytes, out: &mut VecDeque<Output>) -> Vec<Ended> {
+    pub(crate) fn frame(&mut self, id: LinkId, frame: Vec<Bytes>, out: &mut VecDeque<Output>) -> Vec<Ended> {
         let node_id = self.node_id;
         let Some(purpose) = self.by_id.get(&id).copied() else { return Vec::new() };
         let Some(link) = self.links.get_mut(&purpose) else { return Vec::new() };
         let Some(flight) = link.in_flight.pop_front() else {
             return self.close(id, CallFailure::Garbled, out);
         };
-        match (read(&flight, &frame), flight.tag) {
+        match (read(&flight, frame), flight.tag) {
             (Some(reply), Some(tag)) => vec![Ended { tag, result: Ok(reply) }],
             (Some(CallReply::Message { response, .. }), None) => match *response {
                 ResponseKind::ApiVersions(versions) if versions.error_code == 0 => {
@@ -480,17 +481,19 @@ impl CallBody {
     }
 }
 
-fn read(flight: &InFlight, frame: &Bytes) -> Option<CallReply> {
+fn read(flight: &InFlight, mut pieces: Vec<Bytes>) -> Option<CallReply> {
+    let first = pieces.first_mut()?;
     let (correlation_id, length) =
-        header::decode_response_header(flight.api_key, flight.version, frame).ok()?;
+        header::decode_response_header(flight.api_key, flight.version, first).ok()?;
     if correlation_id != flight.correlation_id {
         return None;
     }
-    let body = frame.slice(length..);
+    first.advance(length);
+
     if flight.api_key == ApiKey::Fetch as i16 {
-        let response = FetchResponse::decode(flight.version, &body).ok()?;
+        let response = FetchResponse::decode_pieces(flight.version, &pieces).ok()?;
         return Some(CallReply::Fetch(Box::new(response)));
     }
-    let response = message::decode_response(flight.api_key, flight.version, body).ok()?;
+    let response = message::decode_response(flight.api_key, flight.version, frame::join(&pieces)).ok()?;
     Some(CallReply::Message { response: Box::new(response) })
 }

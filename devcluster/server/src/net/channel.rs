@@ -7,9 +7,8 @@
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::io::{self, IoSlice};
+use std::io;
 use std::net::IpAddr;
-use std::os::fd::AsFd;
 use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::task::{Context, Poll, ready};
@@ -18,18 +17,17 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_log::Piece;
 use kr_node::{ConnId, Event, LinkId};
-use tokio::io::{AsyncRead, AsyncReadExt as _, Interest, ReadBuf};
-use tokio::net::TcpStream;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::io::{AsyncRead, AsyncReadExt as _, ReadBuf};
+use tokio::net::tcp::OwnedReadHalf;
 use tokio::sync::Notify;
 
 use crate::net::assembler::Assembler;
 use crate::net::hub::Hub;
 use crate::net::login::{LoginRules, PendingLogin};
+use crate::net::memory;
+use crate::net::stream::{ReadHalf, WriteHalf};
 use crate::net::tls::{Decrypted, Transport};
 
-/// Maximum number of buffers per vectored write. The responses of one turn rarely need more.
-const WRITE_PIECES: usize = 64;
 /// Time that a closing connection has to send its last responses.
 const DRAIN: Duration = Duration::from_secs(5);
 /// Maximum size of a request that a connection without unanswered requests may send while the node is at its memory
@@ -73,7 +71,7 @@ pub(crate) struct Channel {
     pub(crate) remote: IpAddr,
     /// True if the connection is not closed when idle.
     pub(crate) may_idle: bool,
-    write: OwnedWriteHalf,
+    write: WriteHalf,
     transport: RefCell<Transport>,
     /// Limits until the client has logged in.
     pub(crate) login: Cell<Option<PendingLogin>>,
@@ -101,13 +99,7 @@ pub(crate) struct Channel {
 }
 
 impl Channel {
-    pub(crate) fn new(
-        owner: Owner,
-        remote: IpAddr,
-        may_idle: bool,
-        write: OwnedWriteHalf,
-        hub: &Hub,
-    ) -> Self {
+    pub(crate) fn new(owner: Owner, remote: IpAddr, may_idle: bool, write: WriteHalf, hub: &Hub) -> Self {
         Self {
             owner,
             remote,
@@ -219,13 +211,13 @@ impl Channel {
         }
         let mut unsent = self.unsent.borrow_mut();
         while self.phase.get() != Phase::Broken {
-            let written = match self.transport.borrow_mut().session() {
-                Some(tls) => match tls.flush(&self.write) {
+            let written = match self.transport.borrow_mut().session().zip(self.write.socket()) {
+                Some((tls, socket)) => match tls.flush(socket) {
                     Ok(()) if unsent.is_empty() => return,
                     flushed => flushed.and_then(|()| tls.encrypt(&unsent, &mut hub.scratch.borrow_mut())),
                 },
                 None if unsent.is_empty() => return,
-                None => self.write_front(&unsent),
+                None => self.write.try_write(&unsent),
             };
             match written {
                 // The file was truncated in the meantime, so the announced number of bytes cannot be sent.
@@ -240,22 +232,6 @@ impl Channel {
                 Err(_) => self.phase.set(Phase::Broken),
             }
         }
-    }
-
-    /// Writes the first pieces of the queue: either several buffers, or one range of a file.
-    fn write_front(&self, unsent: &VecDeque<Piece>) -> io::Result<usize> {
-        if let Some(Piece::File(range)) = unsent.front() {
-            let socket: &TcpStream = self.write.as_ref();
-            return socket.try_io(Interest::WRITABLE, || range.send(socket.as_fd()));
-        }
-        let mut slices = [IoSlice::new(&[]); WRITE_PIECES];
-        let mut count = 0;
-        for (slice, piece) in slices.iter_mut().zip(unsent) {
-            let Piece::Memory(bytes) = piece else { break };
-            *slice = IoSlice::new(bytes);
-            count += 1;
-        }
-        self.write.try_write_vectored(&slices[..count])
     }
 
     fn may_read(&self, partial: Option<usize>, hub: &Hub) -> bool {
@@ -293,6 +269,24 @@ impl Channel {
             }
         })?;
         self.count_login_bytes(tls.handshake_bytes + frames.partial().unwrap_or(0), hub).map(|()| is_open)
+    }
+
+    /// Handles a write of another node of this process. Returns its number of bytes.
+    fn receive_pieces(&self, pieces: Vec<Bytes>, frames: &mut Assembler, hub: &Hub) -> io::Result<usize> {
+        let count = pieces.iter().map(Bytes::len).sum();
+        match self.owner {
+            // Requests of nodes are small, so they are copied and pass the same checks as those of clients.
+            Owner::Inbound(_) => {
+                for piece in pieces {
+                    self.receive(&piece, frames, hub).map_err(invalid_data)?;
+                }
+            }
+            Owner::Outbound(link) => {
+                let deliver = |frame| hub.push(Event::LinkFrame { link, frame });
+                memory::split_frames(pieces, hub.limits.frame_max_bytes, deliver)?;
+            }
+        }
+        Ok(count)
     }
 
     fn assemble(&self, data: &[u8], frames: &mut Assembler, hub: &Hub) -> Result<(), String> {
@@ -352,15 +346,15 @@ impl Channel {
     /// reject a certificate in this way. One that only lost interest, because another broker was faster, leaves the
     /// certificate unread, which resets the connection.
     fn has_refused_certificate(&self) -> bool {
-        let socket: &TcpStream = self.write.as_ref();
+        let Some(socket) = self.write.socket() else { return false };
         self.transport.borrow_mut().session().is_some_and(|tls| tls.awaits_acceptance() && !tls.has_output())
-            && matches!(socket.take_error(), Ok(None))
+            && matches!(socket.as_ref().take_error(), Ok(None))
     }
 
     /// Ends the TLS session, if there is one. Returns true if its handshake was not complete.
     fn close_tls(&self) -> bool {
-        self.transport.borrow_mut().session().is_some_and(|tls| {
-            tls.close(&self.write);
+        self.transport.borrow_mut().session().zip(self.write.socket()).is_some_and(|(tls, socket)| {
+            tls.close(socket);
             !tls.is_established
         })
     }
@@ -380,7 +374,7 @@ impl Channel {
                 self.unanswered.borrow_mut().push_back(frame.len());
                 hub.push(Event::Frame { conn, frame });
             }
-            Owner::Outbound(link) => hub.push(Event::LinkFrame { link, frame }),
+            Owner::Outbound(link) => hub.push(Event::LinkFrame { link, frame: vec![frame] }),
         }
     }
 
@@ -393,7 +387,7 @@ impl Channel {
 
 /// Serves a connection until it ends: reads frames while the limits allow it, and writes the output that is left.
 /// Releases the memory that the connection has reserved at the end.
-pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &Hub) -> End {
+pub(crate) async fn serve(channel: &Rc<Channel>, mut read: ReadHalf, hub: &Hub) -> End {
     let mut frames = Assembler::new(hub.limits.frame_max_bytes);
     let end = loop {
         match channel.phase.get() {
@@ -452,10 +446,10 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
 }
 
 /// Reports data that violates TLS or a limit, and ends the TLS session.
-async fn reject_invalid_data(channel: &Channel, read: &OwnedReadHalf, error: &io::Error, hub: &Hub) {
+async fn reject_invalid_data(channel: &Channel, read: &ReadHalf, error: &io::Error, hub: &Hub) {
     channel.fail_login(error.to_string(), hub);
     let was_handshaking = channel.close_tls();
-    if was_handshaking {
+    if was_handshaking && let ReadHalf::Socket(read) = read {
         // Closing with unread data would reset the connection before the client reads the alert.
         channel.free_session(hub);
         let _ = tokio::time::timeout(LINGER, discard(read, hub)).await;
@@ -466,12 +460,33 @@ async fn reject_invalid_data(channel: &Channel, read: &OwnedReadHalf, error: &io
 /// records the time of the last traffic, and since when the current frame has been incomplete.
 fn read_some(
     cx: &mut Context<'_>,
-    read: &mut OwnedReadHalf,
+    read: &mut ReadHalf,
     frames: &mut Assembler,
     channel: &Channel,
     hub: &Hub,
 ) -> Poll<io::Result<usize>> {
     let partial_before = frames.partial();
+    let count = match read {
+        ReadHalf::Socket(socket) => ready!(read_socket(cx, socket, frames, channel, hub))?,
+        ReadHalf::Pipe(pipe) => match ready!(pipe.poll_recv(cx)) {
+            Some(pieces) => channel.receive_pieces(pieces, frames, hub)?,
+            None => 0,
+        },
+    };
+
+    if count > 0 {
+        channel.record_read(partial_before, frames.partial(), hub);
+    }
+    Poll::Ready(Ok(count))
+}
+
+fn read_socket(
+    cx: &mut Context<'_>,
+    read: &mut OwnedReadHalf,
+    frames: &mut Assembler,
+    channel: &Channel,
+    hub: &Hub,
+) -> Poll<io::Result<usize>> {
     let is_logged_in = channel.login.get().is_none();
     let is_plain = is_logged_in && matches!(*channel.transport.borrow(), Transport::Plain);
 
@@ -486,16 +501,15 @@ fn read_some(
         let mut scratch = hub.scratch.borrow_mut();
         let mut buffer = ReadBuf::new(&mut scratch);
         ready!(Pin::new(read).poll_read(cx, &mut buffer))?;
-        let invalid = |cause| io::Error::new(io::ErrorKind::InvalidData, cause);
-        let is_open =
-            !buffer.filled().is_empty() && channel.receive(buffer.filled(), frames, hub).map_err(invalid)?;
+        let is_open = !buffer.filled().is_empty()
+            && channel.receive(buffer.filled(), frames, hub).map_err(invalid_data)?;
         if is_open { buffer.filled().len() } else { 0 }
     };
-
-    if count > 0 {
-        channel.record_read(partial_before, frames.partial(), hub);
-    }
     Poll::Ready(Ok(count))
+}
+
+fn invalid_data(cause: String) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, cause)
 }
 
 async fn drained(channel: &Channel, hub: &Hub) {

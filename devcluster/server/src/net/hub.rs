@@ -14,6 +14,7 @@ use tokio::task::AbortHandle;
 use crate::limits::Limits;
 use crate::net::channel::Channel;
 use crate::net::login::LoginRules;
+use crate::net::memory::MemoryNetwork;
 
 /// Size of the buffer for reading and for encrypting. All sockets share it, so that idle connections need no memory.
 const SCRATCH_BYTES: usize = 64 * 1024;
@@ -32,6 +33,7 @@ pub(crate) struct Link {
 /// Shared state of the sockets of one node.
 pub(crate) struct Hub {
     pub(crate) limits: Limits,
+    pub(crate) network: MemoryNetwork,
     /// Events for the node. The limits of the channels also limit the length of this queue.
     pub(crate) events: RefCell<VecDeque<Event>>,
     /// Wakes the node's loop.
@@ -60,9 +62,10 @@ pub(crate) struct Hub {
 }
 
 impl Hub {
-    pub(crate) fn new(limits: Limits) -> Self {
+    pub(crate) fn new(limits: Limits, network: MemoryNetwork) -> Self {
         Self {
             limits,
+            network,
             events: RefCell::default(),
             wake: Notify::new(),
             conns: RefCell::default(),

@@ -6,11 +6,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use kr_node::{Event, Listener};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio::task::spawn_local;
 
 use crate::net::channel::{self, Channel, End, Owner};
 use crate::net::hub::Hub;
+use crate::net::memory::PipeListener;
+use crate::net::stream::Stream;
 
 /// Pause after an error of `accept`, usually because there are no file descriptors left. They become available when
 /// connections are closed; retrying without a pause would only use CPU time.
@@ -18,11 +20,24 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
 const LIMIT_HINT: &str = "close unused clients, or raise a low `ulimit -n` and start the cluster again";
 
+/// Addresses of both ends of a connection.
+struct Addresses {
+    local: SocketAddr,
+    remote: SocketAddr,
+}
+
 /// Accepts connections until the node ends.
 pub(crate) async fn accept(hub: Rc<Hub>, socket: TcpListener, listener: Listener) {
     loop {
         match socket.accept().await {
-            Ok((stream, remote)) => admit(&hub, stream, remote, listener),
+            Ok((socket, remote)) => {
+                // If the peer has already closed the connection, the socket has no address.
+                if let Ok(local) = socket.local_addr()
+                    && let Ok(stream) = Stream::from_socket(socket)
+                {
+                    admit(&hub, stream, Addresses { local, remote }, listener);
+                }
+            }
             Err(error) => {
                 // A client that gives up early is no problem of the node.
                 if error.kind() != ErrorKind::ConnectionAborted {
@@ -34,14 +49,22 @@ pub(crate) async fn accept(hub: Rc<Hub>, socket: TcpListener, listener: Listener
     }
 }
 
-fn admit(hub: &Rc<Hub>, stream: TcpStream, remote: SocketAddr, listener: Listener) {
-    // If the peer has already closed the connection, the socket has no address.
-    let Ok(local) = stream.local_addr() else { return };
-    if !has_room(hub, remote) || stream.set_nodelay(true).is_err() {
+/// Accepts the links of other nodes of this process until the node ends.
+pub(crate) async fn accept_pipes(hub: Rc<Hub>, mut pipes: PipeListener, listener: Listener) {
+    let local = pipes.address;
+    // The other end of a pipe has no port.
+    let remote = SocketAddr::new(local.ip(), 0);
+    while let Some(pipe) = pipes.backlog.recv().await {
+        admit(&hub, Stream::from_pipe(pipe), Addresses { local, remote }, listener);
+    }
+}
+
+fn admit(hub: &Rc<Hub>, stream: Stream, Addresses { local, remote }: Addresses, listener: Listener) {
+    if !has_room(hub, remote) {
         return;
     }
     let conn = hub.next_conn();
-    let (read, write) = stream.into_split();
+    let Stream { read, write } = stream;
     // Controllers keep connections open that they need only for an election, and treat a closed connection as a sign
     // that the node has failed.
     let may_idle = listener == Listener::Controller;

@@ -4,7 +4,7 @@
 //! arrives, so that both ends run into their timeouts, as with a broken network.
 
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
 
 use kr_node::{Event, LinkDownReason, LinkId};
@@ -13,6 +13,7 @@ use tokio::task::spawn_local;
 
 use crate::net::channel::{self, Channel, End, Owner};
 use crate::net::hub::{Hub, Link};
+use crate::net::stream::Stream;
 
 /// Starts to connect. An event reports the result.
 pub(crate) fn dial(hub: &Rc<Hub>, link: LinkId, host: String, port: u16) {
@@ -30,12 +31,12 @@ pub(crate) fn close(hub: &Hub, link: LinkId) {
 async fn run(hub: Rc<Hub>, link: LinkId, host: String, port: u16) {
     let dialled = tokio::time::timeout(hub.limits.dial, async {
         hub.reachable(port).await;
-        connect(&host, port).await
+        connect(&hub, &host, port).await
     });
     let dialled = dialled.await;
     let reason = match dialled {
-        Ok(Ok(stream)) => {
-            serve(&hub, link, port, stream).await;
+        Ok(Ok((stream, remote))) => {
+            serve(&hub, link, remote, stream).await;
             LinkDownReason::Closed
         }
         Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => LinkDownReason::Refused,
@@ -46,11 +47,10 @@ async fn run(hub: Rc<Hub>, link: LinkId, host: String, port: u16) {
     }
 }
 
-async fn serve(hub: &Rc<Hub>, link: LinkId, port: u16, stream: TcpStream) {
-    let Ok(remote) = stream.peer_addr() else { return };
-    let (read, write) = stream.into_split();
+async fn serve(hub: &Rc<Hub>, link: LinkId, remote: SocketAddr, stream: Stream) {
+    let Stream { read, write } = stream;
     let channel = Rc::new(Channel::new(Owner::Outbound(link), remote.ip(), true, write, hub));
-    channel.set_cut(hub.is_cut_off(port));
+    channel.set_cut(hub.is_cut_off(remote.port()));
     if let Some(known) = hub.links.borrow_mut().get_mut(&link) {
         known.channel = Some(channel.clone());
     }
@@ -58,12 +58,20 @@ async fn serve(hub: &Rc<Hub>, link: LinkId, port: u16, stream: TcpStream) {
     let _end: End = channel::serve(&channel, read, hub).await;
 }
 
-async fn connect(host: &str, port: u16) -> io::Result<TcpStream> {
+/// Opens a pipe to a node of this process, or else a socket. Also returns the remote address.
+async fn connect(hub: &Hub, host: &str, port: u16) -> io::Result<(Stream, SocketAddr)> {
+    let address = host.parse::<IpAddr>().map(|ip| SocketAddr::new(ip, port));
+    if let Ok(address) = address
+        && let Some(pipe) = hub.network.connect(address)
+    {
+        return Ok((Stream::from_pipe(pipe), address));
+    }
+
     // An IP address needs no resolver, which would start a thread and take longer than the connection itself.
-    let stream = match host.parse::<IpAddr>() {
-        Ok(ip) => TcpStream::connect((ip, port)).await?,
+    let socket = match address {
+        Ok(address) => TcpStream::connect(address).await?,
         Err(_) => TcpStream::connect((host, port)).await?,
     };
-    stream.set_nodelay(true)?;
-    Ok(stream)
+    let remote = socket.peer_addr()?;
+    Ok((Stream::from_socket(socket)?, remote))
 }

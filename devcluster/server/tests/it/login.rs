@@ -10,7 +10,7 @@ use bytes::Bytes;
 use kr_log::testing::MemDisk;
 use kr_log::{Disk, FileRange, Piece};
 use kr_node::{Event, Listener, Listeners, NODE_LOGIN_PREFIX, Output, SocketRules};
-use kr_server::{Core, FlushPool, Limits, NodeHandle, NodeServer, ServerConfig};
+use kr_server::{Core, FlushPool, Limits, MemoryNetwork, NodeHandle, NodeServer, ServerConfig};
 use kr_wire::time::{Mono, Now};
 use rcgen::{BasicConstraints, Certificate, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustls::pki_types::PrivatePkcs8KeyDer;
@@ -130,6 +130,7 @@ impl Running {
             name: "echo".to_owned(),
             listeners: vec![(Listener::Broker, socket)],
             limits,
+            network: MemoryNetwork::default(),
             flush: FlushPool::default(),
             log: Box::new(|_, _| {}),
         };

@@ -14,7 +14,7 @@ use kr_log::{
     Log, LogConfig, OpenLog, Origin, Piece, RealDisk, TailCache,
 };
 use kr_node::{CleaningToken, ConnId, Event, FlushToken, Level, LinkDownReason, LinkId, Listener, Output};
-use kr_server::{Core, Exit, FlushPool, Limits, NodeHandle, NodeServer, ServerConfig};
+use kr_server::{Core, Exit, FlushPool, Limits, MemoryNetwork, NodeHandle, NodeServer, ServerConfig};
 use kr_wire::batch::BatchBuilder;
 use kr_wire::ids::{LeaderEpoch, Offset, TopicId, Uuid};
 use kr_wire::time::{Mono, Now};
@@ -63,6 +63,9 @@ impl Echo {
                 let port = port.parse().expect("port");
                 self.out.push_back(Output::Dial { link: LinkId(1), host: host.to_owned(), port });
             }
+            b'l' => {
+                self.out.push_back(Output::LinkSend { link: LinkId(1), frame: framed(&frame[1..]) });
+            }
             b'f' => {
                 self.waiting = Some(conn);
                 let files = vec![self.file.clone().expect("a file")];
@@ -101,13 +104,14 @@ impl Core for Echo {
 
     fn handle(&mut self, event: Event, now: Now) {
         match event {
+            Event::Accepted { remote, .. } if remote.port() == 0 => self.seen.push("pipe".to_owned()),
             Event::Accepted { .. } => self.seen.push("accepted".to_owned()),
             Event::Closed { .. } => self.seen.push("closed".to_owned()),
             Event::Frame { conn, frame } => self.frame(conn, frame, now),
             Event::LinkUp { link } => self.out.push_back(Output::LinkSend { link, frame: framed(b"hello") }),
             Event::LinkFrame { frame, .. } => {
                 let asker = self.asker.expect("asked");
-                self.send(asker, &frame);
+                self.send(asker, &frame.concat());
             }
             Event::LinkDown { reason, .. } => {
                 let asker = self.asker.expect("asked");
@@ -170,6 +174,10 @@ fn start_on(listener: Listener, limits: Limits, file: Option<Arc<dyn DiskFile>>)
 }
 
 fn start_core(listener: Listener, limits: Limits, core: Echo) -> Running {
+    start_in(MemoryNetwork::default(), listener, limits, core)
+}
+
+fn start_in(network: MemoryNetwork, listener: Listener, limits: Limits, core: Echo) -> Running {
     kr_test_support::machine::raise_file_limit();
     let socket = TcpListener::bind(("127.0.0.1", 0)).expect("bind");
     let address = socket.local_addr().expect("address");
@@ -178,6 +186,7 @@ fn start_core(listener: Listener, limits: Limits, core: Echo) -> Running {
         name: "echo".to_owned(),
         listeners: vec![(listener, socket)],
         limits,
+        network,
         flush: FlushPool::default(),
         log: Box::new(move |_: Level, line: &str| drop(lines.send(line.to_owned()))),
     };
@@ -516,6 +525,7 @@ fn core_that_cannot_be_made_is_reported() {
         name: "none".to_owned(),
         listeners: Vec::new(),
         limits: Limits::default(),
+        network: MemoryNetwork::default(),
         flush: FlushPool::default(),
         log: Box::new(|_: Level, _: &str| {}),
     };
@@ -523,17 +533,85 @@ fn core_that_cannot_be_made_is_reported() {
     assert_eq!(wait(handle.exited()), Exit::NotStarted("no disk".to_owned()));
 }
 
+/// Runs a test with a link through a socket, and with one in memory. It gets the node that has opened the link, the target,
+/// and a client that receives what the first node hears.
+fn with_each_link(limits: &Limits, test: impl Fn(&Running, &Running, &mut TcpStream)) {
+    let network = MemoryNetwork::default();
+    for (network_of_target, accepted) in [(MemoryNetwork::default(), "accepted"), (network.clone(), "pipe")] {
+        let target = start_in(network_of_target, Listener::Broker, limits.clone(), Echo::default());
+        let node = start_in(network.clone(), Listener::Broker, Limits::default(), Echo::default());
+        let mut stream = node.connect();
+
+        // The target echoes the greeting, which comes back as the answer.
+        assert_eq!(ask(&mut stream, format!("d{}", target.address).as_bytes()), b"hello");
+        assert_eq!(target.status().1, [accepted]);
+        test(&node, &target, &mut stream);
+    }
+}
+
+/// Sends numbered frames over the link, each in a turn of its own.
+fn send_over_link(stream: &mut TcpStream, count: u8) {
+    for number in 0..count {
+        send(stream, &[b'l', b'n', number]);
+        assert_eq!(ask(stream, b"sent"), b"sent", "the link must not answer yet");
+    }
+}
+
 #[test]
 fn closed_link_is_reported_immediately() {
-    let target = start();
-    let node = start();
-    let mut stream = node.connect();
-    // The target echoes the greeting, which comes back as the answer.
-    assert_eq!(ask(&mut stream, format!("d{}", target.address).as_bytes()), b"hello");
-    target.handle.kill();
-    assert_eq!(receive(&mut stream).expect("link down"), b"closed");
-    wait(target.handle.exited());
-    assert_eq!(ask(&mut stream, format!("d{}", target.address).as_bytes()), b"refused");
+    with_each_link(&Limits::default(), |_, target, stream| {
+        target.handle.kill();
+        assert_eq!(receive(stream).expect("link down"), b"closed");
+        wait(target.handle.exited());
+        assert_eq!(ask(stream, format!("d{}", target.address).as_bytes()), b"refused");
+    });
+    with_each_link(&Limits::default(), |node, target, _| {
+        node.handle.kill();
+        target.until("the link ends", |(_, seen)| seen.ends_with(&["closed".to_owned()]));
+    });
+}
+
+#[test]
+fn link_delivers_the_last_answer_before_its_end() {
+    with_each_link(&Limits::default(), |_, _, stream| {
+        assert_eq!(ask(stream, b"lc"), b"bye");
+        assert_eq!(receive(stream).expect("link down"), b"closed");
+    });
+}
+
+#[test]
+fn frame_beyond_the_maximum_ends_a_link() {
+    with_each_link(&Limits { frame_max_bytes: 5, ..Limits::default() }, |_, _, stream| {
+        assert_eq!(ask(stream, b"l12345"), b"12345");
+        assert_eq!(ask(stream, b"l123456"), b"closed");
+    });
+}
+
+#[test]
+fn frames_wait_in_order_while_a_link_is_cut_or_slow_or_its_target_is_frozen() {
+    const FRAMES: u8 = 10;
+    let expect_all = |stream: &mut TcpStream| {
+        (0..FRAMES).for_each(|number| assert_eq!(receive(stream).expect("an echo"), [b'n', number]));
+    };
+    with_each_link(&Limits::default(), |node, target, stream| {
+        stream.set_nodelay(true).expect("a socket");
+        node.handle.cut_off([target.address.port()].into());
+        send_over_link(stream, FRAMES);
+        assert_eq!(target.status().0, 1);
+        node.handle.cut_off([].into());
+        expect_all(stream);
+
+        node.handle.slow_down([(target.address.port(), Duration::from_secs(3600))].into());
+        send_over_link(stream, FRAMES);
+        node.handle.slow_down([].into());
+        expect_all(stream);
+
+        let mut freeze = target.handle.freeze();
+        wait(freeze.confirmed());
+        send_over_link(stream, FRAMES);
+        drop(freeze);
+        expect_all(stream);
+    });
 }
 
 /// A file whose sync waits for permission and counts.

@@ -353,7 +353,9 @@ impl Bench {
                 let asked = PeerRequest { from: id, header, body: frame.slice(length..) };
                 match (self.interceptor)(&asked) {
                     Delivery::Arrives => self.due.push_back((to, Event::Frame { conn, frame })),
-                    Delivery::Answered(frame) => self.due.push_back((id, Event::LinkFrame { link, frame })),
+                    Delivery::Answered(frame) => {
+                        self.due.push_back((id, Event::LinkFrame { link, frame: vec![frame] }))
+                    }
                     Delivery::Lost => {}
                 }
                 self.asked.push(asked);
@@ -401,7 +403,7 @@ impl Bench {
     /// Handles a response between nodes.
     fn answered(&mut self, by: i32, conn: ConnId, frame: Bytes) {
         let Some((to, link)) = self.machine(by).conns.get(&conn).copied() else { return };
-        self.due.push_back((to, Event::LinkFrame { link, frame }));
+        self.due.push_back((to, Event::LinkFrame { link, frame: vec![frame] }));
     }
 }
 
