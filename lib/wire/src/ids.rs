@@ -2,6 +2,7 @@
 //!
 //! Special values of the protocol, such as -1 for "none", are represented by `Option`.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
 
@@ -106,8 +107,23 @@ impl LeaderEpoch {
 }
 
 /// Id of a topic. A new topic with the same name gets another id (KIP-516).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct TopicId(pub Uuid);
+
+impl Ord for TopicId {
+    /// Gives the order of the bytes. Brokers search by id all the time, and numbers are compared much faster.
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        u128::from_be_bytes(*self.0.as_bytes()).cmp(&u128::from_be_bytes(*other.0.as_bytes()))
+    }
+}
+
+impl PartialOrd for TopicId {
+    #[inline]
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
 
 impl TopicId {
     /// Special value for "no id", used where a topic is identified by its name.

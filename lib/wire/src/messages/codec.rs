@@ -45,7 +45,13 @@ struct Input<'r, 'a> {
 
 impl Input<'_, '_> {
     /// Reads a value. Only a [`Slot::Nullable`] accepts null.
+    #[inline]
     fn read(&mut self, slot: Slot<'_>) -> Decoded<()> {
+        // Most fields of large messages have this type, and the general function costs more than reading them.
+        if let Slot::I32(value) = slot {
+            *value = self.reader.i32()?;
+            return Ok(());
+        }
         if self.read_unless_null(slot)? { Ok(()) } else { Err(self.null()) }
     }
 

@@ -40,7 +40,11 @@ pub(crate) fn tree(value: View<'_>, version: i16) -> DisplayValue {
 pub(crate) fn errors(value: View<'_>, version: i16, found: &mut dyn FnMut(ErrorCode)) {
     match value {
         View::List(Some(list)) => {
-            (0..list.count()).for_each(|index| errors(list.element(index), version, found))
+            // All elements have the same type, and only structs contain errors.
+            let elements = (0..list.count()).map(|index| list.element(index));
+            for element in elements.take_while(|element| matches!(element, View::Struct(_))) {
+                errors(element, version, found);
+            }
         }
         View::Struct(value) | View::NullableStruct(Some(value)) => value.show(&mut |rows, fields| {
             for (row, field) in rows.iter().zip(fields).filter(|(row, _)| row.is_in(version)) {
