@@ -321,8 +321,9 @@ fn is_ahead_of_log(snapshot: SnapshotId, log: &Log) -> bool {
     snapshot.epoch > last_epoch || (snapshot.epoch == last_epoch && snapshot.end > log.end_offset())
 }
 
-/// Maximum size of recent metadata batches cached for followers.
-const METADATA_TAIL_BYTES: usize = 1 << 20;
+/// Maximum size of recent metadata batches cached for followers, which read them at once. A small batch keeps several
+/// times its size in memory, and this cache does not expire.
+const METADATA_TAIL_BYTES: usize = 16 << 10;
 
 fn raft_config(config: &NodeConfig, settings: &Settings, directory: DirectoryId) -> kr_raft::Config {
     let controllers =

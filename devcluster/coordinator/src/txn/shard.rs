@@ -60,8 +60,8 @@ pub(crate) enum TxnTimer {
 pub(crate) struct Entry {
     /// Replicated state. `None` until the first record is replicated.
     pub(crate) current: Option<Transaction>,
-    /// Change that is not replicated yet.
-    pub(crate) change: Option<Change>,
+    /// Change that is not replicated yet. Boxed, because ids stay for a week after their last change.
+    pub(crate) change: Option<Box<Change>>,
     /// Partitions without a marker, after the outcome is decided.
     pub(crate) unmarked: BTreeSet<TopicPartition>,
     /// Partitions in `unmarked` for which writing the marker failed.
@@ -146,7 +146,7 @@ impl TxnShard {
     pub fn appended(&mut self, id: AppendId, result: Result<(), ErrorCode>, now: Now) {
         let Some(id) = self.appends.remove(&id) else { return };
         let Some(entry) = self.entries.get_mut(&id) else { return };
-        let Some(Change { next, waiting }) = entry.change.take() else { return };
+        let Some(Change { next, waiting }) = entry.change.take().map(|change| *change) else { return };
         match result {
             Ok(()) => {
                 entry.current = next;
@@ -303,7 +303,7 @@ impl TxnShard {
         let append = AppendId(self.next_append);
         self.next_append += 1;
         self.appends.insert(append, id.clone());
-        self.entries.entry(id.clone()).or_default().change = Some(Change { next, waiting });
+        self.entries.entry(id.clone()).or_default().change = Some(Box::new(Change { next, waiting }));
         self.outputs.push_back(TxnOutput::Append { id: append, records: vec![record] });
     }
 
@@ -326,7 +326,10 @@ impl TxnShard {
                 entry.unmarked = current.partitions.clone();
                 self.write_markers(id, now);
             }
-            State::Empty | State::Complete(_) => entry.deadline = None,
+            // This also frees the sets of partitions, which keep memory when their last element is removed.
+            State::Empty | State::Complete(_) => {
+                *entry = Entry { current: entry.current.take(), ..Entry::default() }
+            }
         }
     }
 

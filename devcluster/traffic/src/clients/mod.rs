@@ -69,7 +69,8 @@ const MAX_EARLY_REQUESTS: usize = 8;
 #[derive(Debug, Default)]
 pub struct ClientTable {
     conns: BTreeMap<ConnKey, ClientConn>,
-    clients: BTreeMap<ClientNumber, ClientStats>,
+    /// Boxed, because ascending keys leave the nodes of a map half empty.
+    clients: BTreeMap<ClientNumber, Box<ClientStats>>,
     numbers: BTreeMap<ClientIdentity, ClientNumber>,
     next_number: u64,
     rebalances: Rebalances,
@@ -196,7 +197,7 @@ impl ClientTable {
         self.clients.retain(|_, client| client.connections > 0);
         self.numbers.retain(|_, number| self.clients.contains_key(number));
         for client in self.clients.values_mut() {
-            *client = ClientStats {
+            **client = ClientStats {
                 connections: client.connections,
                 ..ClientStats::new(client.identity.clone(), now)
             };
@@ -265,7 +266,7 @@ impl ClientTable {
         let number = ClientNumber(self.next_number);
         self.next_number += 1;
         self.numbers.insert(identity.clone(), number);
-        self.clients.insert(number, ClientStats::new(identity, now));
+        self.clients.insert(number, Box::new(ClientStats::new(identity, now)));
         number
     }
 
@@ -285,7 +286,7 @@ impl ClientTable {
     fn remove(&mut self, number: ClientNumber) -> Option<ClientStats> {
         let client = self.clients.remove(&number)?;
         self.numbers.remove(&client.identity);
-        Some(client)
+        Some(*client)
     }
 
     fn member_event(&mut self, key: ConnKey, number: ClientNumber, event: MemberEvent, now: Now) {

@@ -175,7 +175,7 @@ struct GroupHistory {
 
 /// Recent membership of all groups.
 #[derive(Debug, Default)]
-pub(super) struct Rebalances(HashMap<String, GroupHistory>);
+pub(super) struct Rebalances(HashMap<String, Box<GroupHistory>>);
 
 impl Rebalances {
     /// Handles an event on a connection. Returns a finding for its client if the event continues a rebalance loop.

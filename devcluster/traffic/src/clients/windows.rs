@@ -87,14 +87,17 @@ impl Amounts {
     }
 }
 
-/// Amounts of the last seconds, each with the number of its second.
+/// Amounts of the last seconds, each with the number of its second. Seconds without traffic take no memory.
 #[derive(Debug, Default)]
-pub(super) struct Rates([(u64, Amounts); RATE_SECONDS as usize]);
+pub(super) struct Rates(Vec<(u64, Amounts)>);
 
 impl Rates {
     pub(super) fn add(&mut self, at: Mono, amounts: Amounts) {
         let second = at.0 / MICROS_PER_SECOND;
-        let slot = &mut self.0[(second % RATE_SECONDS) as usize];
+        let Some(slot) = self.0.iter_mut().find(|slot| slot.0 % RATE_SECONDS == second % RATE_SECONDS) else {
+            self.0.reserve_exact(1);
+            return self.0.push((second, amounts));
+        };
         if slot.0 < second {
             *slot = (second, Amounts::default());
         }
@@ -104,7 +107,7 @@ impl Rates {
     }
 
     pub(super) fn absorb(&mut self, other: &Self) {
-        for (second, amounts) in other.0 {
+        for (second, amounts) in other.0.iter().copied() {
             self.add(Mono(second * MICROS_PER_SECOND), amounts);
         }
     }

@@ -288,6 +288,10 @@ impl ClassicGroup {
             unsynced.0.remove(member_id);
         }
         let member = self.members.remove(member_id);
+        if self.members.is_empty() {
+            // An emptied map keeps room for eleven members, and the group stays until its offsets expire.
+            self.members = BTreeMap::new();
+        }
         if let Some(instance) = member.as_ref().and_then(|m| m.instance_id.as_ref()) {
             self.static_members.remove(instance);
         }

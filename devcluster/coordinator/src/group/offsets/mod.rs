@@ -51,7 +51,8 @@ struct Slot {
     staged: VecDeque<(AppendId, Option<OffsetCommitValue>)>,
 }
 
-type Topics = BTreeMap<Arc<str>, BTreeMap<PartitionId, Slot>>;
+/// Offsets of a group. The slots are boxed, because even the smallest map has room for eleven.
+type Topics = BTreeMap<Arc<str>, BTreeMap<PartitionId, Box<Slot>>>;
 
 /// Offsets of all groups of a shard.
 #[derive(Debug, Default)]
@@ -169,6 +170,7 @@ impl Offsets {
                     slot.committed = value;
                 }
             }
+            slot.staged.shrink_to_fit();
             if replicated {
                 self.supersede(&key);
             }
@@ -237,7 +239,7 @@ impl Offsets {
         let Some(topics) = self.groups.get_mut(&key.group) else { return };
         let Some(partitions) = topics.get_mut(&key.topic) else { return };
         let is_empty = |slot: &Slot| slot.committed.is_none() && slot.staged.is_empty();
-        if partitions.get(&key.partition).is_some_and(is_empty) {
+        if partitions.get(&key.partition).is_some_and(|slot| is_empty(slot)) {
             partitions.remove(&key.partition);
         }
         if partitions.is_empty() {
