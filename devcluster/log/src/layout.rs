@@ -1,5 +1,7 @@
 //! Names of the files and directories in Kafka's data directories.
 
+use std::path::{Path, PathBuf};
+
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId, Uuid};
 
 /// Directory of the metadata log.
@@ -69,7 +71,17 @@ impl DirState {
 
 /// Returns the name of a partition's directory: `<topic>-<partition>`.
 pub fn partition_dir(topic: &str, partition: PartitionId) -> String {
-    format!("{topic}-{partition}")
+    // `format!` would grow the text twice, which shows when thousands of partitions are created.
+    [topic, "-", &partition.0.to_string()].concat()
+}
+
+/// Returns the directory of a partition in a log directory, without spare capacity.
+pub fn partition_path(log_dir: &Path, topic: &str, partition: PartitionId) -> PathBuf {
+    let name = partition_dir(topic, partition);
+    let mut path = PathBuf::with_capacity(log_dir.as_os_str().len() + 1 + name.len());
+    path.push(log_dir);
+    path.push(name);
+    path
 }
 
 /// Returns the directory name for another state: `<topic>-<partition>.<32 hex><suffix>`, limited to 255 bytes.

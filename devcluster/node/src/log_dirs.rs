@@ -35,6 +35,12 @@ impl LogDir {
     fn new(path: &Path, id: Option<DirectoryId>) -> Self {
         Self { path: path.to_owned(), id, is_online: id.is_some(), logs: 0 }
     }
+
+    fn holds(&self, path: &Path) -> bool {
+        // This runs for each new replica, and comparing bytes is much faster than comparing components.
+        let rest = path.as_os_str().as_encoded_bytes().strip_prefix(self.path.as_os_str().as_encoded_bytes());
+        rest.is_some_and(|rest| rest.starts_with(b"/")) || path.starts_with(&self.path)
+    }
 }
 
 impl LogDirs {
@@ -67,6 +73,11 @@ impl LogDirs {
         self.iter().filter(|dir| dir.is_online == online).filter_map(|dir| dir.id).collect()
     }
 
+    /// Returns true if a directory has this id.
+    pub(crate) fn contains(&self, id: DirectoryId) -> bool {
+        self.iter().any(|dir| dir.id == Some(id))
+    }
+
     /// Returns true if there is only one directory.
     pub(crate) fn is_single(&self) -> bool {
         self.dirs.len() == 1
@@ -74,12 +85,7 @@ impl LogDirs {
 
     /// Returns the log directory that contains a path.
     pub(crate) fn holding(&self, path: &Path) -> Option<&LogDir> {
-        // This runs for each new replica, and comparing bytes is much faster than comparing components.
-        let is_joined_to = |dir: &Path| {
-            let rest = path.as_os_str().as_encoded_bytes().strip_prefix(dir.as_os_str().as_encoded_bytes());
-            rest.is_some_and(|rest| rest.starts_with(b"/"))
-        };
-        self.iter().find(|dir| is_joined_to(&dir.path) || path.starts_with(&dir.path))
+        self.iter().find(|dir| dir.holds(path))
     }
 
     /// Returns the id of the directory that contains a log.
@@ -116,14 +122,14 @@ impl LogDirs {
     }
 
     pub(crate) fn count(&mut self, path: &Path) {
-        if let Some(dir) = self.dirs.iter_mut().find(|dir| path.starts_with(&dir.path)) {
+        if let Some(dir) = self.dirs.iter_mut().find(|dir| dir.holds(path)) {
             dir.logs += 1;
         }
     }
 
     /// Marks a directory as failed and returns it, or `None` if the node cannot run without it.
     pub(crate) fn fail(&mut self, path: &Path) -> Option<&LogDir> {
-        let dir = self.dirs.iter_mut().skip(1).find(|dir| path.starts_with(&dir.path))?;
+        let dir = self.dirs.iter_mut().skip(1).find(|dir| dir.holds(path))?;
         dir.is_online = false;
         Some(dir)
     }

@@ -2,9 +2,9 @@
 
 use kr_wire::ids::{PartitionId, TopicId};
 
-/// Topic id and index of a partition.
+/// Topic and index of a partition. Fetch sessions identify the topic as their client does, and all others by id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct PartitionKey {
-    pub(crate) topic: TopicId,
+pub(crate) struct PartitionKey<T = TopicId> {
+    pub(crate) topic: T,
     pub(crate) partition: PartitionId,
 }

@@ -55,8 +55,8 @@ pub(super) fn subjects(
                 reader.topic(topic.topic.clone(), &mut topic.partitions.iter().map(|p| p.index.0));
             }
             if let Some(broker) = broker {
-                for (topic, partition) in broker.replicas.fetch_sessions.implied_partitions(request) {
-                    reader.topic(topic, &mut [partition.0].into_iter());
+                for key in broker.replicas.fetch_sessions.implied_partitions(request) {
+                    reader.topic(key.topic, &mut [key.partition.0].into_iter());
                 }
             }
         }

@@ -193,12 +193,13 @@ impl BrokerDriver<'_> {
         self.broker.replicas.controller_moved();
     }
 
-    /// Drops the requests and share sessions of a closed connection.
+    /// Drops the requests and sessions of a closed connection.
     pub(crate) fn connection_closed(&mut self, closed: &ClosedConn) {
         for token in &closed.unanswered {
             self.broker.replicas.fetches.remove(*token);
             self.broker.shares.requests.remove(*token);
         }
+        self.broker.replicas.fetch_sessions.connection_closed(closed.conn);
         self.broker.early.retain(|(conn, _)| *conn != closed.conn);
         for member in self.broker.shares.sessions.of_connection(closed.conn) {
             self.share_driver().end_share_session(&member);

@@ -226,6 +226,7 @@ impl Conns {
         let client_id = client_id.unwrap_or_default();
         Context {
             token,
+            conn: self.conn_of(token),
             api_key,
             version: api_version,
             correlation_id,

@@ -18,7 +18,7 @@ use kr_wire::topic_ref::TopicRef;
 
 use self::endpoint::LocalEndpoint;
 use crate::access::principal::Principal;
-use crate::event::Listener;
+use crate::event::{ConnId, Listener};
 use crate::fault_rules::effects::ItemErrors;
 use crate::fault_rules::errors::Timing;
 
@@ -31,6 +31,8 @@ pub(crate) struct Token(pub(crate) u64);
 pub(crate) struct Context {
     /// Id of the request until it is answered.
     pub(crate) token: Token,
+    /// Connection that received exactly this request, if any.
+    pub(crate) conn: Option<ConnId>,
     pub(crate) api_key: i16,
     pub(crate) version: i16,
     pub(crate) correlation_id: i32,

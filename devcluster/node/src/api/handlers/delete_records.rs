@@ -81,8 +81,12 @@ fn delete_records(
     if topic_name::is_internal(topic) {
         return Err(ErrorCode::INVALID_TOPIC_EXCEPTION);
     }
-    let (key, partition) =
-        replicas.answering_partition(image, topic, asked.partition_index, -1, AllowedReplicas::Leader)?;
+    let (key, partition) = replicas.answering_partition(
+        image.topic_by_name(topic),
+        asked.partition_index,
+        -1,
+        AllowedReplicas::Leader,
+    )?;
     if !partition.log.config().cleanup.delete {
         return Err(ErrorCode::POLICY_VIOLATION);
     }

@@ -31,8 +31,7 @@ pub(crate) fn handle(
         let partitions = topic.partition_indexes.iter().map(|index| {
             let answer = PartitionResponse::default().with_partition_index(*index).with_error_message(None);
             match replicas.answering_partition(
-                view.image,
-                &topic.name,
+                view.image.topic_by_name(&topic.name),
                 *index,
                 NO_EPOCH,
                 AllowedReplicas::Any,

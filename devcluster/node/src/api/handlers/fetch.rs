@@ -42,6 +42,8 @@ pub(crate) fn handle(
         }
     };
 
+    replicas.fetch_sessions.set_connection(plan.session_id, ctx.conn);
+
     let max_wait = std::time::Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let quota = view.quotas.of(ctx, QuotaKind::Fetch);
     let bytes_within_quota = view.quotas.max_fetch_bytes(quota.as_ref(), now.mono);

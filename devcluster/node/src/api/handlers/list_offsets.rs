@@ -9,10 +9,10 @@
 use std::collections::BTreeSet;
 
 use kr_log::{FoundTimestamp, LogError};
-use kr_metadata::image::Image;
+use kr_metadata::image::Topic;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset};
-use kr_wire::message::{ResponseKind, StrBytes};
+use kr_wire::message::ResponseKind;
 use kr_wire::messages::list_offsets_request::ListOffsetsPartition;
 use kr_wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use kr_wire::messages::{ListOffsetsRequest, ListOffsetsResponse};
@@ -77,13 +77,14 @@ pub(crate) fn handle(
     };
 
     let topics = request.topics.iter().map(|topic| {
+        let known = view.image.topic_by_name(&topic.name);
         let partitions = topic.partitions.iter().map(|partition| {
             let answer =
                 ListOffsetsPartitionResponse::default().with_partition_index(partition.partition_index);
             let found = if duplicates.contains(&(topic.name.as_str(), partition.partition_index)) {
                 Err(ErrorCode::INVALID_REQUEST)
             } else {
-                list_offset(view.image, replicas, &topic.name, partition, &requester)
+                list_offset(replicas, known, partition, &requester)
             };
             match found {
                 Ok(found) => {
@@ -106,10 +107,12 @@ pub(crate) fn handle(
 }
 
 fn named_twice(request: &ListOffsetsRequest) -> BTreeSet<(&str, i32)> {
-    let mut seen = BTreeSet::new();
     let all =
         request.topics.iter().flat_map(|t| t.partitions.iter().map(|p| (t.name.as_str(), p.partition_index)));
-    all.filter(|name| !seen.insert(*name)).collect()
+    // Most requests are in order already, so this is faster than a set of all partitions.
+    let mut all: Vec<(&str, i32)> = all.collect();
+    all.sort_unstable();
+    all.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]).collect()
 }
 
 /// Client that sent the request.
@@ -163,9 +166,8 @@ impl Requester {
 /// Looks up the offset that a request asks for in one partition: by timestamp, or at a special position such as the
 /// earliest or the latest.
 fn list_offset(
-    image: &Image,
     replicas: &Replicas,
-    topic: &StrBytes,
+    topic: Option<&Topic>,
     asked: &ListOffsetsPartition,
     requester: &Requester,
 ) -> Result<Found, ErrorCode> {
@@ -175,13 +177,8 @@ fn list_offset(
     } else {
         AllowedReplicas::Leader
     };
-    let (_, partition) = replicas.answering_partition(
-        image,
-        topic,
-        asked.partition_index,
-        asked.current_leader_epoch,
-        allowed,
-    )?;
+    let (_, partition) =
+        replicas.answering_partition(topic, asked.partition_index, asked.current_leader_epoch, allowed)?;
 
     let visible_end = requester.bound(partition);
     match wanted {
@@ -254,7 +251,7 @@ mod tests {
             let partitions =
                 partitions.iter().map(|p| ListOffsetsPartition::default().with_partition_index(*p));
             ListOffsetsTopic::default()
-                .with_name(TopicName(StrBytes::from_static_str(name)))
+                .with_name(TopicName(name.into()))
                 .with_partitions(partitions.collect())
         };
         let request = ListOffsetsRequest::default().with_topics(vec![

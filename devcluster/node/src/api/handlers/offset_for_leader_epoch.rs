@@ -29,8 +29,7 @@ pub(crate) fn handle(
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|asked| {
             let found = replicas.answering_partition(
-                view.image,
-                &topic.topic,
+                view.image.topic_by_name(&topic.topic),
                 asked.partition,
                 asked.current_leader_epoch,
                 AllowedReplicas::Any,

@@ -79,8 +79,8 @@ impl ReplicaDriver<'_> {
     }
 
     fn open_replica(&mut self, key: PartitionKey, topic: &Arc<str>) -> bool {
-        let Some((mut log, high_watermark)) = self.open_log(key, topic) else { return false };
         let settings = self.partition_settings(topic);
+        let Some((mut log, high_watermark)) = self.open_log(key, topic, &settings.log) else { return false };
         log.set_config(settings.log);
         let mut partition = Partition::new(
             self.env.config.node_id,
@@ -101,14 +101,13 @@ impl ReplicaDriver<'_> {
 
     /// Opens the log of a partition with the data from the checkpoints, and returns it with its high watermark. If that
     /// fails, its log directory goes offline, or the node stops.
-    fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<(Log, Offset)> {
-        let config = LogConfig::clone(&self.partition_settings(topic).log);
+    fn open_log(&mut self, key: PartitionKey, topic: &str, config: &LogConfig) -> Option<(Log, Offset)> {
         let LogLocation { dir, saved } = self.locate_log(key, topic)?;
         let is_new = saved.is_none();
         let saved = saved.unwrap_or_default();
         let high_watermark = saved.high_watermark.unwrap_or(Offset::ZERO);
 
-        let open = self.open_at(key, dir, config, saved.recovery_point.unwrap_or(Offset::ZERO));
+        let open = self.open_at(key, dir, config.clone(), saved.recovery_point.unwrap_or(Offset::ZERO));
         let open =
             OpenLog { clean: self.replicas.were_clean(), log_start: saved.log_start, high_watermark, ..open };
         #[cfg(feature = "mutants")]

@@ -20,6 +20,7 @@ use kr_wire::time::{Mono, Now};
 use kr_wire::topic_ref::TopicRef;
 
 use super::partition::Partition;
+use super::partition_map::PartitionMap;
 use super::sessions::FetchPosition;
 use super::{DIRECTORY_RETRY, ReplicaDriver};
 use crate::config::Settings;
@@ -37,9 +38,9 @@ pub(crate) struct Fetchers {
 /// Fetcher for one leader.
 #[derive(Debug, Default)]
 struct Fetcher {
-    partitions: BTreeMap<PartitionKey, State>,
+    partitions: PartitionMap<State>,
     /// Partitions in the fetch session of the leader.
-    in_session: BTreeMap<PartitionKey, FetchPosition>,
+    in_session: PartitionMap<FetchPosition>,
     /// Partitions whose entry in the session may be missing or outdated.
     changed: BTreeSet<PartitionKey>,
     /// Partitions that are paused after an error, by the end of the pause.
@@ -191,7 +192,7 @@ impl Fetcher {
 
     /// Forgets the session, so that the next request contains all partitions.
     fn forget_session(&mut self) {
-        self.changed.extend(std::mem::take(&mut self.in_session).into_keys());
+        self.changed.extend(std::mem::take(&mut self.in_session).keys());
         self.session_id = 0;
         self.session_epoch = 0;
     }
@@ -203,11 +204,7 @@ const MAX_CHANGES: usize = 500;
 
 /// Builds the next request of the fetch session, which contains only changes, and updates the local copy of the
 /// session.
-fn changes(
-    fetcher: &mut Fetcher,
-    partitions: &BTreeMap<PartitionKey, Box<Partition>>,
-    max_bytes: i32,
-) -> FetchRequest {
+fn changes(fetcher: &mut Fetcher, partitions: &PartitionMap<Box<Partition>>, max_bytes: i32) -> FetchRequest {
     let mut topics: Vec<FetchTopic> = Vec::new();
     let mut forgotten: Vec<ForgottenTopic> = Vec::new();
     // Without a session, each request must contain all partitions.
@@ -462,7 +459,7 @@ impl ReplicaDriver<'_> {
         // Without a session, the next request must repeat all partitions. `copy` still needed their entries in
         // `in_session`, so these are removed only now.
         if is_sessionless && let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) {
-            fetcher.changed.extend(std::mem::take(&mut fetcher.in_session).into_keys());
+            fetcher.changed.extend(std::mem::take(&mut fetcher.in_session).keys());
         }
     }
 

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::partition::Partition;
+use super::partition_map::PartitionMap;
 use crate::partition_key::PartitionKey;
 
 /// Partitions by property.
@@ -14,7 +15,7 @@ pub(super) struct PartitionIndex {
     /// Partitions that have or had records. Only these need flushes, retention, cleaning and checkpoints.
     pub(super) written: BTreeSet<PartitionKey>,
     /// Partitions that this broker leads.
-    pub(super) led: BTreeSet<PartitionKey>,
+    pub(super) led: PartitionMap<()>,
     /// Led partitions with a replica that is not in the ISR.
     pub(super) under_replicated: BTreeSet<PartitionKey>,
     /// Led partitions with an in-sync follower that may lack records. Only these can lose an ISR member.
@@ -30,7 +31,10 @@ impl PartitionIndex {
         };
         let led = partition.filter(|partition| partition.is_leader());
         set(&mut self.written, partition.is_some_and(|partition| partition.log.end_offset().0 > 0));
-        set(&mut self.led, led.is_some());
+        match led {
+            Some(_) => self.led.insert(key, ()),
+            None => self.led.remove(&key),
+        };
         set(&mut self.under_replicated, led.is_some_and(Partition::is_under_replicated));
         set(&mut self.lagging, led.is_some_and(|partition| !partition.is_in_step()));
     }

@@ -1,10 +1,9 @@
 //! Lookup of the partition in a request, and checks that this broker may answer for it.
 
-use kr_metadata::image::Image;
+use kr_metadata::image::{Image, Topic};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::FetchPartition;
 use kr_wire::ids::{LeaderEpoch, PartitionId};
-use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
 use super::Replicas;
@@ -35,7 +34,10 @@ impl Replicas {
                 (image.topic_by_name(name.as_str()), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
             }
         };
-        let known = known.ok_or(unknown)?;
+        self.hosted_key(known.ok_or(unknown)?, partition)
+    }
+
+    fn hosted_key(&self, known: &Topic, partition: PartitionId) -> Result<PartitionKey, ErrorCode> {
         let key = PartitionKey { topic: known.id, partition };
         if self.get(key).is_some() {
             return Ok(key);
@@ -55,13 +57,12 @@ impl Replicas {
     /// knows, or negative if unknown.
     pub(crate) fn answering_partition(
         &self,
-        image: &Image,
-        topic: &StrBytes,
+        topic: Option<&Topic>,
         index: i32,
         epoch: i32,
         who: AllowedReplicas,
     ) -> Result<(PartitionKey, &Partition), ErrorCode> {
-        let key = self.find_partition(image, &TopicRef::Name(topic.clone()), index.into())?;
+        let key = self.hosted_key(topic.ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?, index.into())?;
         let partition = self.get(key).ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
         check_epoch(LeaderEpoch::from_wire(epoch), partition.assignment.leader_epoch)?;
         if who == AllowedReplicas::Leader && !partition.is_leader() {

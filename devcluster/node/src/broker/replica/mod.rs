@@ -23,6 +23,7 @@ use self::index::PartitionIndex;
 use self::log_config::LastSettings;
 use self::log_starts::UnsavedStarts;
 use self::partition::Partition;
+use self::partition_map::PartitionMap;
 use self::placements::Placements;
 use self::sessions::FetchSessions;
 use self::throttles::ReplicationThrottle;
@@ -56,6 +57,7 @@ mod moves;
 pub(crate) mod nearest;
 mod own_appends;
 pub(crate) mod partition;
+mod partition_map;
 mod placements;
 pub(crate) mod produce;
 mod removal;
@@ -75,8 +77,8 @@ pub(crate) const DIRECTORY_RETRY: Duration = Duration::from_millis(5);
 
 /// Partitions of a broker.
 pub(crate) struct Replicas {
-    /// Boxed, because a search is several times as fast in a small tree.
-    partitions: BTreeMap<PartitionKey, Box<Partition>>,
+    /// Boxed, because a search is several times as fast in a small table.
+    partitions: PartitionMap<Box<Partition>>,
     pub(crate) appends: AppendWaits,
     pub(crate) produces: BTreeMap<crate::request::Token, waits::ProduceWait>,
     pub(crate) deletions: DeleteRecordsWaits,
@@ -131,7 +133,7 @@ impl Replicas {
     pub(crate) fn new(mut found: Found, settings: &Settings, seed: u64, now: Now) -> Self {
         Self {
             cleaner: Cleaner::new(now),
-            partitions: BTreeMap::new(),
+            partitions: PartitionMap::default(),
             appends: AppendWaits::default(),
             produces: BTreeMap::new(),
             deletions: DeleteRecordsWaits::default(),
@@ -209,7 +211,7 @@ impl Replicas {
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Partition> {
-        self.partitions.values().map(Box::as_ref)
+        self.partitions.iter().map(|(_, partition)| &**partition)
     }
 
     /// Returns the partitions that have or had records.
@@ -297,7 +299,7 @@ impl Replicas {
         let checkpoints: Vec<_> = dirs.iter().flat_map(|dir| self.final_checkpoints(dir)).collect();
 
         // One sync for each directory is much faster than one for each log.
-        for (_, partition) in std::mem::take(&mut self.partitions) {
+        for partition in std::mem::take(&mut self.partitions).into_values() {
             partition.log.close_unsynced()?;
         }
         for dir in dirs {

@@ -17,11 +17,19 @@ use kr_wire::topic_ref::TopicRef;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
+use super::partition_map::PartitionMap;
+use crate::event::ConnId;
+use crate::partition_key::PartitionKey;
+
 /// Idle time after which a session may be replaced by another one (Kafka: 120 s).
 const EVICTION_IDLE: Duration = Duration::from_secs(120);
 
+/// Maximum number of consumers' sessions that are kept after their connections have closed. A consumer can continue its
+/// session on a new connection, but most have ended. If its session is gone, it opens another.
+const DISCONNECTED_CONSUMERS: usize = 32;
+
 /// Partition as identified in the request.
-pub(crate) type Asked = (TopicRef, PartitionId);
+pub(crate) type Asked = PartitionKey<TopicRef>;
 
 /// Content of a fetch request, including the partitions stored in its session.
 #[derive(Clone, Debug, PartialEq)]
@@ -61,7 +69,9 @@ pub(crate) struct FetchSessions {
 struct Session {
     /// Expected epoch of the next request.
     next_epoch: i32,
-    partitions: BTreeMap<Asked, Cached>,
+    /// Connection of the latest request, unless it has closed.
+    conn: Option<ConnId>,
+    partitions: PartitionMap<Cached, TopicRef>,
     by_id: bool,
     /// Owner, if it is a follower that identifies topics by id. Its session is evicted last.
     follower: Option<NodeId>,
@@ -139,6 +149,30 @@ impl FetchSessions {
         self.of_followers.remove(&id);
     }
 
+    /// Records the connection on which a session was used.
+    pub(crate) fn set_connection(&mut self, id: i32, conn: Option<ConnId>) {
+        if let Some(session) = self.sessions.get_mut(&id) {
+            session.conn = conn;
+        }
+    }
+
+    /// Handles a closed connection. Of the sessions without one, only the latest are kept.
+    pub(crate) fn connection_closed(&mut self, conn: ConnId) {
+        let mut disconnected: BTreeMap<Option<NodeId>, BTreeSet<(Mono, i32)>> = BTreeMap::new();
+        for (id, session) in &mut self.sessions {
+            session.conn.take_if(|used| *used == conn);
+            if session.conn.is_none() {
+                disconnected.entry(session.follower).or_default().insert((session.last_used, *id));
+            }
+        }
+
+        for (follower, sessions) in disconnected {
+            // The last session of a follower has the time until which it was in sync with idle partitions.
+            let kept = if follower.is_some() { 1 } else { DISCONNECTED_CONSUMERS };
+            sessions.into_iter().rev().skip(kept).for_each(|(_, id)| self.remove(id));
+        }
+    }
+
     /// Determines the complete content of a request. `by_id` is true if its version identifies topics by id.
     ///
     /// # Errors
@@ -175,12 +209,15 @@ impl FetchSessions {
 
         let mut implied = match session.follower {
             Some(_) => session.due.clone(),
-            None => session.partitions.keys().cloned().collect(),
+            None => session.partitions.keys().collect(),
         };
 
-        let named = asked(request).into_iter().map(|(topic, partition)| (topic, partition.index));
-        let forgotten =
-            request.forgotten.iter().flat_map(|t| t.partitions.iter().map(|p| (t.topic.clone(), *p)));
+        let named =
+            asked(request).into_iter().map(|(topic, partition)| Asked { topic, partition: partition.index });
+        let forgotten = request
+            .forgotten
+            .iter()
+            .flat_map(|t| t.partitions.iter().map(|p| Asked { topic: t.topic.clone(), partition: *p }));
         for key in named.chain(forgotten) {
             implied.remove(&key);
         }
@@ -210,7 +247,8 @@ impl FetchSessions {
         };
         let mut session = Session {
             next_epoch: 1,
-            partitions: BTreeMap::new(),
+            conn: None,
+            partitions: PartitionMap::default(),
             by_id,
             follower,
             due: BTreeSet::new(),
@@ -219,7 +257,7 @@ impl FetchSessions {
             rotation: None,
         };
         for (topic, partition) in partitions {
-            session.ask((topic.clone(), partition.index), *partition);
+            session.ask(topic.clone(), *partition);
         }
 
         if follower.is_some() {
@@ -275,13 +313,13 @@ impl FetchSessions {
         session.last_used = now;
         for topic in &request.forgotten {
             for index in &topic.partitions {
-                let key = (topic.topic.clone(), *index);
+                let key = Asked { topic: topic.topic.clone(), partition: *index };
                 session.partitions.remove(&key);
                 session.due.remove(&key);
             }
         }
         for (topic, partition) in asked(request) {
-            session.ask((topic, partition.index), partition);
+            session.ask(topic, partition);
         }
 
         let may_wait = !session.partitions.is_empty();
@@ -295,7 +333,7 @@ impl FetchSessions {
     /// Handles a change of a partition on this broker. Returns the followers whose next fetches did not include it yet.
     pub(crate) fn partition_changed(&mut self, topic: &TopicRef, partition: PartitionId) -> Vec<Due> {
         let mut due = Vec::new();
-        let key = (topic.clone(), partition);
+        let key = Asked { topic: topic.clone(), partition };
         for id in &self.of_followers {
             let Some(session) = self.sessions.get_mut(id) else { continue };
             if let Some(cached) = session.partitions.get(&key)
@@ -316,7 +354,7 @@ impl FetchSessions {
     /// Records that a partition has no news for a follower until it changes.
     pub(crate) fn settled(&mut self, id: i32, topic: &TopicRef, partition: PartitionId) {
         if let Some(session) = self.sessions.get_mut(&id) {
-            session.due.remove(&(topic.clone(), partition));
+            session.due.remove(&Asked { topic: topic.clone(), partition });
         }
     }
 
@@ -330,7 +368,7 @@ impl FetchSessions {
         answer: &FetchPartitionResponse<P>,
     ) -> bool {
         let Some(session) = self.sessions.get_mut(&id) else { return true };
-        let key = (topic.clone(), answer.index);
+        let key = Asked { topic: topic.clone(), partition: answer.index };
         let has_records = answer.records.as_ref().is_some_and(|r| r.size() > 0);
         let Some(cached) = session.partitions.get_mut(&key) else { return true };
         let offsets = [answer.high_watermark, answer.last_stable_offset, answer.log_start_offset];
@@ -355,19 +393,19 @@ impl FetchSessions {
 
 impl Session {
     /// Stores the request for a partition.
-    fn ask(&mut self, key: Asked, request: FetchPartition) {
+    fn ask(&mut self, topic: TopicRef, request: FetchPartition) {
+        let key = Asked { topic, partition: request.index };
         if self.follower.is_some() {
             self.due.insert(key.clone());
         }
         let request = FetchPosition::of(request);
-        let cached = self.partitions.entry(key).or_insert(Cached {
-            request,
-            offsets: [-1; 3],
-            failed: false,
-            turn: self.next_turn,
-        });
+        if let Some(cached) = self.partitions.get_mut(&key) {
+            cached.request = request;
+        } else {
+            self.partitions
+                .insert(key, Cached { request, offsets: [-1; 3], failed: false, turn: self.next_turn });
+        }
         self.next_turn = self.next_turn.wrapping_add(1);
-        cached.request = request;
     }
 
     /// Returns the partitions to read, starting after the one that was served last, so that each of them gets its turn.
@@ -377,12 +415,14 @@ impl Session {
             all.sort_by_key(|(_, cached)| cached.turn.wrapping_sub(self.next_turn));
             return all
                 .into_iter()
-                .map(|(key, cached)| (key.0.clone(), cached.request.to_request(key.1)))
+                .map(|(key, cached)| (key.topic, cached.request.to_request(key.partition)))
                 .collect();
         }
-        let due = |key: &Asked| Some((key.0.clone(), self.partitions.get(key)?.request.to_request(key.1)));
+        let due = |key: &Asked| {
+            Some((key.topic.clone(), self.partitions.get(key)?.request.to_request(key.partition)))
+        };
         let mut partitions: Vec<(TopicRef, FetchPartition)> = self.due.iter().filter_map(due).collect();
-        if let Some((topic, index)) = &self.rotation {
+        if let Some(Asked { topic, partition: index }) = &self.rotation {
             let served = partitions.partition_point(|(t, partition)| (t, &partition.index) <= (topic, index));
             partitions.rotate_left(served);
         }
@@ -521,6 +561,30 @@ mod tests {
         assert_eq!(s.partition_changed(&topic, PartitionId(3)), [], "nobody fetches it");
         let next = s.plan(&fetch(id, 3, vec![partition(2, 9)]), true, Mono(8)).expect("goes on");
         assert_eq!(indexes(&next), [1, 2]);
+    }
+
+    #[test]
+    fn only_the_latest_sessions_outlive_their_connections() {
+        let mut s = sessions(1000);
+        let mut open = |number: u64, follower: Option<i32>, is_closed: bool| {
+            let replica = follower.map(|id| FetchReplica { id: NodeId(id), epoch: None });
+            let request = FetchRequest { replica, ..request(0, 0, vec![partition(0, 0)]) };
+            let id = s.plan(&request, true, Mono(number)).expect("opens").session_id;
+            s.set_connection(id, Some(ConnId(number)));
+            if is_closed {
+                s.connection_closed(ConnId(number));
+            }
+            id
+        };
+
+        let mut expected =
+            BTreeSet::from([open(0, None, false), open(1, Some(2), false), open(2, Some(3), true)]);
+        open(3, Some(2), true);
+        expected.insert(open(4, Some(2), true));
+        let consumers: Vec<i32> = (5..100).map(|number| open(number, None, true)).collect();
+        expected.extend(consumers.iter().rev().take(DISCONNECTED_CONSUMERS));
+
+        assert_eq!(s.sessions.into_keys().collect::<BTreeSet<_>>(), expected);
     }
 
     #[test]

@@ -32,8 +32,9 @@ impl ReplicaDriver<'_> {
                 LogLocation { saved: Some(self.replicas.checkpoints.entries(&log.dir, &name)), dir: log.dir }
             }
             None => {
-                let log_dir = self.env.log_dirs.choose(topic, key.partition, self.assigned_directory(key))?;
-                LogLocation { dir: log_dir.join(layout::partition_dir(topic, key.partition)), saved: None }
+                let assigned = self.assigned_directory(key);
+                let log_dir = self.env.log_dirs.choose(topic, key.partition, assigned)?;
+                LogLocation { dir: layout::partition_path(&log_dir, topic, key.partition), saved: None }
             }
         };
 
@@ -116,8 +117,12 @@ impl ReplicaDriver<'_> {
     /// Returns true if the controller expects a replica in a directory that the broker no longer has. The replica is
     /// offline until the broker reports its new one.
     fn is_assigned_to_replaced_disk(&self, key: PartitionKey) -> bool {
-        self.assigned_directory(key).is_some_and(|known| known == DirectoryId::LOST || !known.is_reserved())
-            && self.unknown_placement(key).is_some()
+        let node_id = self.env.config.node_id;
+        let known = self.replicas.get(key).and_then(|partition| partition.assignment.directory(node_id));
+        let is_gone = |known: DirectoryId| {
+            known == DirectoryId::LOST || !known.is_reserved() && !self.env.log_dirs.contains(known)
+        };
+        known.is_some_and(is_gone) && self.unknown_placement(key).is_some()
     }
 
     /// Returns the directory of a replica if the controller knows a different one.
