@@ -15,6 +15,7 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line program prints its results")]
 
 mod busy_disk;
+mod churn;
 mod commands;
 mod compaction;
 mod decoding;
@@ -88,6 +89,9 @@ async fn measure(
     if let Some(client) = &options.peer {
         if options.wants(Part::Peer) {
             note(peer::measure(system, client, options).await?);
+        }
+        if options.wants(Part::Churn) && matches!(system, System::Kr { .. }) {
+            note(churn::measure(system, client, options).await?);
         }
         if options.wants(Part::BusyDisk) && matches!(system, System::Kr { .. }) {
             note(busy_disk::measure(system, client, options).await?);

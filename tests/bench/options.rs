@@ -9,7 +9,7 @@ usage: kr-bench [--only PART,...] [--quick] [--gate] [--rounds N] [--profile fas
                 [--no-kr] [--apache SCRIPT --apache-version VERSION] [--kcat PATH] [--kafka-topics COMMAND]
                 [--baseline PATH] [--runs N] [--python PATH] [--peer GO_PROGRAM]
 parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands, decoding,
-footprint, snapshot, peer and busy, which only run when they are named";
+footprint, snapshot, peer, busy and churn, which only run when they are named";
 
 /// A part of the benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,11 +42,13 @@ pub enum Part {
     Peer,
     /// Failovers and writes with franz-go while another process keeps the disk busy.
     BusyDisk,
+    /// Growth of the heap while franz-go uses and deletes topics and groups.
+    Churn,
 }
 
 impl Part {
     /// All parts by name.
-    const ALL: [(&'static str, Self); 14] = [
+    const ALL: [(&'static str, Self); 15] = [
         ("start", Self::Start),
         ("memory", Self::Memory),
         ("latency", Self::Latency),
@@ -61,6 +63,7 @@ impl Part {
         ("snapshot", Self::Snapshot),
         ("peer", Self::Peer),
         ("busy", Self::BusyDisk),
+        ("churn", Self::Churn),
     ];
 }
 
@@ -178,8 +181,10 @@ impl Options {
             (None, None) => {}
             _ => return Err("--apache and --apache-version go together".to_owned()),
         }
-        if options.peer.is_some() != (options.wants(Part::Peer) || options.wants(Part::BusyDisk)) {
-            return Err("--peer goes together with the parts peer and busy".to_owned());
+        let needs_peer =
+            [Part::Peer, Part::BusyDisk, Part::Churn].into_iter().any(|part| options.wants(part));
+        if options.peer.is_some() != needs_peer {
+            return Err("--peer goes together with the parts peer, busy and churn".to_owned());
         }
         if options.wants(Part::Peer) {
             options.systems.extend(options.peer.clone().map(|program| System::Kfake { program }));

@@ -97,6 +97,11 @@ pub async fn silence_of_failover(running: &Running, client: &Path) -> Result<Dur
     client.time().await
 }
 
+/// Runs rounds that each use a new client id, topic, transactional id and group.
+pub async fn churn(running: &Running, client: &Path, rounds: usize) -> Result<Duration, String> {
+    GoClient::start(client, &["churn", &running.bootstrap, &rounds.to_string()])?.time().await
+}
+
 /// Running Go program. Dropping it kills the program.
 struct GoClient {
     _child: Child,

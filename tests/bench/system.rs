@@ -103,6 +103,15 @@ impl Running {
 
     /// Resident memory of its processes together, in megabytes.
     pub fn memory(&self) -> Result<f64, String> {
+        self.resident("VmRSS:")
+    }
+
+    /// Like [`Running::memory`], without the pages of files.
+    pub fn heap(&self) -> Result<f64, String> {
+        self.resident("RssAnon:")
+    }
+
+    fn resident(&self, field: &str) -> Result<f64, String> {
         let pids = match &self.system {
             System::Kr { .. } | System::Kfake { .. } => {
                 vec![self.child.id().ok_or("it has ended")?.to_string()]
@@ -115,7 +124,7 @@ impl Running {
                 (1..=NODES).map(pid).collect::<Result<_, _>>().map_err(|error| error.to_string())?
             }
         };
-        pids.iter().map(|pid| resident(pid)).sum()
+        pids.iter().map(|pid| resident(pid, field)).sum()
     }
 
     /// Stops the cluster and removes its data.
@@ -166,10 +175,10 @@ fn environment(command: &mut Command, home: &TempDir) {
     command.env("AK_STATE", home.path().join("ak"));
 }
 
-/// Resident memory of a process, in megabytes.
-fn resident(pid: &str) -> Result<f64, String> {
+/// Resident memory in a field of the status of a process, in megabytes.
+fn resident(pid: &str, field: &str) -> Result<f64, String> {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).map_err(|error| error.to_string())?;
-    kilobytes(&status, "VmRSS:")
+    kilobytes(&status, field)
         .map(|kilobytes| kilobytes * 1024.0 / 1e6)
         .ok_or(format!("process {pid} has no memory"))
 }

@@ -6,6 +6,7 @@
 //	bench latency BOOTSTRAP      prints the median time of one write, in nanoseconds
 //	bench rate BOOTSTRAP BYTES   prints the time to write 400 MB in records of that size after a warm-up, in nanoseconds
 //	bench create BOOTSTRAP       prints the time to create 10,000 partitions, in nanoseconds
+//	bench churn BOOTSTRAP COUNT  uses and deletes that many topics and groups, and prints the time, in nanoseconds
 //	bench silence BOOTSTRAP      prints the leader of a partition, writes to it for two seconds, and prints the longest
 //	                             time without an acknowledgement, in nanoseconds
 //
@@ -37,7 +38,7 @@ const (
 
 func main() {
 	if len(os.Args) < 3 {
-		log.Fatal("usage: bench serve|sink|first|latency|rate|create|silence ADDRESS [BYTES]")
+		log.Fatal("usage: bench serve|sink|first|latency|rate|create|churn|silence ADDRESS [NUMBER]")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
@@ -57,6 +58,8 @@ func main() {
 		fmt.Println(rate(ctx, connect(address), must(strconv.Atoi(os.Args[len(os.Args)-1]))).Nanoseconds())
 	case "create":
 		fmt.Println(createMany(ctx, connect(address)).Nanoseconds())
+	case "churn":
+		fmt.Println(churn(ctx, address, must(strconv.Atoi(os.Args[len(os.Args)-1]))).Nanoseconds())
 	case "silence":
 		fmt.Println(silence(ctx, connect(address)).Nanoseconds())
 	default:
@@ -71,14 +74,14 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func connect(bootstrap string) *kgo.Client {
-	return must(kgo.NewClient(
+func connect(bootstrap string, options ...kgo.Opt) *kgo.Client {
+	return must(kgo.NewClient(append(options,
 		kgo.SeedBrokers(strings.Split(bootstrap, ",")...),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.ProducerLinger(0),
 		kgo.MetadataMinAge(10*time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return retry }),
-	))
+	)...))
 }
 
 // create retries until the cluster has three brokers.
