@@ -5,6 +5,7 @@
 //! (KIP-516). Kafka's own client does the same (`Metadata#updateLatestMetadata`).
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use kr_kafka::topic_name::REMOTE_LOG_METADATA;
 use kr_maps::CollectMap;
@@ -118,7 +119,7 @@ pub struct ClusterView {
     /// Broker that provided the metadata.
     pub(crate) told_by: Option<Address>,
     brokers: BTreeMap<NodeId, Broker>,
-    topics: BTreeMap<String, Topic>,
+    topics: BTreeMap<String, Arc<Topic>>,
 }
 
 impl ClusterView {
@@ -150,14 +151,14 @@ impl ClusterView {
                 Some(old) => newer(&old, fresh),
                 None => fresh,
             };
-            self.topics.insert(merged.name.clone(), merged);
+            self.topics.insert(merged.name.clone(), Arc::new(merged));
         }
         failed
     }
 
     /// Adds the leader of a partition from an error response (KIP-951), unless it is older than the cached one.
     pub fn learn_leader(&mut self, topic: &str, partition: PartitionId, leader: NodeId, epoch: LeaderEpoch) {
-        let topic = self.topics.get_mut(topic);
+        let topic = self.topics.get_mut(topic).map(Arc::make_mut);
         let Some(known) = topic.and_then(|t| t.partitions.iter_mut().find(|p| p.id == partition)) else {
             return;
         };
@@ -184,12 +185,17 @@ impl ClusterView {
 
     /// Returns all topics, ascending by name.
     pub fn topics(&self) -> impl Iterator<Item = &Topic> {
-        self.topics.values()
+        self.topics.values().map(Arc::as_ref)
+    }
+
+    /// Returns all topics, ascending by name, without copying them. Later updates do not change the result.
+    pub(crate) fn shared_topics(&self) -> Vec<Arc<Topic>> {
+        self.topics.values().cloned().collect()
     }
 
     /// Finds a topic.
     pub fn topic(&self, name: &str) -> Option<&Topic> {
-        self.topics.get(name)
+        self.topics.get(name).map(Arc::as_ref)
     }
 
     /// Returns the leader of a partition and its epoch, if there is one.

@@ -124,12 +124,22 @@ pub(crate) fn topics_of<'a, P, T>(
     partitions: impl IntoIterator<Item = (&'a TopicPartition, P)>,
     topic: impl Fn(TopicName, Vec<P>) -> T,
 ) -> Vec<T> {
-    let mut topics: BTreeMap<&str, Vec<P>> = BTreeMap::new();
+    let mut topics: Vec<(&str, Vec<P>)> = Vec::new();
     for (topic_partition, partition) in partitions {
-        match topics.last_entry().filter(|last| **last.key() == *topic_partition.topic) {
-            Some(last) => last.into_mut().push(partition),
-            None => topics.entry(&topic_partition.topic).or_default().push(partition),
+        let name = &*topic_partition.topic;
+        if topics.last().is_none_or(|(last, _)| *last != name) {
+            topics.push((name, Vec::new()));
         }
+        topics.last_mut().expect("the topic was just added").1.push(partition);
+    }
+
+    // Most callers pass sorted partitions, which need no map.
+    if !topics.is_sorted_by(|(a, _), (b, _)| a < b) {
+        let mut by_name: BTreeMap<&str, Vec<P>> = BTreeMap::new();
+        for (name, mut partitions) in topics {
+            by_name.entry(name).or_default().append(&mut partitions);
+        }
+        topics = by_name.into_iter().collect();
     }
     topics.into_iter().map(|(name, partitions)| topic(TopicName(wire_text(name)), partitions)).collect()
 }
@@ -173,5 +183,19 @@ fn fail_if_temporary(what: &str, codes: impl Iterator<Item = i16>) -> Result<(),
     match codes.map(ErrorCode).find(moment) {
         Some(code) => Err(Error::broker(what, code, None)),
         None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unsorted_partitions_are_grouped_by_topic() {
+        let partitions = [("b", 2), ("b", 0), ("a", 0), ("b", 1)]
+            .map(|(topic, id)| TopicPartition::new(topic, PartitionId(id)));
+        let entries = partitions.iter().map(|partition| (partition, partition.partition.0));
+        let topics = topics_of(entries, |name, ids| format!("{} {ids:?}", name.as_str()));
+        assert_eq!(topics, ["a [0]", "b [2, 0, 1]"]);
     }
 }

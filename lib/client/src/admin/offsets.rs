@@ -12,8 +12,10 @@ use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::ListOffsetsResponse;
 use kr_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
 
+use super::leaders::SortedResults;
 use super::{by_partition, topics_of};
 use crate::calls::Call;
+use crate::cluster_view::Topic;
 use crate::error::Error;
 use crate::metadata_request::Topics;
 use crate::pool::ConnectionUse;
@@ -109,7 +111,7 @@ impl Client {
         partitions: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
-        self.find_offsets(partitions, isolation, RetryLimit::Deadline).await
+        self.find_offsets(partitions.to_vec(), isolation, RetryLimit::Deadline).await.into_iter().collect()
     }
 
     /// Like [`Client::offsets`], but a partition without a leader fails immediately. For examining an unhealthy
@@ -119,7 +121,24 @@ impl Client {
         partitions: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
-        self.find_offsets(partitions, isolation, RetryLimit::None).await
+        self.find_offsets(partitions.to_vec(), isolation, RetryLimit::None).await.into_iter().collect()
+    }
+
+    /// Like [`Client::offsets_now`] for one position, including uncommitted records. Returns only the offsets that were
+    /// found, and records the failures with [`Client::note_failures`].
+    pub fn known_offsets(
+        &self,
+        partitions: &[TopicPartition],
+        position: OffsetSpec,
+    ) -> BoxFuture<'_, BTreeMap<TopicPartition, Offset>> {
+        let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), position)).collect();
+        Box::pin(async move {
+            let found = self.find_offsets(wanted, IsolationLevel::ReadUncommitted, RetryLimit::None).await;
+            self.note_failures("start and end offsets", found.iter().map(|(_, result)| result));
+            let known =
+                found.into_iter().filter_map(|(partition, result)| Some((partition, result.ok()?.offset?)));
+            known.collect::<BTreeMap<_, _>>()
+        })
     }
 
     /// Looks up positions in the logs of one broker, without retries. The broker need not be the leader. The end offset
@@ -149,16 +168,22 @@ impl Client {
         self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await.into_iter().collect()
     }
 
-    fn find_offsets<'a>(
-        &'a self,
-        partitions: &'a [(TopicPartition, OffsetSpec)],
+    fn find_offsets(
+        &self,
+        mut partitions: Vec<(TopicPartition, OffsetSpec)>,
         isolation: IsolationLevel,
         limit: RetryLimit,
-    ) -> BoxFuture<'a, FoundOffsets> {
+    ) -> BoxFuture<'_, SortedResults<FoundOffset>> {
+        if !partitions.is_sorted_by(|(a, _), (b, _)| a < b) {
+            // The map sorts the partitions, and keeps the last position of a repeated one.
+            partitions = Vec::from_iter(BTreeMap::from_iter(partitions));
+        }
+
         Box::pin(async move {
-            let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
             let tries = RetryLoop::new(self, "look up offsets");
-            self.learn_topics(partitions.keys()).await;
+            let unknown = self.topics_without_leader(partitions.iter().map(|(partition, _)| partition));
+            self.learn_leaders(&unknown).await;
+
             let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
             let ask = |partitions, wait| self.ask_leaders(partitions, isolation, wait);
             self.ask_until_done(tries, partitions, error_subject, is_retriable, ask).await
@@ -168,26 +193,43 @@ impl Client {
     /// Requests the metadata of the partitions without a known leader, which may have been elected since the last request.
     /// `partitions` must be in ascending order.
     pub(super) async fn learn_topics(&self, partitions: impl Iterator<Item = &TopicPartition>) {
-        let mut unknown: Vec<&str> = {
-            let view = self.view();
-            let leaderless = partitions.filter(|it| view.leader(&it.topic, it.partition).is_none());
-            leaderless.map(|partition| &*partition.topic).collect()
-        };
-        unknown.dedup();
+        let unknown = self.topics_without_leader(partitions);
+        self.learn_leaders(&unknown).await;
+    }
 
-        if !unknown.is_empty() {
+    /// Returns the topics of the partitions without a known leader. `partitions` must be in ascending order.
+    fn topics_without_leader<'a>(
+        &self,
+        partitions: impl Iterator<Item = &'a TopicPartition>,
+    ) -> Vec<&'a str> {
+        let view = self.view();
+        let mut names: Vec<&str> = Vec::new();
+        let mut topic: Option<&Topic> = None;
+        for partition in partitions {
+            let name = &*partition.topic;
+            topic = topic.filter(|topic| topic.name == name).or_else(|| view.topic(name));
+            if topic.and_then(|topic| topic.partition(partition.partition)?.leader).is_none() {
+                names.push(name);
+            }
+        }
+        names.dedup();
+        names
+    }
+
+    async fn learn_leaders(&self, topics: &[&str]) {
+        if !topics.is_empty() {
             // Errors appear later, when the leaders are asked.
-            let _ = self.refresh(Topics::Named(&unknown), self.options().request_timeout).await;
+            let _ = self.refresh(Topics::Named(topics), self.options().request_timeout).await;
         }
     }
 
     /// Sends one request to each leader. The result contains every partition.
     pub(crate) async fn ask_leaders(
         &self,
-        partitions: BTreeMap<TopicPartition, OffsetSpec>,
+        partitions: Vec<(TopicPartition, OffsetSpec)>,
         isolation: IsolationLevel,
         wait: Duration,
-    ) -> FoundOffsets {
+    ) -> SortedResults<FoundOffset> {
         let no_leader = |topic_partition: &TopicPartition| {
             let view = self.view();
             let partition = view

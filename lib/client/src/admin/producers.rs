@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use kafka_protocol::messages::DescribeProducersRequest;
 use kafka_protocol::messages::describe_producers_request::TopicRequest;
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::messages::describe_producers_response::ProducerState;
@@ -50,7 +51,11 @@ impl Client {
             Some(broker) if !partitions.is_empty() => {
                 self.clone().producers_on(broker, topic_partitions.collect()).await
             }
-            _ => self.ask_each_leader(topic_partitions, no_leader, Self::producers_on).await,
+            _ => self
+                .ask_each_leader(topic_partitions, no_leader, Self::producers_on)
+                .await
+                .into_iter()
+                .collect_map(),
         };
         self.note_denials("producers", results.values());
         results

@@ -65,7 +65,11 @@ impl Reassignments {
 
     /// Returns the highest number of target replicas among the partitions of a topic.
     pub fn replication_factor(&self, topic: &Topic) -> usize {
-        topic.partitions.iter().map(|partition| self.target(&topic.name, partition).len()).max().unwrap_or(0)
+        let counts = topic.partitions.iter().map(|partition| match self.of(&topic.name, partition.id) {
+            Some(moving) => moving.target().len(),
+            None => partition.replicas.len(),
+        });
+        counts.max().unwrap_or(0)
     }
 }
 

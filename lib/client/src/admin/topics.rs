@@ -1,6 +1,7 @@
 //! Topics: list, describe, create, delete.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use kafka_protocol::messages::create_partitions_request::{
@@ -164,12 +165,37 @@ impl Client {
         Ok(tokio::try_join!(biased; self.visible_topics(), rights)?.0)
     }
 
+    /// Like [`Client::list_topics`], but shares the topics with the cached metadata instead of copying them.
+    pub async fn list_shared_topics(&self) -> Result<Vec<Arc<Topic>>, Error> {
+        let topics =
+            async { self.refresh_with_retries(Topics::All).await.map(|_| self.view().shared_topics()) };
+        let rights = async { Ok(self.hidden(Listing::Topics).await) };
+        Ok(tokio::try_join!(biased; topics, rights)?.0)
+    }
+
     /// Like [`Client::list_topics`], for callers that draw no conclusion from a missing topic.
     pub async fn visible_topics(&self) -> Result<Vec<Topic>, Error> {
+        self.refresh_with_retries(Topics::All).await?;
+        Ok(self.view().topics().cloned().collect())
+    }
+
+    /// Returns the visible topics with these names, and the names that this user may not describe. Unlike
+    /// [`Client::describe_topics`], it does not wait for unknown topics.
+    pub async fn visible_topics_among(
+        &self,
+        names: &[&str],
+    ) -> Result<(Vec<Topic>, BTreeSet<String>), Error> {
+        let failed = self.refresh_with_retries(Topics::Named(names)).await?;
+        let denied = failed.into_iter().filter(|(_, code)| *code == ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+        let visible = names.iter().filter_map(|name| self.view().topic(name).cloned()).collect();
+        Ok((visible, denied.map(|(name, _)| name).collect()))
+    }
+
+    async fn refresh_with_retries(&self, topics: Topics<'_>) -> Result<Vec<(String, ErrorCode)>, Error> {
         let mut tries = RetryLoop::new(self, "list topics");
         loop {
-            match self.refresh(Topics::All, tries.wait()).await {
-                Ok(_) => return Ok(self.view().topics().cloned().collect()),
+            match self.refresh(topics, tries.wait()).await {
+                Ok(failed) => return Ok(failed),
                 Err(error) => tries.again(error, Route::Any).await?,
             }
         }

@@ -45,7 +45,8 @@ impl Client {
             Error::broker(deletion(partition), ErrorCode::LEADER_NOT_AVAILABLE, None)
         };
         let ask = |targets, _| self.ask_each_leader(targets, no_leader, Self::trim_on_leader);
-        self.ask_until_done(tries, targets.clone(), deletion, is_retriable, ask).await
+        let targets = Vec::from_iter(targets.clone());
+        self.ask_until_done(tries, targets, deletion, is_retriable, ask).await.into_iter().collect_map()
     }
 
     /// Trims partitions of one leader. Returns the new log start offset or an error for every partition.

@@ -270,7 +270,8 @@ impl Client {
             RetryLimit::Deadline => self.offsets(&partitions, isolation).await,
             RetryLimit::None => {
                 let wait = self.options().request_timeout.min(self.options().timeout);
-                self.ask_leaders(partitions.into_iter().collect_map(), isolation, wait).await
+                let distinct = Vec::from_iter(partitions.into_iter().collect_map());
+                self.ask_leaders(distinct, isolation, wait).await.into_iter().collect()
             }
         }
     }

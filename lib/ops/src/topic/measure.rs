@@ -7,13 +7,12 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use kr_client::Client;
-use kr_client::admin::{ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPartition};
+use kr_client::admin::{ConfigTarget, LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_collect::config_values;
 use kr_health::MinIsr;
 use kr_kafka::configs::MIN_ISR;
 use kr_maps::CollectMap;
-use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset};
 
 use super::partition_set::PartitionSet;
@@ -44,14 +43,7 @@ pub fn selected_partitions<'a>(
 
 /// Returns the offsets of a position in partitions. Those without a leader are skipped immediately.
 pub async fn offsets(client: &Client, partitions: &[TopicPartition], at: OffsetSpec) -> Offsets {
-    let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), at)).collect();
-    let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
-    client.note_failures("start and end offsets", found.values());
-
-    let known = |(partition, found): (TopicPartition, Result<FoundOffset, kr_client::Error>)| {
-        Some((partition, found.ok()?.offset?))
-    };
-    found.into_iter().filter_map(known).collect_map()
+    client.known_offsets(partitions, at).await
 }
 
 /// Start and end offsets of partitions.
