@@ -1,6 +1,7 @@
 //! Tests of complete commands with a clean environment and fake brokers: output and exit code.
 
 mod acls;
+mod apply_reads;
 mod can_stop;
 mod changes;
 mod config;

@@ -17,6 +17,7 @@ use crate::manifest::plan::ClusterState;
 use crate::manifest::{Manifest, Object, Section, Topic, User};
 use crate::report::{Failure, successes};
 use crate::topic::lookup::is_unknown;
+use crate::topic_query::TopicQuery;
 
 /// Result of reading a cluster.
 #[derive(Debug, Default)]
@@ -27,20 +28,34 @@ pub struct ClusterRead {
     pub failures: Vec<(Section, Failure)>,
     /// Sections that the cluster does not have, such as ACLs without an authorizer, with the cause.
     pub unsupported: Vec<(Section, Failure)>,
+    /// Requested names that this user may not describe; `None` if the topics were not requested by name.
+    pub denied_topics: Option<BTreeSet<String>>,
 }
 
 impl ClusterRead {
     /// Reads these sections, without internal topics. `needs_configs` selects the topics whose configs are read.
-    pub async fn of(client: &Client, sections: &[Section], needs_configs: impl Fn(&str) -> bool) -> Self {
+    pub(crate) async fn of(
+        client: &Client,
+        sections: &[Section],
+        query: &TopicQuery,
+        needs_configs: impl Fn(&str) -> bool,
+    ) -> Self {
         let wants = |section| sections.contains(&section);
         let mut config_failures = Vec::new();
+        let mut denied_topics = None;
+        let read_topics = async {
+            let (listed, denied) = query.read(client).await?;
+            denied_topics = denied;
+            topics(client, listed, needs_configs, &mut config_failures).await
+        };
         let (topics, acls, quotas, users) = tokio::join!(
-            only_if(wants(Section::Topics), topics(client, needs_configs, &mut config_failures)),
+            only_if(wants(Section::Topics), read_topics),
             only_if(wants(Section::Acls), acls(client)),
             only_if(wants(Section::Quotas), client.list_quotas()),
             only_if(wants(Section::Users), users(client)),
         );
-        let mut read = Self::default();
+
+        let mut read = Self { denied_topics, ..Self::default() };
         read.content.topics = read.known(Section::Topics, topics);
         read.content.acls = read.known(Section::Acls, acls);
         read.content.quotas = read.known(Section::Quotas, quotas);
@@ -73,14 +88,29 @@ pub async fn read_to_compare(
     wanted: &Manifest,
     prunes: bool,
 ) -> (ClusterState, Vec<Failure>) {
+    read_with_query(client, wanted, &TopicQuery::for_planning(wanted), prunes).await
+}
+
+/// Like [`read_to_compare`], but reads no topics besides the declared ones. That is not enough to plan changes.
+pub(crate) async fn read_declared(client: &Client, wanted: &Manifest) -> (ClusterState, Vec<Failure>) {
+    let prunes = false;
+    read_with_query(client, wanted, &TopicQuery::for_declared(wanted), prunes).await
+}
+
+async fn read_with_query(
+    client: &Client,
+    wanted: &Manifest,
+    query: &TopicQuery,
+    prunes: bool,
+) -> (ClusterState, Vec<Failure>) {
     let sections: Vec<Section> = Section::ALL.into_iter().filter(|section| wanted.has(*section)).collect();
     let needs_configs = |name: &str| match wanted.topics.as_ref().and_then(|topics| topics.get(name)) {
         Some(topic) => topic.configs.is_some(),
         // An undo needs the configs to create a pruned topic again.
         None => prunes && wanted.scope.may_prune(&Object::Topic(name.to_owned())),
     };
-    let ClusterRead { content, failures, unsupported } =
-        ClusterRead::of(client, &sections, needs_configs).await;
+    let ClusterRead { content, failures, unsupported, denied_topics } =
+        ClusterRead::of(client, &sections, query, needs_configs).await;
 
     let is_declared = |section: &Section| match section {
         Section::Topics => true,
@@ -95,13 +125,18 @@ pub async fn read_to_compare(
     failures.extend(outdated(client));
 
     let mut state = ClusterState { content, hidden_topics: BTreeSet::new() };
-    failures.extend(find_hidden_topics(client, wanted, &mut state).await);
+    failures.extend(find_hidden_topics(client, wanted, denied_topics, &mut state).await);
     (state, failures)
 }
 
 /// Adds the declared topics that this user may not describe to the state, and returns a failure for each. If they cannot be
 /// determined, all topics become unknown.
-async fn find_hidden_topics(client: &Client, wanted: &Manifest, state: &mut ClusterState) -> Vec<Failure> {
+async fn find_hidden_topics(
+    client: &Client,
+    wanted: &Manifest,
+    denied_topics: Option<BTreeSet<String>>,
+    state: &mut ClusterState,
+) -> Vec<Failure> {
     let (Some(declared), Some(listed)) = (&wanted.topics, &state.content.topics) else { return Vec::new() };
     // The result is not needed: the client itself notes the gap if the list may lack topics of the scope.
     client.hidden_within(Listing::Topics, &wanted.scope.topic_names()).await;
@@ -109,7 +144,13 @@ async fn find_hidden_topics(client: &Client, wanted: &Manifest, state: &mut Clus
     // A declared topic that is not listed may exist, but be hidden from this user.
     let unlisted: Vec<&str> =
         declared.keys().filter(|name| !listed.contains_key(*name)).map(String::as_str).collect();
-    match client.hidden_topics(&unlisted).await {
+    let hidden: Result<BTreeSet<String>, Error> = match denied_topics {
+        Some(denied) => {
+            Ok(unlisted.into_iter().filter(|name| denied.contains(*name)).map(str::to_owned).collect())
+        }
+        None => client.hidden_topics(&unlisted).await,
+    };
+    match hidden {
         Ok(hidden) => {
             let code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
             let denied = |name: &String| {
@@ -128,10 +169,10 @@ async fn find_hidden_topics(client: &Client, wanted: &Manifest, state: &mut Clus
 
 async fn topics(
     client: &Client,
+    mut listed: Vec<cluster_view::Topic>,
     needs_configs: impl Fn(&str) -> bool,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<String, Topic>, Error> {
-    let mut listed = client.visible_topics().await?;
     listed.retain(|topic| !topic.is_internal);
     let listed = client.with_target_replicas(listed).await;
     let topic = |topic: &cluster_view::Topic| {

@@ -14,6 +14,7 @@ use crate::manifest::config_value::is_throttle;
 use crate::manifest::{Manifest, Object, Scope, Section};
 use crate::report::Failure;
 use crate::topic::internal::{STREAMS, application_of, has_evidence_of_application};
+use crate::topic_query::TopicQuery;
 
 /// Content of a cluster for a file.
 #[derive(Debug)]
@@ -36,8 +37,8 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
     let lookalikes = lookalikes(client, &scope).await;
     let is_exported = |object: &Object| scope.may_prune(object) || lookalikes.contains(object);
     let needs_configs = |name: &str| is_exported(&Object::Topic(name.to_owned()));
-    let ClusterRead { mut content, mut failures, unsupported } =
-        ClusterRead::of(client, &sections, needs_configs).await;
+    let ClusterRead { mut content, mut failures, unsupported, .. } =
+        ClusterRead::of(client, &sections, &TopicQuery::All, needs_configs).await;
 
     let is_left_out = |topic: &Object| scope.excepts(topic) && !lookalikes.contains(topic);
     let excepted_topics: Vec<String> =

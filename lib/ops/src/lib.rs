@@ -39,4 +39,5 @@ pub mod send;
 mod target;
 pub mod topic;
 pub mod topic_creation;
+mod topic_query;
 pub mod undo;

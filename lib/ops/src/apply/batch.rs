@@ -40,8 +40,7 @@ pub async fn batches(client: &Client, changes: &[Change]) -> Result<Vec<Batch>, 
     let configs = key_changes(client, changes).await?;
     let moved_by_plan: BTreeSet<Object> =
         changes.iter().filter(|change| change.stage() == Stage::Replicas).map(Change::object).collect();
-    let adds_partitions = changes.iter().any(|change| change.stage() == Stage::Partitions);
-    let already_moving = if adds_partitions { moving_topics(client).await? } else { BTreeSet::new() };
+    let already_moving = moving_topics(client, changes).await?;
 
     let config_of = |change: &Change| match change {
         Change::SetConfig { topic, key, .. } => configs.get(&(topic.clone(), key.clone())),
@@ -96,9 +95,18 @@ impl SendPosition {
     }
 }
 
-/// Returns the topics with a reassignment in progress.
-async fn moving_topics(client: &Client) -> Result<BTreeSet<Arc<str>>, OpsError> {
-    let topics = client.visible_topics().await?;
+/// Returns topics with a reassignment in progress. The result is complete only for those that get new partitions.
+async fn moving_topics(client: &Client, changes: &[Change]) -> Result<BTreeSet<Arc<str>>, OpsError> {
+    let growing = changes.iter().filter_map(|change| match change {
+        Change::SetPartitions { topic, .. } => Some(topic.as_str()),
+        _ => None,
+    });
+    let growing: Vec<&str> = growing.collect();
+    if growing.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let (topics, _) = client.visible_topics_among(&growing).await?;
     let under_way = client.reassignments_of(&topics).await.under_way;
     Ok(under_way.into_keys().map(|name| name.topic).collect())
 }

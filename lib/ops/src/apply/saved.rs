@@ -11,7 +11,7 @@ use kr_kafka::quota::QuotaValues;
 use kr_maps::CollectMap;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster_state::read_to_compare;
+use crate::cluster_state::read_declared;
 use crate::error::{Kind, OpsError};
 use crate::manifest::plan::Change;
 use crate::manifest::{Manifest, Object, Topic, User};
@@ -111,7 +111,7 @@ impl SavedPlan {
             return Err(refused(why).hint("select the cluster for which it was made"));
         }
 
-        let (cluster, failures) = read_to_compare(client, &touched(&self.changes), false).await;
+        let (cluster, failures) = read_declared(client, &touched(&self.changes)).await;
         if !failures.is_empty() {
             return Ok((Vec::new(), failures));
         }
