@@ -63,7 +63,8 @@ pub(super) async fn send_step(
 
             requests::send(client, change, options, sent, observer).await?;
             let made = changes.iter().filter(|change| sent.is_made(&Target::Configs(change.target.clone())));
-            if let Err(error) = throttle::forget_restored(&mut store, made) {
+            let is_undo = reviewed.intent().undoes.is_some();
+            if let Err(error) = throttle::forget_restored(&mut store, made, is_undo) {
                 observer.warn(with_causes(&error));
             }
             Ok(())

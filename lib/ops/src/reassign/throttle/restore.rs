@@ -9,7 +9,7 @@ use kr_text::causes::with_causes;
 use super::limits::ThrottleKey;
 use super::needs::Needs;
 use super::requests::{self, NewValues};
-use super::saved::SavedValue;
+use super::saved::{ClearedThrottle, SavedValue};
 use super::store::ThrottleStore;
 use crate::config::edit::Edits;
 use crate::config::key_change::KeyChange;
@@ -161,10 +161,9 @@ async fn try_restore(
     let failed: BTreeMap<_, _> = requests::write(client, &restoration.values).await;
     restoration.unneeded.retain(|(target, _), _| !failed.contains_key(target));
 
-    let restored =
-        requests::targets(restoration.values.keys().filter(|(target, _)| !failed.contains_key(target)));
-    if !restored.is_empty() {
-        observer.note(format!("ended the throttle of {}", names(&restored)));
+    restoration.values.retain(|(target, _), _| !failed.contains_key(target));
+    for note in outcome_notes(store, &restoration.values) {
+        observer.note(note);
     }
     restoration.explain(observer);
     let foreign = restoration
@@ -183,6 +182,27 @@ async fn try_restore(
     Ok(restoration.failures.into_iter().chain(failed.into_values()).collect())
 }
 
+/// Describes the written values: a resource either has an earlier throttle again, or its throttle has ended.
+fn outcome_notes(store: &ThrottleStore, written: &NewValues) -> Vec<String> {
+    let mut restored = BTreeSet::new();
+    for (key, value) in written {
+        let is_throttled = value.as_ref().is_some_and(|value| !value.is_empty());
+        if is_throttled && *value == store.values[key].original {
+            restored.insert(key.0.clone());
+        }
+    }
+    let ended = &requests::targets(written.keys()) - &restored;
+
+    let mut notes = Vec::new();
+    if !ended.is_empty() {
+        notes.push(format!("ended the throttle of {}", names(&ended)));
+    }
+    if !restored.is_empty() {
+        notes.push(format!("restored the earlier throttle of {}", names(&restored)));
+    }
+    notes
+}
+
 /// Fails if a move has started that needs one of these configs. The caller holds the lock of the store.
 pub(crate) async fn check_still_unneeded(client: &Client, changes: &[KeyChange]) -> Result<(), OpsError> {
     let keys: Vec<ThrottleKey> =
@@ -198,11 +218,24 @@ pub(crate) async fn check_still_unneeded(client: &Client, changes: &[KeyChange])
 pub(crate) fn forget_restored<'a>(
     store: &mut ThrottleStore,
     changes: impl Iterator<Item = &'a KeyChange>,
+    is_undo: bool,
 ) -> Result<(), OpsError> {
     let mut values = NewValues::new();
     for change in changes {
         let key = (change.target.clone(), change.key.clone());
-        let Some(saved) = store.values.get(&key) else { continue };
+        let Some(saved) = store.values.get_mut(&key) else { continue };
+
+        let set_again = saved.cleared.take_if(|cleared| cleared.value == change.own_after);
+        if is_undo && let Some(cleared) = set_again {
+            // The throttle is stale again, and does not replace the standing one.
+            saved.written.extend(cleared.written);
+            continue;
+        }
+        if change.own_after == saved.original && change.own_before != saved.original {
+            saved.cleared =
+                Some(ClearedThrottle { value: change.own_before.clone(), written: saved.written.clone() });
+        }
+
         // Any other value adjusts the throttle of a move, which must still be restored.
         if !saved.is_changed() || change.own_after.is_none() || change.own_after == saved.original {
             values.insert(key, change.own_after.clone());
@@ -231,5 +264,63 @@ fn names(targets: &BTreeSet<ConfigTarget>) -> String {
     match targets.len().saturating_sub(NAMED_MAX) {
         0 => named,
         more => format!("{named} and {more} more"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_client::admin::ConfigEdit;
+    use kr_kafka::throttle_keys::RATES;
+    use kr_wire::ids::NodeId;
+
+    use super::*;
+
+    fn rate_of(broker: i32) -> ThrottleKey {
+        (ConfigTarget::Broker(NodeId(broker)), RATES[0].to_owned())
+    }
+
+    /// Returns the store of a move with the rate 7. Before it, broker 1 had the rate 70, and broker 2 had none.
+    fn store_of_move() -> ThrottleStore {
+        let mut store = ThrottleStore::default();
+        store.values.entry(rate_of(1)).or_default().record(Some("70"), "7", false);
+        store.values.entry(rate_of(2)).or_default().record(None, "7", false);
+        store
+    }
+
+    /// Changes the rate of broker 1 after the move. Each step has the new rate, and true for an undo.
+    fn saved_after(steps: &[(&str, bool)]) -> SavedValue {
+        let mut store = store_of_move();
+        let mut before = "7";
+        for &(after, is_undo) in steps {
+            let mut change = KeyChange::of(&rate_of(1).0, &ConfigEdit::set(RATES[0], after), &[]);
+            change.own_before = Some(before.to_owned());
+            forget_restored(&mut store, std::iter::once(&change), is_undo).unwrap();
+            before = after;
+        }
+        store.values[&rate_of(1)].clone()
+    }
+
+    #[test]
+    fn undo_of_a_clear_keeps_the_standing_rate() {
+        let saved = saved_after(&[("70", false), ("7", true)]);
+
+        assert_eq!(saved.standing(), Some("70"));
+        assert_eq!(saved.without_own(Some("7")).as_deref(), Some("70"));
+    }
+
+    #[test]
+    fn rate_set_by_hand_after_a_clear_stands_until_it_is_undone() {
+        assert_eq!(saved_after(&[("70", false), ("7", false)]).standing(), Some("7"));
+        assert_eq!(saved_after(&[("70", false), ("7", false), ("70", true)]).standing(), Some("70"));
+    }
+
+    #[test]
+    fn notes_tell_a_restored_throttle_from_an_ended_one() {
+        let written = NewValues::from([(rate_of(1), Some("70".to_owned())), (rate_of(2), None)]);
+
+        assert_eq!(
+            outcome_notes(&store_of_move(), &written),
+            ["ended the throttle of broker 2", "restored the earlier throttle of broker 1"]
+        );
     }
 }

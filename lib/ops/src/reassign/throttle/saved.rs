@@ -16,6 +16,18 @@ pub(super) struct SavedValue {
     pub written: BTreeSet<String>,
     /// True if the original value belonged to a move that another tool or machine had started.
     pub is_temporary: bool,
+    /// Last throttle that a command has replaced with the original value. An undo can set it again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleared: Option<ClearedThrottle>,
+}
+
+/// Throttle config before it was cleared.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ClearedThrottle {
+    /// Value of the config.
+    pub value: Option<String>,
+    /// Content of [`SavedValue::written`] at that time.
+    pub written: BTreeSet<String>,
 }
 
 impl SavedValue {
