@@ -1,11 +1,9 @@
 //! `--verify` and `--cancel`, which both end by clearing the throttles.
 
-use std::collections::BTreeMap;
-
-use kr_client::ErrorCode;
 use kr_client::admin::ConfigTarget;
 use kr_ops::change::Change;
 use kr_ops::reassign::throttle::Leftovers;
+use kr_ops::topic::lookup::existing_topics;
 use kr_text::list::comma_separated;
 
 use super::{
@@ -26,14 +24,7 @@ pub(super) async fn verify(call: &mut Call) -> Result<(), ScriptError> {
     let client = call.context.client_to_change().await?;
     let names = topics_of(&wanted);
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
-    let mut topics = BTreeMap::new();
-    for (name, topic) in client.describe_topics(&names).await? {
-        let is_missing =
-            topic.as_ref().is_err_and(|error| error.code() == Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION));
-        if !is_missing {
-            topics.insert(name, topic?);
-        }
-    }
+    let topics = existing_topics(&client, &names).await?;
 
     let mut lines = vec!["Status of partition reassignment:".to_owned()];
     for (name, planned) in &wanted {

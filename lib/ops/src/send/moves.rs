@@ -24,6 +24,7 @@ use crate::reassign::progress::{self, MoveProgress};
 use crate::reassign::throttle::Throttler;
 use crate::reassign::throttle_alarm::ThrottleAlarm;
 use crate::report::{Failure, Report, failures};
+use crate::topic::lookup::existing_topics;
 
 /// Maximum time until every broker shows the result of a reassignment.
 const SHOWN_WITHIN: Duration = Duration::from_secs(5);
@@ -299,15 +300,7 @@ impl PlanExecution<'_> {
         names.dedup();
         let deadline = Instant::now() + self.client.options().lengthened(SHOWN_WITHIN);
         loop {
-            let mut topics = BTreeMap::new();
-            for (name, described) in self.client.describe_topics(&names).await? {
-                if !described
-                    .as_ref()
-                    .is_err_and(|error| error.code() == Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION))
-                {
-                    topics.insert(name, described?);
-                }
-            }
+            let topics = existing_topics(self.client, &names).await?;
             let replicas = |change: &&Move| {
                 let topic = topics.get(&*change.partition.topic)?;
                 Some(topic.partition(change.partition.partition)?.replicas.clone())
