@@ -7,6 +7,7 @@
 mod failed_file;
 mod json_values;
 mod origins;
+mod read_buffer;
 mod splitter;
 mod unread;
 

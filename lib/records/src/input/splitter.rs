@@ -9,6 +9,7 @@ use bytes::{Bytes, BytesMut};
 use kr_client::NewRecord;
 
 use super::json_values::{JsonPart, JsonValues};
+use super::read_buffer::ReadBuffer;
 use super::{
     BadInput, Cut, Input, InputEvent, InputRules, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding,
     READ_BYTES, find,
@@ -66,7 +67,7 @@ pub(super) struct Splitter<'a> {
     /// Length that an incomplete record of a format must reach before it is parsed again.
     reparse_at: usize,
     file: Option<Arc<str>>,
-    buffer: Vec<u8>,
+    buffer: ReadBuffer,
     /// Memory that the keys and values of consecutive records share, which saves an allocation for each.
     copies: BytesMut,
     /// Start of the next record in the buffer.
@@ -98,7 +99,7 @@ impl<'a> Splitter<'a> {
             is_lost: false,
             reparse_at: 0,
             file,
-            buffer: Vec::new(),
+            buffer: ReadBuffer::default(),
             copies: BytesMut::with_capacity(READ_BYTES),
             start: 0,
             searched: 0,
@@ -119,20 +120,11 @@ impl<'a> Splitter<'a> {
             return Err(io::Error::other(format!("{origin} has no end within {mib} MiB")));
         }
 
-        self.buffer.drain(..self.start);
+        self.buffer.consume(self.start);
         self.searched -= self.start.min(self.searched);
         self.start = 0;
 
-        let filled = self.buffer.len();
-        self.buffer.resize(filled + READ_BYTES, 0);
-        let count = loop {
-            match reader.read(&mut self.buffer[filled..]) {
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                result => break result,
-            }
-        };
-        self.buffer.truncate(filled + *count.as_ref().unwrap_or(&0));
-        count.map(|count| count == 0)
+        Ok(self.buffer.read_from(reader)? == 0)
     }
 
     /// Gives the next records their own copies of the names. The producer's thread still uses the earlier ones, and a
