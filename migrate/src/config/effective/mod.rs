@@ -71,16 +71,12 @@ impl EffectiveConfig {
     pub fn of(file: &Properties, dynamic: &DynamicConfig, mode: NodeMode) -> Self {
         let with_defaults = overlay(file, &dynamic.defaults);
         let with_all = overlay(&with_defaults, &dynamic.own);
-        let of_file = violations(file);
-        let added = |merged: &Properties| {
-            violations(merged).into_iter().filter(|found| !of_file.contains(found)).collect::<Vec<_>>()
-        };
-        let mut rejected = added(&with_all);
+        let mut rejected = added_violations(file, &with_all);
         match mode {
             NodeMode::ZooKeeper => {
                 let running = match rejected.is_empty() {
                     true => with_all,
-                    false if added(&with_defaults).is_empty() => with_defaults,
+                    false if added_violations(file, &with_defaults).is_empty() => with_defaults,
                     false => file.clone(),
                 };
                 Self { at_start: running.clone(), running, rejected }
@@ -94,6 +90,21 @@ impl EffectiveConfig {
             }
         }
     }
+}
+
+/// Returns the violations that a file has only together with dynamic configs.
+fn added_violations(file: &Properties, merged: &Properties) -> Vec<Violation> {
+    // The rules are slow, and most nodes have no dynamic config or no violation.
+    if merged == file {
+        return Vec::new();
+    }
+
+    let mut added = violations(merged);
+    if !added.is_empty() {
+        let of_file = violations(file);
+        added.retain(|violation| !of_file.contains(violation));
+    }
+    added
 }
 
 /// Settings that exist in several units: the one in milliseconds, then its synonyms with their milliseconds.
