@@ -26,7 +26,7 @@ jobs:
       fail-fast: false
       matrix:
         # The weekly jobs and the job `promises` are together `.ci/run --full`.
-        parts: ${{ fromJSON(github.event_name == 'schedule' && '["--quick macos rust-clients random", "nights failed-requests simulator mutants", "interop"]' || '[""]') }}
+        parts: ${{ fromJSON(github.event_name == 'schedule' && '["--quick macos rust-clients random", "nights simulator mutants", "matrices", "interop"]' || '[""]') }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5

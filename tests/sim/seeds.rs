@@ -1,6 +1,7 @@
 //! Runs the simulator with a few seeds, to find most mistakes before `kr-sim` runs a thousand seeds, and checks that
 //! planted bugs are detected.
 
+use kr_test_support::sample::{runs_all_cases, sample};
 use kr_tests::sim::{self, Mode, Mutant, Plan, Report};
 
 /// Seeds of short runs that together have each kind of change. `.ci/run simulator` runs a thousand.
@@ -17,7 +18,7 @@ fn run(seed: u64, mode: Mode, mutant: Option<Mutant>) -> Report {
 fn invariants_hold_under_faults() {
     let mut empty = 0;
     let mut changes = [0; 7];
-    for seed in SEEDS {
+    for seed in sample("simulations", 1, SEEDS) {
         let report = run(seed, Mode::Within, None);
         assert_eq!(report.failure, None, "seed {seed}: target/debug/kr-sim --seed {seed}");
         empty += usize::from(report.records == 0);
@@ -30,7 +31,7 @@ fn invariants_hold_under_faults() {
         changes[6] += report.reused_broker_ids;
     }
     assert!(
-        !changes.contains(&0),
+        !runs_all_cases() || !changes.contains(&0),
         "changes of voters, disks and brokers, truncated changes, deleted topics, restarts and reused ids: {changes:?}"
     );
     // With short retention, all records of a short run can be deleted.
@@ -48,12 +49,13 @@ fn cluster_recovers_after_faults_beyond_its_guarantees() {
 
 #[test]
 fn same_seed_gives_the_same_run() {
-    let hashes = [3, 30].map(|seed| {
+    let mut hashes = Vec::new();
+    for seed in sample("repeated simulations", 1, [3, 30]) {
         let (one, two) = (run(seed, Mode::Within, None), run(seed, Mode::Within, None));
         assert_eq!((one.hash, one.events), (two.hash, two.events), "seed {seed}");
-        one.hash
-    });
-    assert_ne!(hashes[0], hashes[1]);
+        assert!(!hashes.contains(&one.hash), "seed {seed} repeats the run of another");
+        hashes.push(one.hash);
+    }
 }
 
 #[test]

@@ -3,6 +3,8 @@
 use std::io::Write as _;
 use std::process::{Output, Stdio};
 
+use kr_test_support::sample::sample;
+
 use super::{User, text, words};
 
 const SETUP: &str = "\
@@ -93,7 +95,16 @@ fn each_denial_names_one_missing_right_until_the_command_succeeds() {
     let login = start(&user, "-n 2");
     SETUP.lines().for_each(|line| _ = user.done(&words(line)));
 
+    let admin_login = login.replace("/users/alice/", "/users/admin/");
+    let sampled = sample("denials", 5, COMMANDS.lines());
     for line in COMMANDS.lines() {
+        if !sampled.contains(&line) {
+            // Later commands need the effect of this one.
+            let output = run_with(&user, &admin_login, line);
+            assert!(output.status.success(), "{line}: {output:?}");
+            continue;
+        }
+
         let mut granted = Vec::new();
         let mut output = run_with(&user, &login, line);
         while !output.status.success() || text(&output.stderr).contains(HIDDEN_OFFSETS) {

@@ -3,6 +3,8 @@
 use std::process::Child;
 use std::time::Duration;
 
+use kr_test_support::sample::sample;
+
 use super::{User, text, within, words};
 
 /// Repeats a command until its output has a text, and returns that output.
@@ -26,7 +28,7 @@ pub(super) fn until(wanted: &str, read: impl Fn() -> String) -> String {
 
 #[test]
 fn healthy_cluster_with_many_topics_and_idle_groups_takes_at_most_five_lines() {
-    for brokers in [1, 3] {
+    for brokers in sample("healthy brokers", 1, [1, 3]) {
         let user = User::new();
         user.done(&words(&format!("dev up -d --port 0 -n {brokers}")));
         let topics: String = (0..200).map(|number| format!(" t{number}")).collect();

@@ -4,6 +4,8 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
+use kr_test_support::sample::sample;
+
 use super::{User, lasting_port, text, words};
 
 const EXAMPLES: &str = include_str!("../data/hints.txt");
@@ -58,6 +60,11 @@ fn check(user: &User, example: &str) -> Result<(), String> {
     }
 }
 
+/// Returns true if later examples may depend on this one: it prepares them, or has an effect that a command checks.
+fn changes_state(example: &str) -> bool {
+    example.starts_with("$ ") || example.matches(" => ").count() > 1
+}
+
 #[test]
 fn suggested_lines_do_what_was_meant() {
     let user = User::new();
@@ -65,6 +72,9 @@ fn suggested_lines_do_what_was_meant() {
     user.done(&words(&format!("dev up -d --port {} --schema-registry=0 {topics}", lasting_port())));
 
     let examples = EXAMPLES.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let sampled = sample("hints", 10, examples.clone().filter(|example| !changes_state(example)));
+    let examples = examples.filter(|example| changes_state(example) || sampled.contains(example));
+
     let failed =
         examples.filter_map(|example| Some(format!("{example}\n    {}\n", check(&user, example).err()?)));
     let failed: String = failed.collect();

@@ -91,8 +91,15 @@ fn lost_records_in_an_ignored_topic_do_not_hide_the_lag_in_another() {
     user.done(&words("topic trim tmp.a --to 5 --yes"));
     user.done(&words("context edit dev --ignore-topic tmp.* --max-lag billing=5m"));
 
-    for line in ["doctor", "explain", "pulse -o wide", "group explain billing --between 1s"] {
-        let printed = until_printed(&user, line, "Warning  ");
+    // Each command observes the group for many seconds, so they run at once.
+    let lines = ["doctor", "explain", "pulse -o wide", "group explain billing --between 1s"];
+    let user = &user;
+    let outputs = std::thread::scope(|scope| {
+        let threads = lines.map(|line| scope.spawn(move || until_printed(user, line, "Warning  ")));
+        threads.map(|thread| thread.join().unwrap())
+    });
+
+    for printed in outputs {
         assert!(
             entry(&printed, "Warning  ").contains("orders") && !printed.contains("tmp.a-0: "),
             "{printed}"

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use kr_test_support::sample::sample;
 use serde_json::Value;
 
 use super::{User, text};
@@ -172,11 +173,12 @@ pub(super) fn all_lines(list: &str) -> impl Iterator<Item = &'static str> + use<
     rest.lines().take_while(|line| !line.starts_with('"'))
 }
 
+/// Returns a sample of the lines that this test can run.
 fn lines(list: &str) -> Vec<&'static str> {
     let lines: Vec<&str> =
         all_lines(list).filter(|line| !LEFT_OUT.iter().any(|part| line.contains(part))).collect();
     assert!(lines.len() > 30, "{lines:?}");
-    lines
+    sample(list, 5, lines)
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::process::Stdio;
 
 use kr_client::admin::TopicPartition;
+use kr_test_support::sample::sample_by;
 use kr_tui::change::{ChangeRequest, CommandInput};
 use kr_wire::ids::{NodeId, PartitionId};
 
@@ -257,7 +258,9 @@ fn every_route_to_a_harm_gets_the_same_verdict() {
     user.change("reassign run PLAN:moving:1,2 --no-wait");
     let (before, login) = (user.done(&["export"]), user.login("ops"));
 
-    for (harm, undo_id) in harms.iter().zip(&undo_ids) {
+    for (harm, undo_id) in
+        sample_by("harms", 2, harms.iter().zip(&undo_ids), |(harm, _)| harm.command.to_owned())
+    {
         for (route, input) in routes(harm, undo_id) {
             let check = |options: &[&str], code| {
                 let args: Vec<&str> = route

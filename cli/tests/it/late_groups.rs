@@ -1,5 +1,6 @@
 //! Tests that the four commands of the diagnosis agree about groups, and of the command that declares a limit.
 
+use kr_test_support::clock;
 use kr_test_support::fake::{FakeCluster, batch};
 use kr_wire::compression::Codec;
 use kr_wire::messages::ApiKey;
@@ -34,6 +35,13 @@ impl Operator {
     fn new(groups: &[&str]) -> Self {
         let cluster = FakeCluster::start(3);
         add_stopped_groups(&cluster, groups);
+
+        // The commands observe a group for many seconds.
+        let activity = clock::skip_waits();
+        cluster.script(move |_, _| {
+            activity.note();
+            None
+        });
         Self { cluster, home: tempfile::tempdir().unwrap() }
     }
 

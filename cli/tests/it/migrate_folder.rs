@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+use kr_test_support::sample::sample;
 use serde_json::{Value, json};
 
 use super::Ran;
@@ -137,12 +138,13 @@ fn healthy_cluster_gets_a_short_answer_in_every_directory() {
 
 #[test]
 fn every_command_reports_a_blocker_in_the_file_of_any_phase() {
-    for file in [
+    let files = [
         "A-zookeeper/broker-1",
         "B-controllers/controller-8",
         "F-dual-write/broker-2",
         "G-final/controller-9",
-    ] {
+    ];
+    for file in sample("files with a blocker", 1, files) {
         let team = Team::prepared();
         team.append(&format!("m/{file}.properties"), "num.io.threads=many\n");
         for command in COMMANDS {
@@ -375,9 +377,9 @@ fn files_that_contradict_zookeeper_are_not_ready() {
 
 #[test]
 fn edit_of_one_phase_closes_the_gate() {
-    for file in
-        ["A-zookeeper/broker-1", "C-brokers/broker-1", "F-dual-write/broker-2", "G-final/controller-9"]
-    {
+    let files =
+        ["A-zookeeper/broker-1", "C-brokers/broker-1", "F-dual-write/broker-2", "G-final/controller-9"];
+    for file in sample("edited phases", 1, files) {
         let team = Team::prepared();
         team.append(&format!("m/{file}.properties"), CHANGED);
         let page = team.run("gate controllers m").stdout;

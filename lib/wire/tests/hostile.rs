@@ -9,6 +9,7 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
+use kr_test_support::sample::sample_by;
 use kr_wire::fetch::{FetchRequest, FetchResponse};
 use kr_wire::header::{self, RequestHeader};
 use kr_wire::message;
@@ -102,6 +103,10 @@ fn frames() -> Vec<(Kind, Bytes)> {
     frames.flatten().collect()
 }
 
+fn sample_frames(matrix: &str) -> Vec<(Kind, Bytes)> {
+    sample_by(matrix, 30, frames(), |(kind, frame)| format!("{kind:?} of {} bytes", frame.len()))
+}
+
 /// True in `.ci/run random`, which tries more frames.
 const IS_LONG: bool = option_env!("KR_TEST_LONG").is_some();
 
@@ -124,7 +129,7 @@ fn malformed_frames_cause_no_panic_or_excessive_allocation() {
 }
 
 fn check_truncated_frames() {
-    for (kind, frame) in frames() {
+    for (kind, frame) in sample_frames("truncated frames") {
         for end in 0..frame.len() {
             kind.check(&frame.slice(..end), &format_args!("cut at {end}"));
         }
@@ -132,7 +137,7 @@ fn check_truncated_frames() {
 }
 
 fn check_bad_lengths() {
-    for (kind, frame) in frames() {
+    for (kind, frame) in sample_frames("bad lengths") {
         for (at, bad_length) in (0..frame.len()).flat_map(|at| BAD_LENGTHS.map(|bad_length| (at, bad_length)))
         {
             let mut frame = frame.to_vec();
@@ -167,29 +172,31 @@ fn check_random_frames() {
 
 /// Frames of some megabytes with as many of the smallest elements as fit, for every API and version.
 fn check_large_frames() {
-    for row in kr_wire::api::rows() {
-        for version in row.min..=row.max {
-            for filler in [0u8, 1] {
-                let count = 2 * 1024 * 1024u32;
-                let mut body = if row.is_flexible(version) {
-                    let mut varint = vec![];
-                    let mut rest = count + 1;
-                    while rest >= 0x80 {
-                        varint.push(rest as u8 | 0x80);
-                        rest >>= 7;
-                    }
-                    varint.push(rest as u8);
-                    varint
-                } else {
-                    count.to_be_bytes().to_vec()
-                };
-                body.append(&mut vec![filler; count as usize]);
-                let body = Bytes::from(body);
-                let length = body.len();
-                let peak = peak_of(|| drop(message::decode_response(row.key, version, body.clone())))
-                    .max(peak_of(|| drop(message::decode_request(row.key, version, body.clone()))));
-                assert!(peak <= allowed(length), "{} v{version}: {peak} bytes for {length}", row.name);
-            }
+    let rows = kr_wire::api::rows().iter();
+    let versions = rows.flat_map(|row| (row.min..=row.max).map(move |version| (row, version)));
+    for (row, version) in
+        sample_by("large frames", 10, versions, |(row, version)| format!("{} v{version}", row.name))
+    {
+        for filler in [0u8, 1] {
+            let count = 2 * 1024 * 1024u32;
+            let mut body = if row.is_flexible(version) {
+                let mut varint = vec![];
+                let mut rest = count + 1;
+                while rest >= 0x80 {
+                    varint.push(rest as u8 | 0x80);
+                    rest >>= 7;
+                }
+                varint.push(rest as u8);
+                varint
+            } else {
+                count.to_be_bytes().to_vec()
+            };
+            body.append(&mut vec![filler; count as usize]);
+            let body = Bytes::from(body);
+            let length = body.len();
+            let peak = peak_of(|| drop(message::decode_response(row.key, version, body.clone())))
+                .max(peak_of(|| drop(message::decode_request(row.key, version, body.clone()))));
+            assert!(peak <= allowed(length), "{} v{version}: {peak} bytes for {length}", row.name);
         }
     }
 }

@@ -16,7 +16,11 @@ use kr_migrate::model::Model;
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 use kr_migrate::tree::{Acl, Stat, Tree};
+use kr_test_support::sample::sample_by;
 use serde::Deserialize;
+
+/// Number of cases from each file.
+const SAMPLED_CASES: usize = 20;
 
 /// Value of a znode without data.
 const NULL: &str = "-";
@@ -114,10 +118,11 @@ fn findings(base: &Case, case: &Case, files: &[Properties], severity: Severity) 
 
 #[test]
 fn checks_find_a_blocker_exactly_if_kafka_stumbles() {
-    let (mut wrong, mut judged) = (Vec::new(), 0);
+    let (mut wrong, mut total) = (Vec::new(), 0);
     for file in fs::read_dir(directory()).expect("the directory exists") {
         let (base, cases) = read(&file.expect("an entry").path());
-        for case in cases {
+        total += cases.len();
+        for case in sample_by("mutations", SAMPLED_CASES, cases, |case| case.name.clone()) {
             let severity = if case.needs_stores { Severity::Error } else { Severity::Blocker };
             let mut found = findings(&base, &case, &files(&base, &case), severity);
             if case.needs_stores {
@@ -131,10 +136,9 @@ fn checks_find_a_blocker_exactly_if_kafka_stumbles() {
                     case.name, case.detail
                 ));
             }
-            judged += 1;
         }
     }
-    assert!(judged >= 100, "only {judged} cases");
+    assert!(total >= 100, "only {total} cases");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -143,7 +147,7 @@ fn generated_files_have_a_blocker_exactly_if_kafka_stumbles_with_them() {
     let (base, cases) = read(&directory().join("configs.jsonl"));
     let voter = base.voters.as_deref().and_then(|voter| voter.parse::<config::Voter>().ok());
     let mut wrong = Vec::new();
-    for case in &cases {
+    for case in sample_by("generated files", SAMPLED_CASES, &cases, |case| case.name.clone()) {
         let model = Model::read(&tree(&base, case));
         let controllers = Vec::from_iter(voter.clone());
         let version = "3.9".to_owned();

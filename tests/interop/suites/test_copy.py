@@ -150,6 +150,6 @@ class Nights(unittest.TestCase):
         brokers = ",".join(self.enterContext(cluster).bootstrap for cluster in clusters)
 
         test = ["cargo", "test", "--workspace", "--locked", "--test", "dev", "copy::nights::night_exits"]
-        variables = os.environ | {"KR_TEST_BROKERS": brokers, "KR_TEST_NIGHTS": "24"}
+        variables = os.environ | {"KR_TEST_BROKERS": brokers, "KR_TEST_NIGHTS": "24", "KR_TEST_CASES": "all"}
         done = subprocess.run(test, cwd=Path(__file__).parent, env=variables, capture_output=True, text=True, check=False)
         self.assertIn("1 passed", done.stdout, done.stdout + done.stderr)

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kr_node::Listener;
+use kr_test_support::sample::{sample, sample_by};
 use kr_wire::api::{self, ApiKey};
 use kr_wire::compression::Codec;
 use kr_wire::message::{RequestKind, StrBytes};
@@ -255,7 +256,7 @@ fn bombs(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
     let mut largest = kr_wire::batch::Limit::default().max_bytes / 8;
     for codec in [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd] {
         let batch = frames::batch(codec, &frames::bomb(codec));
-        for partition in 0..3 {
+        for partition in sample(&format!("partitions for {codec:?}"), 1, 0..3) {
             let frame = frames::produce(TOPIC, partition, batch.clone());
             largest = on_brokers(victim, || vec![frame.clone()]).max(largest);
         }
@@ -279,9 +280,17 @@ fn large_frames(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
     victim.send_all(first, [names]).max(victim.send_all(first, [batch]))
 }
 
+/// Sends a different sample of the frames to each listener.
 fn on_all(victim: &Victim, mut frames: impl FnMut() -> Vec<Vec<u8>>) -> usize {
-    let addresses: Vec<_> = victim.listeners().iter().map(|(_, address)| *address).collect();
-    addresses.into_iter().map(|address| victim.send_all(address, frames())).max().unwrap_or(0)
+    const SAMPLED_FRAMES: usize = 100;
+    let mut largest = 0;
+    for (number, (_, address)) in victim.listeners().iter().enumerate() {
+        let matrix = format!("frames for listener {number}");
+        let numbered = frames().into_iter().enumerate();
+        let sampled = sample_by(&matrix, SAMPLED_FRAMES, numbered, |(index, _)| index.to_string());
+        largest = victim.send_all(*address, sampled.into_iter().map(|(_, frame)| frame)).max(largest);
+    }
+    largest
 }
 
 fn on_brokers(victim: &Victim, mut frames: impl FnMut() -> Vec<Vec<u8>>) -> usize {

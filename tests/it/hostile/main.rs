@@ -2,7 +2,7 @@
 //! of the frames, and the cluster must work normally afterwards.
 //!
 //! The cluster runs in this process, so the memory of the process is measured. All random data comes from one seed,
-//! `KR_HOSTILE_SEED` or a fixed one. Unit tests check that each decoder rejects invalid data. This test finds the
+//! `KR_SEED` or a fixed one. Unit tests check that each decoder rejects invalid data. This test finds the
 //! checks and limits that are missing.
 
 mod attacks;
@@ -16,11 +16,9 @@ use rand_chacha::rand_core::SeedableRng;
 use memory::Meter;
 use victim::Victim;
 
-const SEED: u64 = 9;
-
 #[test]
 fn cluster_survives_hostile_frames_within_its_memory_limit() {
-    let seed = std::env::var("KR_HOSTILE_SEED").map_or(SEED, |text| text.parse().expect("a number"));
+    let seed = kr_test_support::sample::seed();
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let victim = Victim::start();
     victim.write_and_read("before");

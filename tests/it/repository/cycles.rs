@@ -5,6 +5,7 @@
 //! `lib.rs` is not counted, because it uses all modules. Tests may use everything.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use crate::tree;
 
@@ -37,13 +38,19 @@ struct Paths<'a> {
 /// Modules that each module uses.
 type Uses = BTreeMap<Module, BTreeSet<Module>>;
 
+/// Imports of each crate, by its directory. The tests share them, because reading them takes seconds.
+static CRATES: LazyLock<BTreeMap<String, Uses>> = LazyLock::new(|| {
+    let names = crate_directories().into_iter();
+    names.map(|name| (name.clone(), modules_used_by_each(&format!("{name}/src/")))).collect()
+});
+
 #[test]
 fn cycles_between_files_are_small() {
     let mut faults = Vec::new();
-    for name in crate_directories() {
-        let limit = LARGER_CYCLES.iter().find(|(listed, _)| *listed == name);
+    for (name, uses) in CRATES.iter() {
+        let limit = LARGER_CYCLES.iter().find(|(listed, _)| *listed == name.as_str());
         let limit = limit.map_or(LARGEST_CYCLE, |(_, limit)| *limit);
-        for cycle in cycles(&modules_used_by_each(&format!("{name}/src/"))) {
+        for cycle in cycles(uses) {
             if cycle.len() > limit {
                 let files: Vec<String> = cycle.iter().map(|module| module.join("/")).collect();
                 let (count, files) = (files.len(), files.join(", "));
@@ -58,8 +65,8 @@ fn cycles_between_files_are_small() {
 #[test]
 fn folders_do_not_import_each_other() {
     let mut faults = Vec::new();
-    for name in crate_directories() {
-        let cycles = folder_cycles(&modules_used_by_each(&format!("{name}/src/")));
+    for (name, uses) in CRATES.iter() {
+        let cycles = folder_cycles(uses);
         faults.extend(cycles.iter().map(|cycle| format!("in {name}/src: {cycle}")));
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
@@ -72,8 +79,8 @@ fn no_command_imports_another() {
         _ => None,
     };
     let mut faults = Vec::new();
-    for (module, used) in modules_used_by_each("cli/src/") {
-        let Some(own) = command(&module) else { continue };
+    for (module, used) in &CRATES["cli"] {
+        let Some(own) = command(module) else { continue };
         let others = used.iter().filter(|used| command(used).is_some_and(|other| other != own));
         faults.extend(others.map(|used| format!("{} uses {}", module.join("/"), used.join("/"))));
     }

@@ -2,6 +2,7 @@
 //!
 //! Fails if the page is outdated. `.ci/refresh` rewrites it.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use kr_devcluster::replication_defaults_for;
@@ -68,12 +69,12 @@ fn default_text(key: &Key) -> String {
 fn keys_marked_as_without_effect_are_not_read() {
     let keys = TOPIC_KEYS.iter().chain(GROUP_KEYS).chain(broker_keys()).chain(&UNDESCRIBED_BROKER_KEYS);
     let keys = keys.filter(|key| !key.has_effect);
-    let names: Vec<String> = keys.map(|key| format!("\"{}\"", key.name)).collect();
+    let names: BTreeSet<&str> = keys.map(|key| key.name).collect();
     let mut read = Vec::new();
     for part in ["coordinator", "log", "node", "server"] {
         for file in files(&format!("devcluster/{part}/src"), &[".rs"]) {
             let code = file.text.split("#[cfg(test)]").next().unwrap_or_default();
-            let found = names.iter().filter(|name| code.contains(name.as_str()));
+            let found = code.split('"').filter(|text| names.contains(text));
             read.extend(found.map(|name| format!("{name} in {}", file.path)));
         }
     }

@@ -6,6 +6,7 @@ use kr_monitor::requests::TrafficSummary;
 use kr_monitor::snapshot::{
     Group, Observation, ObservedValue, Partition, Source, Time, TopicColumns, Topics,
 };
+use kr_test_support::sample::sample;
 use kr_tui::model::contexts::ContextColor;
 use kr_tui::model::msg::Msg;
 use kr_tui::theme::{Glyphs, Palette, Part};
@@ -111,7 +112,7 @@ fn small_window_still_shows_the_worst_alarm() {
 #[test]
 fn ascii_theme_draws_only_ascii() {
     let pages = SCREENS.into_iter().chain(INCIDENT).map(|(_, keys)| keys);
-    for keys in pages.chain(["?", ":", "5 s", "5 m /", "["]) {
+    for keys in sample("ASCII pages", 5, pages.chain(["?", ":", "5 s", "5 m /", "["])) {
         let mut robot = incident(160, 48);
         open(&mut robot, keys);
         let text = robot.text();

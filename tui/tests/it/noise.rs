@@ -77,7 +77,7 @@ impl Noise {
 #[test]
 fn random_input_causes_no_panic() {
     let script = [script(), crate::pages::script()].concat();
-    let seeds: u64 = if option_env!("KR_TEST_LONG").is_some() { 12 } else { 4 };
+    let seeds: u64 = if option_env!("KR_TEST_LONG").is_some() { 12 } else { 1 };
     for seed in 1..=seeds {
         let mut noise = Noise(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         let mut robot = Robot::new(80, 24, Palette::ALL[seed as usize % Palette::ALL.len()]);

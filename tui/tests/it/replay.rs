@@ -3,6 +3,7 @@
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::format::Zone;
 use kr_monitor::snapshot::Time;
+use kr_test_support::sample::sample;
 use kr_tui::export::{self, still};
 use kr_tui::model::export_format::ExportFormat;
 use kr_tui::model::msg::{Cmd, Msg};
@@ -21,7 +22,7 @@ fn replay_shows_identical_frames() {
     // The nodes of a development cluster are not recorded, because they are not part of the Kafka cluster.
     let script: Vec<Msg> =
         script().into_iter().filter(|msg| !matches!(msg, Msg::Cluster(ClusterUpdate::Nodes(..)))).collect();
-    for seed in 1..=6_u64 {
+    for seed in sample("replayed sessions", 1, 1..=6_u64) {
         let mut noise = Noise(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         let mut robot = Robot::fresh(100, 30, Palette::Dark);
         script.iter().for_each(|msg| robot.send(msg.clone()));

@@ -11,6 +11,7 @@ use kr_monitor::requests::{Failure, Purpose};
 use kr_monitor::snapshot::{
     BrokerPulse, HiddenLists, Observation, ObservedValue, Search, Source, Time, Topics, UnknownReason,
 };
+use kr_test_support::sample::sample_by;
 use kr_tui::change::CommandResult;
 use kr_tui::commands::COMMANDS;
 use kr_tui::model::msg::{Cmd, Msg, RunningCommand, TaskCommand};
@@ -121,7 +122,7 @@ fn every_command_can_be_reached_by_its_keys() {
 
 #[test]
 fn every_command_can_be_run_from_the_palette() {
-    for command in COMMANDS {
+    for command in sample_by("palette", 15, COMMANDS, |command| command.name.to_owned()) {
         // The keys of its road up to its own key lead to a page on which it is available.
         let (_, road, _) = ROADS.iter().find(|(name, ..)| *name == command.name).unwrap();
         let keys: Vec<&str> = road.split(' ').collect();

@@ -20,6 +20,7 @@ use super::lines::{CLUSTER_FILE, CLUSTERS, EXPORT, Line, Lines, SNAPSHOTS};
 use super::{HANG_TIMEOUT, kill_cluster, status_field};
 use crate::{User, seeds, within, words};
 
+const SEEDS: u64 = if option_env!("KR_TEST_LONG").is_some() { 2 } else { 1 };
 const STEPS_PER_SEED: usize = 60;
 const RECORDS: u32 = 3;
 /// Latest time at which an endless command is killed. The start of a cluster takes a part of it.
@@ -232,7 +233,7 @@ impl History {
 fn cluster_that_no_deletion_has_named_keeps_its_records() {
     let other_program = TcpListener::bind(("127.0.0.1", 0)).unwrap();
     let lines = Lines::new(other_program.local_addr().unwrap().port());
-    for seed in seeds(0..2) {
+    for seed in seeds(0..SEEDS) {
         let mut history = History::new(seed);
         for _ in 0..STEPS_PER_SEED {
             history.step(&lines);

@@ -23,6 +23,7 @@ use crate::{User, lasting_port, seeds, within, words};
 
 const CLUSTER: &str = "judged";
 const FAULTS: [&str; 3] = ["kill", "stop", "pause"];
+const SCENARIOS_PER_SEED: usize = if option_env!("KR_TEST_LONG").is_some() { 2 } else { 1 };
 const DEADLINE: Duration = Duration::from_secs(120);
 
 /// Cluster with a screen that shows it.
@@ -142,7 +143,7 @@ fn screen_shows_the_true_state_after_random_faults() {
         let mut session = Session::start(seed);
         let mut scenarios = [fail_one_node_twice, lose_the_quorum];
         scenarios.shuffle(&mut session.random);
-        for scenario in scenarios {
+        for scenario in &scenarios[..SCENARIOS_PER_SEED] {
             scenario(&mut session);
         }
     }

@@ -13,7 +13,7 @@ use kr_test_support::fake::{Reply, Seen};
 
 use super::super::{Ran, Setting};
 use super::rows::{Effect, Row};
-use super::{TestRun, check_rule, check_rule_with_workers, cluster_commands, has_json_output};
+use super::{TestRun, check_rule, check_rule_with_workers, cluster_commands, has_json_output, sample_rows};
 
 /// Timeout of the commands, for which none may wait. On an idle machine, each ends within 5 s.
 const TIME_LIMIT: Duration = Duration::from_secs(120);
@@ -28,6 +28,10 @@ const MALICIOUS_TEXT: &[u8; 8] = b"\x1b[2J\xe2\x80\xae\x07";
 
 /// Texts that commands search for, which must not be changed.
 const NAMES: [&[u8]; 4] = [b"payments", b"member-1", b"127.0.0.1", b"__consumer_offsets"];
+
+/// Commands that must print the escaped text, which proves that it reaches them.
+const SHOWING_TEXT: [&str; 5] =
+    ["acl list", "cluster info", "group describe", "quota list", "topic config get"];
 
 /// Size of the frame length and the correlation id in bytes.
 const HEADER_BYTES: usize = 8;
@@ -66,7 +70,9 @@ fn with_malicious_text(mut answer: Vec<u8>) -> Vec<u8> {
 #[test]
 fn responses_cannot_affect_the_terminal() {
     let showing = Mutex::new(BTreeSet::new());
-    check_rule(cluster_commands(), |row| {
+    let (always, others): (Vec<&Row>, Vec<&Row>) =
+        cluster_commands().partition(|row| SHOWING_TEXT.contains(&row.leaf));
+    check_rule(sample_rows("malicious text", others.into_iter()).chain(always), |row| {
         let forms: &[&[&str]] = match row.effect {
             Effect::Reads if has_json_output(row.leaf) => {
                 &[&[], &["-o", "wide"], &["-o", "yaml"], &["-o", "csv"], &["-o", "name"]]
@@ -97,7 +103,7 @@ fn responses_cannot_affect_the_terminal() {
         Ok(())
     });
     let showing = showing.into_inner().unwrap();
-    for leaf in ["acl list", "cluster info", "group describe", "quota list", "topic config get"] {
+    for leaf in SHOWING_TEXT {
         assert!(showing.contains(leaf), "the text did not reach `kr {leaf}`, only {showing:?}");
     }
 }
@@ -141,7 +147,7 @@ fn run_with_limits(row: &Row, spoil: fn(&Seen<'_>, Vec<u8>) -> Reply) -> Result<
 
 #[test]
 fn huge_counts_cost_neither_time_nor_memory() {
-    check_rule(cluster_commands(), |row| {
+    check_rule(sample_rows("huge counts", cluster_commands()), |row| {
         // First with lengths in the old 32-bit format, then in the newer variable-length format.
         run_with_limits(row, |_, answer| {
             let lie = i32::MAX.to_be_bytes().into_iter().cycle();
@@ -183,7 +189,7 @@ fn corrupt_records_are_rejected() {
 #[test]
 fn slow_responses_do_not_block_commands() {
     // The commands mostly wait, so many can run at once.
-    check_rule_with_workers(16, cluster_commands(), |row| {
+    check_rule_with_workers(16, sample_rows("slow responses", cluster_commands()), |row| {
         run_with_limits(row, |_, answer| Reply::Drip(answer))
     });
 }

@@ -1,8 +1,8 @@
 //! Rules for all commands: exit codes, separation of standard output and standard error, JSON output that matches its
 //! schema, and no writes in dry runs and read-only contexts.
 //!
-//! The commands are listed in [`rows`] and run against the cluster in [`fixture`]. Each test runs all of them and
-//! reports every command that breaks the rule.
+//! The commands are listed in [`rows`] and run against the cluster in [`fixture`]. Each test runs all of them, or a
+//! sample if that is slow, and reports every command that breaks the rule.
 
 mod crossed_addresses;
 mod failed_requests;
@@ -23,6 +23,7 @@ use std::sync::{LazyLock, Mutex};
 use kr::parse::tree;
 use kr_client::safety::Operation;
 use kr_test_support::fake::FakeCluster;
+use kr_test_support::sample::sample_by;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -153,6 +154,12 @@ fn all() -> impl Iterator<Item = &'static Row> {
     ROWS.iter()
 }
 
+/// Returns a sample of the commands, for a rule that is slow to check.
+fn sample_rows(rule: &str, rows: impl Iterator<Item = &'static Row>) -> std::vec::IntoIter<&'static Row> {
+    const SAMPLED_ROWS: usize = 12;
+    sample_by(rule, SAMPLED_ROWS, rows, |row| row.leaf.to_owned()).into_iter()
+}
+
 fn changing_commands() -> impl Iterator<Item = &'static Row> {
     all().filter(|row| matches!(row.effect, Effect::Changes | Effect::LosesData))
 }
@@ -248,7 +255,8 @@ fn json_output_matches_its_published_schema() {
 
 #[test]
 fn every_output_format_is_supported() {
-    check_rule(all().filter(|row| has_json_output(row.leaf) && row.effect == Effect::Reads), |row| {
+    let rows = all().filter(|row| has_json_output(row.leaf) && row.effect == Effect::Reads);
+    check_rule(sample_rows("output formats", rows), |row| {
         let test = TestRun::new();
         for form in ["wide", "name", "jsonl", "yaml", "csv", "tsv", "jsonpath=$.kind"] {
             let ran = test.run(row.leaf, row.args, &["-o", form]);
@@ -316,7 +324,7 @@ fn read_only_context_rejects_every_change() {
 
 #[test]
 fn wrong_usage_exits_with_2() {
-    check_rule(all(), |row| {
+    check_rule(sample_rows("wrong usage", all()), |row| {
         let test = TestRun::new();
         let ran = test.run(row.leaf, row.args, &["--no-such-option"]);
         expect_failure(&ran, 2)?;

@@ -3,7 +3,7 @@
 use kr_test_support::fake::Reply;
 
 use super::rows::{Effect, Row};
-use super::{TestRun, check_rule, cluster_commands, has_json_output};
+use super::{TestRun, check_rule, cluster_commands, has_json_output, sample_rows};
 
 /// Names in the rows and in the cluster, with replacements of the same length.
 const NAMES: [(&str, &str); 7] = [
@@ -57,7 +57,8 @@ fn suggested(text: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn suggested_commands_quote_names_and_address_the_same_cluster() {
     // `wait` would wait for a topic that does not exist.
-    check_rule(cluster_commands().filter(|row| row.leaf != "wait"), |row| {
+    let rows = cluster_commands().filter(|row| row.leaf != "wait");
+    check_rule(sample_rows("quoted names", rows), |row| {
         let consent: &[&str] = if row.effect == Effect::LosesData { &["--yes"] } else { &[] };
         let missing = Some(row.none).filter(|args| !args.is_empty());
         for args in missing.into_iter().chain([row.args]) {

@@ -14,7 +14,7 @@ use kr_wire::messages::describe_user_scram_credentials_response::CredentialInfo;
 use super::crossed_addresses::writing_commands;
 use super::fixture::{self, ChangePolicy};
 use super::rows::{Effect, Row, row};
-use super::{TestRun, check_rule, expect_exit_code};
+use super::{TestRun, check_rule, expect_exit_code, sample_rows};
 use crate::{Ran, Setting};
 
 /// Further ways to change an existing object.
@@ -139,7 +139,7 @@ fn object_that_replaces_the_reviewed_one_never_changes() {
 
 #[test]
 fn traffic_during_the_question_stops_no_change() {
-    check_rule(asking_commands().filter(has_target), |row| {
+    check_rule(sample_rows("harmless traffic", asking_commands().filter(has_target)), |row| {
         let (ran, writes) = run_confirmed(row, false)?;
         if writes == 0 {
             return Err(format!("it sent no change\n{}", ran.page()));

@@ -135,7 +135,7 @@ mod tests {
             assert!(map.insert(&key(offset % 10_007), Offset(offset.into()), false));
         }
         for number in 0..10_007 {
-            let newest = (0..50_000).rev().find(|offset| offset % 10_007 == number).unwrap();
+            let newest = (number..50_000_u32).step_by(10_007).max().unwrap();
             assert_eq!(map.get(&key(number)), Some(Offset(newest.into())), "{number}");
         }
         assert_eq!(map.get(&key(20_000)), None);

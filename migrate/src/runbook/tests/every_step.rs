@@ -8,6 +8,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 
 use kr_kafka::finding::{Severity, Symptom};
+use kr_test_support::sample::{runs_all_cases, sample};
 
 use super::cluster::{BrokerMode, SimulatedCluster};
 use super::*;
@@ -27,7 +28,12 @@ const FUNCTIONS: &str = r#"
 const FORWARD: [&str; 6] = ["zookeeper", "controllers", "brokers", "dual-write", "final", "clean-up"];
 const BACK: [&str; 3] = ["1", "2", "3"];
 
+/// Size of the sample. Each round chooses among the states that the previous one has discovered.
+const SAMPLED_ROUNDS: usize = 3;
+const STATES_PER_ROUND: usize = 2;
+
 /// Run of one step.
+#[derive(Clone)]
 struct Run {
     cluster: SimulatedCluster,
     /// State after each change.
@@ -146,47 +152,87 @@ fn scripts() -> [String; 2] {
         .map(|runbook| text::script(&runbook).replace("case ${1:-} in", &format!("{FUNCTIONS}\ncase $1 in")))
 }
 
+/// Search through the states that steps can reach.
+struct StateSearch {
+    forward: String,
+    back: String,
+    /// States in the order of their discovery.
+    states: Vec<SimulatedCluster>,
+    runs: Vec<(SimulatedCluster, &'static str, Run)>,
+}
+
+impl StateSearch {
+    fn new() -> Self {
+        let [forward, back] = scripts();
+        Self { forward, back, states: vec![SimulatedCluster::default()], runs: Vec::new() }
+    }
+
+    /// Runs a step in a state, or returns the earlier run.
+    fn run(&mut self, state: SimulatedCluster, step: &'static str) -> Run {
+        if let Some((.., run)) = self.runs.iter().find(|(start, name, _)| *start == state && *name == step) {
+            return run.clone();
+        }
+
+        let script = if BACK.contains(&step) { &self.back } else { &self.forward };
+        let run = Run::of(script, step, state);
+        for reached in &run.states {
+            if !self.states.contains(reached) {
+                self.states.push(*reached);
+            }
+        }
+        self.runs.push((state, step, run.clone()));
+        run
+    }
+
+    /// Returns the state after these steps, or `None` if one fails.
+    fn finish(&mut self, steps: &[&'static str], state: SimulatedCluster) -> Option<SimulatedCluster> {
+        steps.iter().copied().try_fold(state, |state, step| {
+            let run = self.run(state, step);
+            run.is_success.then_some(run.cluster)
+        })
+    }
+
+    /// Checks every step with its interruptions, and the rollback.
+    fn check(&mut self, state: SimulatedCluster) {
+        for step in FORWARD.into_iter().chain(BACK) {
+            let run = self.run(state, step);
+            if !run.is_success {
+                continue;
+            }
+            for interrupted in &run.states {
+                let again = self.run(*interrupted, step);
+                assert!(again.is_success, "step {step} does not continue in {interrupted:?}");
+                assert_eq!(again.cluster.brokers, run.cluster.brokers);
+            }
+        }
+
+        let expected = (!state.is_finalizing()).then_some(self.states[0]);
+        assert_eq!(self.finish(&BACK, state), expected, "rollback from {state:?}");
+    }
+}
+
 #[test]
 fn every_step_in_every_state_does_no_harm_and_continues_after_any_interruption() {
-    let [forward, back] = scripts();
-    let mut states = vec![SimulatedCluster::default()];
-    let mut runs: Vec<(SimulatedCluster, &str, Run)> = Vec::new();
-    for next in 0.. {
-        let Some(&state) = states.get(next) else { break };
-        for step in FORWARD.into_iter().chain(BACK) {
-            let run = Run::of(if BACK.contains(&step) { &back } else { &forward }, step, state);
-            for reached in &run.states {
-                if !states.contains(reached) {
-                    states.push(*reached);
-                }
-            }
-            runs.push((state, step, run));
-        }
-    }
-    let run_of = |state: SimulatedCluster, step: &str| {
-        &runs.iter().find(|run| (run.0, run.1) == (state, step)).expect("every step ran in every state").2
-    };
-    for (_, step, run) in runs.iter().filter(|(_, _, run)| run.is_success) {
-        for interrupted in &run.states {
-            let again = run_of(*interrupted, step);
-            assert!(again.is_success, "step {step} does not continue in {interrupted:?}");
-            assert_eq!(again.cluster.brokers, run.cluster.brokers);
-        }
-    }
-    let finish = |steps: &[&str], state| {
-        steps.iter().try_fold(state, |state, step| {
-            Some(run_of(state, step)).filter(|run| run.is_success).map(|run| run.cluster)
-        })
-    };
-    let end = finish(&FORWARD, states[0]).expect("the migration completes");
+    let mut search = StateSearch::new();
+    let end = search.finish(&FORWARD, SimulatedCluster::default()).expect("the migration completes");
     assert_eq!((end.log, end.is_taken_over, end.offset), (Some(Migration::Post), false, None));
-    for state in &states {
-        let expected = (!state.is_finalizing()).then_some(states[0]);
-        assert_eq!(finish(&BACK, *state), expected, "rollback from {state:?}");
+
+    let rounds = if runs_all_cases() { usize::MAX } else { SAMPLED_ROUNDS };
+    let mut known = 0;
+    for _ in 0..rounds {
+        let discovered = search.states[known..].to_vec();
+        if discovered.is_empty() {
+            break;
+        }
+        known = search.states.len();
+        for state in sample("states of a migration", STATES_PER_ROUND, discovered) {
+            search.check(state);
+        }
     }
+
     for phase in Phase::ALL {
         assert!(
-            states.iter().any(|state| assess(&state.facts()).phase == Some(phase)),
+            search.states.iter().any(|state| assess(&state.facts()).phase == Some(phase)),
             "{phase} was not reached"
         );
     }

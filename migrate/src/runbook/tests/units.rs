@@ -1,5 +1,7 @@
 //! Generated scripts with systemd units in the shapes that public installations have.
 
+use kr_test_support::sample::sample;
+
 use super::script::{StepRun, run_step};
 use super::*;
 
@@ -27,7 +29,7 @@ fn run_with_unit(step: &str, unit: &str, variables: &str) -> StepRun {
 
 #[test]
 fn stop_of_other_nodes_is_refused_until_the_printed_drop_in_exists() {
-    for unit in [
+    let units = [
         USUAL_STOP,
         "  ExecStop = -/usr/bin/kafka-server-stop /etc/kafka/server.properties\r",
         "ExecStop=/bin/sh -c \\\n# comment\n  '/opt/kafka/bin/kafka-server-stop.sh >/dev/null'",
@@ -37,7 +39,8 @@ fn stop_of_other_nodes_is_refused_until_the_printed_drop_in_exists() {
         "ExecStop=/bin/bash /usr/local/bin/stop-all",
         "ExecStopPost=/usr/bin/killall java",
         "ExecStartPre=-/usr/bin/pkill -u kafka",
-    ] {
+    ];
+    for unit in sample("stops of other nodes", 2, units) {
         let refused = run_with_unit("brokers", unit, "");
         assert!(refused.code == Some(1) && refused.installed.is_empty(), "{unit}: {}", refused.output);
 
@@ -49,7 +52,7 @@ fn stop_of_other_nodes_is_refused_until_the_printed_drop_in_exists() {
 
 #[test]
 fn stop_of_one_node_is_accepted() {
-    for unit in [
+    let units = [
         "#ExecStop=/bin/kafka-server-stop.sh",
         "ExecStop=/bin/kafka-server-stop.sh \\\n  --node-id=1",
         "ExecStop=/bin/kafka-server-stop.sh --process-role=broker",
@@ -57,7 +60,8 @@ fn stop_of_one_node_is_accepted() {
         "ExecStop=/usr/bin/pkill -F /run/kafka.pid",
         "ExecStop=/usr/bin/pkill -f /etc/kafka/server.properties",
         "ExecStop=/usr/bin/docker stop kafka",
-    ] {
+    ];
+    for unit in sample("stops of one node", 2, units) {
         let ran = run_with_unit("brokers", unit, "");
         assert!(ran.code == Some(0) && !ran.output.contains("stops only"), "{unit}: {}", ran.output);
     }
@@ -93,14 +97,15 @@ fn drop_in_that_systemd_has_not_loaded_is_refused() {
 
 #[test]
 fn broker_file_is_installed_where_its_unit_reads_it() {
-    for unit in [
+    let units = [
         "ExecStart=/bin/kafka-server-start.sh -daemon /k/s.properties",
         "ExecStart=/bin/sh -c '/bin/kafka-server-start.sh /k/s.properties> /k/log 2>&1'",
         "ExecStart=/bin/kafka-server-start /old.properties\nExecStart=\nExecStart=/bin/kafka-server-start \\\n /k/s.properties",
         "ExecStart=/bin/java -Dlog4j.configuration=file:/k/log4j.properties kafka.Kafka /k/s.properties",
         "WorkingDirectory=/k\nExecStart=/bin/kafka-server-start.sh s.properties",
         "Environment=A=b \"DIR=/k\"\nExecStart=/bin/kafka-server-start.sh ${DIR}/s.properties",
-    ] {
+    ];
+    for unit in sample("paths in units", 2, units) {
         let ran = run_with_unit("brokers", unit, "");
         assert_eq!(ran.installed, ["/k/s.properties"], "{unit}: {}", ran.output);
     }
@@ -130,14 +135,15 @@ fn unit_overrides_no_chosen_path_and_gives_no_controller_the_file_of_a_broker() 
 
 #[test]
 fn only_a_binding_dependency_on_zookeeper_gets_a_warning() {
-    for (unit, is_warned) in [
+    let units = [
         ("Requires=network.target zookeeper.service", true),
         ("BindsTo=confluent-zookeeper.service\nBindsTo=", true),
         ("Requires=network.target\nAfter=zookeeper.service", false),
         ("ExecStartPre=/bin/sh -c 'until nc -z localhost 2181; do sleep 1; done'", true),
         ("ExecStartPre=/bin/wait-for-zookeeper\nExecStartPre=", false),
         ("ExecStartPre=/bin/nc -z vault 21810", false),
-    ] {
+    ];
+    for (unit, is_warned) in sample("dependencies of units", 2, units) {
         let ran = run_with_unit("brokers", unit, "");
         assert_eq!(
             (ran.code, ran.output.contains("edit --full kafka")),
@@ -192,12 +198,13 @@ fn override_in_a_variable_is_refused_only_if_the_command_uses_it() {
 
 #[test]
 fn quoted_path_keeps_its_blank() {
-    for unit in [
+    let units = [
         "ExecStart=/bin/kafka-server-start.sh \"/my kafka/s.properties\"",
         "ExecStart=\"/my kafka/kafka-server-start.sh\" '/my kafka/s.properties'",
         "ExecStart=/bin/sh -c '/bin/kafka-server-start.sh \"/my kafka/s.properties\" >/log'",
         "Environment=\"DIR=/my kafka\"\nExecStart=/bin/kafka-server-start.sh ${DIR}/s.properties",
-    ] {
+    ];
+    for unit in sample("quoted paths", 1, units) {
         let ran = run_with_unit("brokers", unit, "");
         assert_eq!(ran.installed, ["/my kafka/s.properties"], "{unit}: {}", ran.output);
     }

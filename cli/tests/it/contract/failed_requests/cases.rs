@@ -50,7 +50,7 @@ pub struct Case {
     pub line: String,
     /// Exit code of the undisturbed run. It shows that the command finds what the scene has.
     pub code: u8,
-    /// True if every sample has this case with all its faults.
+    /// True if every sample has this case.
     pub runs_always: bool,
 }
 

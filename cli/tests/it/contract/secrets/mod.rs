@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use kr::parse::tree;
+use kr_test_support::sample::{sample, sample_by};
 use tempfile::TempDir;
 
 use super::rows::{Effect, ROWS, Row};
@@ -161,20 +162,27 @@ fn planted_secrets_reach_no_output_and_no_file() {
     faults.extend(leak("kr tui", &machine.watch_screen()));
 
     let commands = script("commands.txt");
-    for leaf in tree::leaves(&tree::full()) {
+    let root = tree::full();
+    let mut rows = Vec::new();
+    for leaf in tree::leaves(&root) {
         let has_line = [' ', '\n'].iter().any(|end| commands.contains(&format!("kr {}{end}", leaf.path)));
         if has_line || WITHOUT_LINE.iter().any(|(path, _)| *path == leaf.path) {
             continue;
         }
         match ROWS.iter().find(|row| row.leaf == leaf.path) {
-            // The rows are written for another cluster, so some fail or are refused.
-            Some(row) => faults.extend(
-                lines_of(row, leaf.command).iter().filter_map(|line| machine.check(line, &[0, 1, 3, 6])),
-            ),
+            Some(row) => rows.push((row, leaf.command)),
             None => faults.push(format!("add a line for `kr {}` to commands.txt", leaf.path)),
         }
     }
-    faults.extend(commands.lines().filter_map(|line| machine.check(line, &[0, 3])));
+
+    for (row, command) in sample_by("secrets in rows", 10, rows, |(row, _)| row.leaf.to_owned()) {
+        // The rows are written for another cluster, so some fail or are refused.
+        faults.extend(lines_of(row, command).iter().filter_map(|line| machine.check(line, &[0, 1, 3, 6])));
+    }
+    // The first paragraph explains the file.
+    for section in sample("secrets in sections", 2, commands.split("\n\n").skip(1)) {
+        faults.extend(section.lines().filter_map(|line| machine.check(line, &[0, 3])));
+    }
 
     let files = machine.public_files();
     faults.extend(files.iter().filter_map(|file| leak(&file.display().to_string(), &content(file))));

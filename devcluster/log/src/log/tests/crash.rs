@@ -3,6 +3,8 @@
 use super::*;
 use crate::testing::{Chance, Crash};
 
+const SEEDS: u64 = if option_env!("KR_TEST_LONG").is_some() { 12 } else { 3 };
+
 /// Operations that were performed on a log before the crash.
 #[derive(Clone, Debug, Default)]
 struct Done {
@@ -144,17 +146,17 @@ fn crash_at_every_operation(how: Crash, seeds: std::ops::Range<u64>) {
 
 #[test]
 fn log_recovers_from_a_kill_at_every_operation() {
-    crash_at_every_operation(Crash::Process, 0..12);
+    crash_at_every_operation(Crash::Process, 0..SEEDS);
 }
 
 #[test]
 fn log_recovers_from_power_loss_at_every_operation() {
-    crash_at_every_operation(Crash::Power, 0..12);
+    crash_at_every_operation(Crash::Power, 0..SEEDS);
 }
 
 #[test]
 fn log_recovers_from_torn_writes_at_every_operation() {
-    crash_at_every_operation(Crash::Torn, 0..12);
+    crash_at_every_operation(Crash::Torn, 0..SEEDS);
 }
 
 /// Recovery that is interrupted at any of its operations and then repeated must give the same result as one without

@@ -206,8 +206,10 @@ impl Model {
     }
 }
 
+const RANDOM_CASES: u32 = if option_env!("KR_TEST_LONG").is_some() { 300 } else { 60 };
+
 proptest::proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: RANDOM_CASES, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn log_agrees_with_a_list_of_records(steps in vec(step(), 1..60), cached in proptest::bool::ANY) {

@@ -157,8 +157,10 @@ fn busy_log_is_not_idle() {
     }
 }
 
+const RANDOM_CASES: u32 = if option_env!("KR_TEST_LONG").is_some() { 64 } else { 12 };
+
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(ProptestConfig::with_cases(RANDOM_CASES))]
 
     /// The budget holds over time at any cost: an overdraft is paid back before more is spent.
     #[test]

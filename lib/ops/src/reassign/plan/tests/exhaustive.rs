@@ -142,8 +142,10 @@ fn rack_names(cluster: &PlanCluster) -> Vec<Option<&str>> {
     cluster.brokers.values().map(|broker| broker.rack.as_deref()).collect()
 }
 
+const RANDOM_CASES: u32 = if option_env!("KR_TEST_LONG").is_some() { 96 } else { 24 };
+
 proptest! {
-    #![proptest_config(proptest::test_runner::Config { cases: 96, ..Default::default() })]
+    #![proptest_config(proptest::test_runner::Config { cases: RANDOM_CASES, ..Default::default() })]
 
     #[test]
     fn no_allowed_assignment_has_better_replicas(cluster in any_cluster(6)) {

@@ -65,8 +65,10 @@ fn start_moves(cluster: &mut PlanCluster, positions: &[usize]) {
     }
 }
 
+const RANDOM_CASES: u32 = if option_env!("KR_TEST_LONG").is_some() { 96 } else { 24 };
+
 proptest! {
-    #![proptest_config(proptest::test_runner::Config { cases: 96, ..Default::default() })]
+    #![proptest_config(proptest::test_runner::Config { cases: RANDOM_CASES, ..Default::default() })]
 
     #[test]
     fn plan_respects_every_restriction(
