@@ -183,7 +183,13 @@ impl Page {
                 PagePart::Heading(title) => text.extend([title.as_str(), "\n"]),
                 PagePart::Gap => text.push('\n'),
                 PagePart::Table(table) => {
-                    text.push_str(&table.lay_out(self.coloured, self.width, !self.no_headers));
+                    let lines = table.lay_out(self.coloured, self.width, !self.no_headers);
+                    // A long list is usually the first part, and then needs no copy.
+                    if text.is_empty() {
+                        text = lines;
+                    } else {
+                        text.push_str(&lines);
+                    }
                 }
             }
         }

@@ -10,10 +10,11 @@
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
+use std::fmt::{Display, Write as _};
 use std::sync::Arc;
 
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Row, Width, presets};
-use kr_text::list::comma_separated;
+use compact_str::{CompactString, format_compact};
 use kr_text::local_time::show_time;
 use serde_json::{Map, Value};
 use unicode_width::UnicodeWidthStr;
@@ -36,7 +37,8 @@ const GAP: usize = 2;
 /// Table cell: escaped text with its style and alignment.
 #[derive(Clone, Debug)]
 pub struct Cell {
-    text: String,
+    /// Most cells of a large table have a few digits, which this type stores without an allocation.
+    text: CompactString,
     /// Text for programs, if it differs: the text before it was escaped, or the word of a released format.
     original: Option<Box<str>>,
     style: TextStyle,
@@ -50,10 +52,19 @@ pub struct Cell {
 impl Cell {
     /// Creates a left-aligned cell with text.
     pub fn text(text: impl AsRef<str>) -> Self {
-        Self::from(text.as_ref().to_owned())
+        Self::from_unescaped(CompactString::new(text.as_ref()))
     }
 
-    fn escaped(text: String) -> Self {
+    fn from_unescaped(text: CompactString) -> Self {
+        match escape(&text) {
+            Cow::Borrowed(_) => Self::escaped(text),
+            Cow::Owned(escaped) => {
+                Self { original: Some(text.as_str().into()), ..Self::escaped(escaped.into()) }
+            }
+        }
+    }
+
+    fn escaped(text: CompactString) -> Self {
         Self {
             text,
             original: None,
@@ -70,12 +81,12 @@ impl Cell {
     }
 
     /// Creates a right-aligned cell with a number.
-    pub fn number(number: impl ToString) -> Self {
-        Self { to_the_right: true, ..Self::escaped(number.to_string()) }
+    pub fn number(number: impl Display) -> Self {
+        Self { to_the_right: true, ..Self::escaped(format_compact!("{number}")) }
     }
 
     /// Creates a cell with a number, or with `-` if it is unknown.
-    pub fn maybe(number: Option<impl ToString>) -> Self {
+    pub fn maybe(number: Option<impl Display>) -> Self {
         number.map_or_else(|| Self { to_the_right: true, ..Self::text("-") }, Self::number)
     }
 
@@ -95,9 +106,16 @@ impl Cell {
     }
 
     /// Creates a left-aligned cell with the items separated by commas, or with `-` if there are none.
-    pub fn list<T: std::fmt::Display>(items: impl IntoIterator<Item = T>) -> Self {
-        let text = comma_separated(items);
-        if text.is_empty() { Self::text("-") } else { Self::from(text) }
+    pub fn list<T: Display>(items: impl IntoIterator<Item = T>) -> Self {
+        let mut text = CompactString::new("");
+        for (index, item) in items.into_iter().enumerate() {
+            if index > 0 {
+                text.push(',');
+            }
+            // Writing to a string cannot fail.
+            let _ = write!(text, "{item}");
+        }
+        if text.is_empty() { Self::text("-") } else { Self::from_unescaped(text) }
     }
 
     /// Returns the cell with another word for programs, because a released format has it.
@@ -120,7 +138,12 @@ impl Cell {
 
     /// Returns the text as it was before it was escaped.
     pub fn into_text(self) -> String {
-        self.original.map_or(self.text, String::from)
+        self.original.as_deref().unwrap_or(self.text.as_str()).to_owned()
+    }
+
+    /// Returns the width on the terminal.
+    fn width(&self) -> usize {
+        width(&self.text)
     }
 
     /// Returns the content as JSON: null for `-`, a number if the cell contains nothing else, and otherwise the text.
@@ -141,10 +164,7 @@ impl From<&str> for Cell {
 
 impl From<String> for Cell {
     fn from(text: String) -> Self {
-        match escape(&text) {
-            Cow::Borrowed(_) => Self::escaped(text),
-            Cow::Owned(escaped) => Self { original: Some(text.into()), ..Self::escaped(escaped) },
-        }
+        Self::from_unescaped(text.into())
     }
 }
 
@@ -216,7 +236,7 @@ impl Table {
 
     /// Adds a row. If it has fewer cells than there are columns, the last columns stay empty.
     pub fn row<const N: usize>(&mut self, cells: [Cell; N]) {
-        self.push(cells.to_vec());
+        self.push(Vec::from(cells));
     }
 
     /// Adds a row whose number of cells is only known at run time.
@@ -236,7 +256,7 @@ impl Table {
     pub(super) fn add_target(&mut self, target: &Target) {
         for (column, _) in self.head.iter().enumerate().filter(|(_, heading)| is_advice(heading)) {
             for cell in Arc::make_mut(&mut self.rows).iter_mut().filter_map(|row| row.get_mut(column)) {
-                cell.text = target.in_text(&cell.text);
+                cell.text = target.in_text(&cell.text).into();
             }
         }
     }
@@ -375,7 +395,7 @@ impl Table {
         let mut widths: Vec<usize> = self.head.iter().map(of_head).collect();
         for row in self.rows.iter() {
             for (known, cell) in widths.iter_mut().zip(row) {
-                *known = (*known).max(width(&cell.text));
+                *known = (*known).max(cell.width());
             }
         }
         widths
@@ -424,8 +444,8 @@ impl Table {
         const NAME: usize = 24;
         let column = |(index, head): (usize, &String)| {
             let of_cell = |cell: &Cell| match (cell.to_the_right || cell.is_time, index) {
-                (true, _) => width(&cell.text),
-                (false, 0) => width(&cell.text).min(NAME),
+                (true, _) => cell.width(),
+                (false, 0) => cell.width().min(NAME),
                 (false, _) => cell.text.split(' ').map(width).max().unwrap_or(0).min(word_max),
             };
             let cells = self.rows.iter().filter_map(|row| row.get(index)).map(of_cell).max().unwrap_or(0);

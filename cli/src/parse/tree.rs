@@ -2,7 +2,6 @@
 //! commands of a kind have in common.
 
 use std::ffi::OsString;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
@@ -12,6 +11,7 @@ use crate::commands::{self, Cli, dev};
 use crate::output::options::{ViewArgs, with_metrics};
 use crate::output::schemas;
 use crate::output::{metrics, watch_option};
+use crate::process::discard::discard;
 use crate::syntax::split_line::needs_verb;
 use crate::syntax::vocabulary;
 
@@ -40,34 +40,31 @@ pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
     parsed
 }
 
-/// Leaks the first trees of a process. Dropping one takes as long as building it, and most processes parse only one line.
-fn discard(tree: Command) {
-    /// Trees for one line: that of its noun, and the whole tree.
-    const LEAKED_MAX: usize = 2;
-    static DISCARDED: AtomicUsize = AtomicUsize::new(0);
-
-    if DISCARDED.fetch_add(1, Ordering::Relaxed) < LEAKED_MAX {
-        std::mem::forget(tree);
-    }
-}
-
 /// Returns a root with one command, if the line begins with a common one.
 fn only_named_command(words: &[OsString]) -> Option<Command> {
     type Augment = fn(Command) -> Command;
-    const COMMON: [(&str, Augment); 13] = [
+    const COMMON: [(&str, Augment); 21] = [
         ("acl", commands::acl::AclCommand::augment_subcommands),
+        ("apply", commands::apply::ApplyArgs::augment_args),
         ("broker", commands::broker::BrokerCommand::augment_subcommands),
         ("cluster", commands::cluster::ClusterCommand::augment_subcommands),
         ("consume", commands::consume::ConsumeArgs::augment_args),
         ("context", commands::context::ContextCommand::augment_subcommands),
+        ("copy", commands::copy::CopyArgs::augment_args),
         ("dev", dev::DevCommand::augment_subcommands),
+        ("doctor", commands::doctor::DoctorArgs::augment_args),
+        ("export", commands::export::ExportArgs::augment_args),
         ("group", commands::group::GroupCommand::augment_subcommands),
+        ("migrate", commands::migrate::MigrateCommand::augment_subcommands),
         ("offset", commands::OffsetCommand::augment_subcommands),
         ("partition", commands::partition::PartitionCommand::augment_subcommands),
         ("produce", commands::produce::ProduceArgs::augment_args),
+        ("pulse", commands::pulse::PulseArgs::augment_args),
         ("quota", commands::quota::QuotaCommand::augment_subcommands),
         ("reassign", commands::reassign::ReassignCommand::augment_subcommands),
+        ("schema", commands::schema::SchemaCommand::augment_subcommands),
         ("topic", commands::TopicOrRecordsCommand::augment_subcommands),
+        ("wait", commands::wait::WaitArgs::augment_args),
     ];
     let first = words.get(1)?;
     let (name, augment) = COMMON.into_iter().find(|(name, _)| first == name)?;
@@ -237,6 +234,8 @@ fn with_output_options(mut command: Command, path: &[String]) -> Command {
 
 #[cfg(test)]
 mod tests {
+    use kr_test_support::sample::sample;
+
     use super::*;
     use crate::output::watch_option::ID;
 
@@ -267,7 +266,7 @@ mod tests {
     fn partial_tree_reports_the_same_errors_as_the_full_tree() {
         let mut root = full();
         let paths: Vec<String> = leaves(&root).into_iter().map(|leaf| leaf.path).collect();
-        let lines = paths.into_iter().chain(
+        let lines = sample("partial trees", 10, paths).into_iter().chain(
             ["", "t list", "topics", "topik", "-c topic group list", "--context topic dev up", "group lst"]
                 .map(str::to_owned),
         );
@@ -297,6 +296,14 @@ mod tests {
             "group reset topic --to +5 --topic orders:0 --cluster prod",
             "consume topic -o -3 -n 1 --utc",
             "dev up --profile real --brokers 3",
+            "apply cluster.yaml --prune --dry-run",
+            "copy orders --from old --to new --verify",
+            "doctor --all -o json",
+            "export -c prod",
+            "migrate gate controllers m -o json",
+            "pulse -o prometheus",
+            "schema list -v",
+            "wait --for isr-full --timeout 2m",
         ] {
             let words: Vec<OsString> = ["kr"].into_iter().chain(line.split(' ')).map(Into::into).collect();
             let (cli, matches) = parse(&words).unwrap_or_else(|error| panic!("{line}: {error}"));

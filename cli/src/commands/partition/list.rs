@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use kr_client::admin::{EligibleReplicas, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
+use kr_maps::look_up_all;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::topic::health::HealthFacts;
 use kr_ops::topic::measure::Ends;
@@ -14,6 +15,7 @@ use crate::context::warnings::warn_without_controller;
 use crate::inputs::selection::health::HealthArgs;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::partition::{PartitionRow, partitions_table};
+use crate::process::discard::discard;
 
 declare!("partition list", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
@@ -44,7 +46,7 @@ pub struct ListArgs {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct PartitionListRow {
-    topic: String,
+    topic: Arc<str>,
     #[serde(flatten)]
     partition: PartitionRow,
 }
@@ -54,7 +56,7 @@ impl Item for PartitionListRow {
     const IS_BULK: bool = true;
 
     fn write(items: &[Self], page: &mut Page) {
-        let table = partitions_table(items.iter().map(|row| (row.topic.as_str(), &row.partition)));
+        let table = partitions_table(items.iter().map(|row| (&*row.topic, &row.partition)));
         page.table_or(&table, "no partitions");
     }
 
@@ -70,7 +72,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut report = Report::default();
     let topics = topics(args, context, &mut report.failures).await?;
     let client = context.client().await?;
-    let all: Vec<&Topic> = topics.iter().collect();
+    let all: Vec<&Topic> = topics.iter().map(Arc::as_ref).collect();
     let facts = HealthFacts::look_up(&client, &all, args.health.needs_min_isr()).await;
     report.failures.extend(facts.unjudged.clone());
 
@@ -79,16 +81,26 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         selected.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
     let (ends, eligible) =
         tokio::join!(Ends::of(&client, &partitions), eligible_replicas(&client, &selected));
+    // Eligible replicas that were not reported stay unknown in the rows.
+    let eligible = eligible.unwrap_or_default();
 
-    for (topic_partition, partition) in &selected {
-        let mut row =
-            PartitionRow::of(topic_partition, partition, &ends, eligible.as_ref(), &facts.reassignments);
-        if is_in_sync(partition)
-            && let Some(eligible) = &eligible
-        {
-            add_empty_eligible_lists(&mut row, eligible);
+    let start_offsets = look_up_all(&ends.starts, &partitions);
+    let end_offsets = look_up_all(&ends.ends, &partitions);
+    let eligible_lists = look_up_all(&eligible, &partitions);
+    report.items = Vec::with_capacity(selected.len());
+    for (index, (topic_partition, partition)) in selected.into_iter().enumerate() {
+        let mut row = PartitionRow::without_offsets(
+            &topic_partition,
+            partition,
+            eligible_lists[index],
+            &facts.reassignments,
+        );
+        row.start_offset = start_offsets[index].map(|offset| offset.0);
+        row.end_offset = end_offsets[index].map(|offset| offset.0);
+        if is_in_sync(partition) {
+            add_empty_eligible_lists(&mut row, &eligible);
         }
-        report.items.push(PartitionListRow { topic: topic_partition.topic.to_string(), partition: row });
+        report.items.push(PartitionListRow { topic: topic_partition.topic, partition: row });
     }
 
     // A filter by health may miss partitions if the state is unconfirmed, so doubts are failures then.
@@ -97,13 +109,15 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     } else {
         warn_without_controller(&client, context).await;
     }
-    context.show(&report)
+    let exit = context.show(&report)?;
+    discard((report, topics, ends));
+    Ok(exit)
 }
 
 /// Returns the partitions that match the filters by health, leader and broker.
 fn select_partitions<'a>(
     args: &ListArgs,
-    topics: &'a [Topic],
+    topics: &'a [Arc<Topic>],
     facts: &HealthFacts,
 ) -> Vec<(TopicPartition, &'a Partition)> {
     let mut selected = Vec::new();
@@ -158,11 +172,12 @@ async fn topics(
     args: &ListArgs,
     context: &mut Context,
     failures: &mut Vec<Failure>,
-) -> Result<Vec<Topic>, CliError> {
+) -> Result<Vec<Arc<Topic>>, CliError> {
     if args.topics.is_empty() {
-        let mut topics = context.client().await?.list_topics().await?;
+        let mut topics = context.client().await?.list_shared_topics().await?;
         topics.retain(|topic| args.internal || !topic.is_internal);
         return Ok(topics);
     }
-    args.topics.find_existing(context, args.internal, failures).await
+    let found = args.topics.find_existing(context, args.internal, failures).await?;
+    Ok(found.into_iter().map(Arc::new).collect())
 }

@@ -1,6 +1,7 @@
 //! `kr topic list`: lists topics with partitions, replicas and health, and optionally their records, bytes and use.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
@@ -22,6 +23,7 @@ use crate::context::unmatched::Matching;
 use crate::context::warnings::warn_without_controller;
 use crate::inputs::selection::health::HealthArgs;
 use crate::output::Column;
+use crate::process::discard::discard;
 
 declare!("topic list", selects: Cluster, needs: [Quorum], covers: Visible);
 
@@ -271,13 +273,16 @@ struct TopicData {
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let pattern = args.pattern()?;
     let client = context.client().await?;
-    let topics = match &pattern {
-        Some(pattern) => client.list_topics_for(&[pattern.scope()]).await?,
-        None => client.list_topics().await?,
+    let listed: Vec<Arc<Topic>> = match &pattern {
+        Some(pattern) => {
+            client.list_topics_for(&[pattern.scope()]).await?.into_iter().map(Arc::new).collect()
+        }
+        None => client.list_shared_topics().await?,
     };
     let is_unmatched =
-        pattern.as_ref().is_some_and(|name| !topics.iter().any(|topic| name.matches(&topic.name)));
-    let mut topics: Vec<&Topic> = topics.iter().filter(|topic| args.wants(topic, pattern.as_ref())).collect();
+        pattern.as_ref().is_some_and(|name| !listed.iter().any(|topic| name.matches(&topic.name)));
+    let mut topics: Vec<&Topic> =
+        listed.iter().map(Arc::as_ref).filter(|topic| args.wants(topic, pattern.as_ref())).collect();
 
     let health_filter = args.health;
     let needs_min_isr =
@@ -333,6 +338,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     if is_unmatched && let Some(name) = &args.name {
         context.note_unmatched("topic", name, Matching::from_options(args.regex, args.prefix));
     }
+    discard((report, listed));
     Ok(exit)
 }
 

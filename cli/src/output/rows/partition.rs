@@ -48,8 +48,22 @@ impl PartitionRow {
         eligible: Option<&BTreeMap<TopicPartition, EligibleReplicas>>,
         reassignments: &Reassignments,
     ) -> Self {
-        let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
         let eligible = eligible.and_then(|all| all.get(topic_partition));
+        Self {
+            start_offset: ends.starts.get(topic_partition).map(|offset| offset.0),
+            end_offset: ends.ends.get(topic_partition).map(|offset| offset.0),
+            ..Self::without_offsets(topic_partition, partition, eligible, reassignments)
+        }
+    }
+
+    /// Like [`PartitionRow::of`], but leaves the start and end offsets unknown.
+    pub fn without_offsets(
+        topic_partition: &TopicPartition,
+        partition: &Partition,
+        eligible: Option<&EligibleReplicas>,
+        reassignments: &Reassignments,
+    ) -> Self {
+        let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
         Self {
             partition: partition.id.0,
             leader: partition.leader.map(|node| node.0),
@@ -59,8 +73,8 @@ impl PartitionRow {
             eligible_leader_replicas: eligible.and_then(|e| e.eligible.as_deref()).map(numbers),
             last_known_eligible: eligible.and_then(|e| e.last_known.as_deref()).map(numbers),
             offline: numbers(&partition.offline),
-            start_offset: ends.starts.get(topic_partition).map(|offset| offset.0),
-            end_offset: ends.ends.get(topic_partition).map(|offset| offset.0),
+            start_offset: None,
+            end_offset: None,
             target_replicas: reassignments
                 .under_way
                 .get(topic_partition)
@@ -84,7 +98,7 @@ pub fn partitions_table<'a>(rows: impl IntoIterator<Item = (&'a str, &'a Partiti
         ("ISR", |(_, row)| {
             Cell::list(&row.isr).styled_if(row.isr.len() < row.replicas.len(), TextStyle::Warning)
         }),
-        ("ELR", |(_, row)| Cell::text(eligible(row))),
+        ("ELR", |(_, row)| eligible(row)),
         ("OFFLINE", |(_, row)| Cell::list(&row.offline)),
         ("START", |(_, row)| Cell::maybe(row.start_offset)),
         ("END", |(_, row)| Cell::maybe(row.end_offset)),
@@ -96,11 +110,10 @@ pub fn partitions_table<'a>(rows: impl IntoIterator<Item = (&'a str, &'a Partiti
 }
 
 /// Formats the eligible leader replicas, and those that were eligible before an unclean shutdown: `2 (last known 3)`.
-fn eligible(row: &PartitionRow) -> String {
-    let known = row.last_known_eligible.as_deref().filter(|nodes| !nodes.is_empty());
-    let now = match row.eligible_leader_replicas.as_deref() {
-        None | Some([]) => "-".to_owned(),
-        Some(nodes) => comma_separated(nodes),
-    };
-    known.map_or(now.clone(), |known| format!("{now} (last known {})", comma_separated(known)))
+fn eligible(row: &PartitionRow) -> Cell {
+    let now = Cell::list(row.eligible_leader_replicas.as_deref().unwrap_or_default());
+    match row.last_known_eligible.as_deref() {
+        None | Some([]) => now,
+        Some(known) => Cell::from(format!("{} (last known {})", now.into_text(), comma_separated(known))),
+    }
 }
