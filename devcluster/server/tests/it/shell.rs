@@ -63,7 +63,7 @@ impl Echo {
                 let port = port.parse().expect("port");
                 self.out.push_back(Output::Dial { link: LinkId(1), host: host.to_owned(), port });
             }
-            b'l' => {
+            b'>' => {
                 self.out.push_back(Output::LinkSend { link: LinkId(1), frame: framed(&frame[1..]) });
             }
             b'f' => {
@@ -552,7 +552,7 @@ fn with_each_link(limits: &Limits, test: impl Fn(&Running, &Running, &mut TcpStr
 /// Sends numbered frames over the link, each in a turn of its own.
 fn send_over_link(stream: &mut TcpStream, count: u8) {
     for number in 0..count {
-        send(stream, &[b'l', b'n', number]);
+        send(stream, &[b'>', b'n', number]);
         assert_eq!(ask(stream, b"sent"), b"sent", "the link must not answer yet");
     }
 }
@@ -574,7 +574,7 @@ fn closed_link_is_reported_immediately() {
 #[test]
 fn link_delivers_the_last_answer_before_its_end() {
     with_each_link(&Limits::default(), |_, _, stream| {
-        assert_eq!(ask(stream, b"lc"), b"bye");
+        assert_eq!(ask(stream, b">c"), b"bye");
         assert_eq!(receive(stream).expect("link down"), b"closed");
     });
 }
@@ -582,8 +582,8 @@ fn link_delivers_the_last_answer_before_its_end() {
 #[test]
 fn frame_beyond_the_maximum_ends_a_link() {
     with_each_link(&Limits { frame_max_bytes: 5, ..Limits::default() }, |_, _, stream| {
-        assert_eq!(ask(stream, b"l12345"), b"12345");
-        assert_eq!(ask(stream, b"l123456"), b"closed");
+        assert_eq!(ask(stream, b">12345"), b"12345");
+        assert_eq!(ask(stream, b">123456"), b"closed");
     });
 }
 
