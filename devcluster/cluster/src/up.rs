@@ -287,6 +287,13 @@ pub(crate) struct Reserved {
     pub(crate) has_free_ports: bool,
 }
 
+/// Returns the listeners in the properties, if their key stores and trust stores can be used.
+fn usable_listeners(properties: &BTreeMap<String, String>) -> Result<Listeners, UpError> {
+    let listeners = properties::listeners(properties)?;
+    check_stores(&listeners)?;
+    Ok(listeners)
+}
+
 /// Writes the state of a cluster, and starts its nodes and its tasks. Also starts the schema registry and the OAuth
 /// token endpoint, if the cluster has them. `others` has the ports of other clusters.
 pub(crate) async fn start(
@@ -308,8 +315,7 @@ pub(crate) async fn start(
 
     let mut settings = secure::prepare(&cluster_dir, &state)?;
     settings.first_records.splice(..0, users);
-    let listeners = properties::listeners(&settings.properties)?;
-    check_stores(&listeners)?;
+    let listeners = usable_listeners(&settings.properties)?;
     let control_socket = publish(&cluster_dir, &mut state)?;
 
     // The site has everything from which nodes are started, now and after a fault.
