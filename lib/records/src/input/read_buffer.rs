@@ -5,8 +5,6 @@
 use std::io::{self, Read};
 use std::ops::Deref;
 
-use super::READ_BYTES;
-
 /// Bytes that were read and not yet consumed.
 #[derive(Default)]
 pub(super) struct ReadBuffer {
@@ -25,8 +23,8 @@ impl ReadBuffer {
     }
 
     /// Reads once, and returns the number of added bytes.
-    pub fn read_from(&mut self, reader: &mut dyn Read) -> io::Result<usize> {
-        self.bytes.resize(self.filled + READ_BYTES, 0);
+    pub fn read_from(&mut self, reader: &mut dyn Read, max_bytes: usize) -> io::Result<usize> {
+        self.bytes.resize(self.filled + max_bytes, 0);
         let count = loop {
             match reader.read(&mut self.bytes[self.filled..]) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -53,10 +51,10 @@ mod tests {
     #[test]
     fn short_read_does_not_expose_consumed_bytes() {
         let mut buffer = ReadBuffer::default();
-        buffer.read_from(&mut io::Cursor::new("abcdef")).unwrap();
+        buffer.read_from(&mut io::Cursor::new("abcdef"), 8).unwrap();
         buffer.consume(4);
 
-        assert_eq!(buffer.read_from(&mut io::Cursor::new("g")).unwrap(), 1);
+        assert_eq!(buffer.read_from(&mut io::Cursor::new("g"), 8).unwrap(), 1);
         assert_eq!(&buffer[..], b"efg");
     }
 }

@@ -124,7 +124,7 @@ impl<'a> Splitter<'a> {
         self.searched -= self.start.min(self.searched);
         self.start = 0;
 
-        Ok(self.buffer.read_from(reader)? == 0)
+        Ok(self.buffer.read_from(reader, READ_BYTES)? == 0)
     }
 
     /// Gives the next records their own copies of the names. The producer's thread still uses the earlier ones, and a
