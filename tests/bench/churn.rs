@@ -28,9 +28,10 @@ pub async fn measure(system: &System, client: &Path, options: &Options) -> Resul
 
         let early = heap_after(&running, client, 1).await?;
         let late = heap_after(&running, client, 5).await?;
+        // The heap may grow by a fifth. The limit is shown with one decimal.
         Ok(vec![
             Figure::megabytes("heap after twenty minutes of churn", early),
-            Figure::megabytes("heap after two hours of churn", late).at_most(1.2 * early),
+            Figure::megabytes("heap after two hours of churn", late).at_most((12.0 * early).round() / 10.0),
         ])
     };
     let figures = figures.await;
