@@ -77,7 +77,7 @@ impl NodeServer {
         make: impl FnOnce(Now) -> Result<C, String> + Send + 'static,
     ) -> io::Result<NodeHandle<C::Status>> {
         panics::record_locations();
-        // Otherwise, the links that are opened while the node recovers would use sockets for good.
+        // The pipes listen before the thread starts. Otherwise, links opened during recovery would use sockets.
         let mut pipes = Vec::new();
         for (kind, socket) in &config.listeners {
             pipes.push((*kind, config.network.listen(socket.local_addr()?)));

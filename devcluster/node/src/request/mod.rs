@@ -31,7 +31,7 @@ pub(crate) struct Token(pub(crate) u64);
 pub(crate) struct Context {
     /// Id of the request until it is answered.
     pub(crate) token: Token,
-    /// Connection that received exactly this request, if any.
+    /// Connection of the request. `None` if it is forwarded, internal, or a part of another request.
     pub(crate) conn: Option<ConnId>,
     pub(crate) api_key: i16,
     pub(crate) version: i16,

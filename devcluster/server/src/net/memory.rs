@@ -1,6 +1,6 @@
 //! Links between the nodes of one process, which pass their frames in memory and share the bytes of record batches.
 //!
-//! A [`Pipe`] replaces only the socket. Logins, limits and faults are the channel's, so they work as they do with TCP.
+//! A [`Pipe`] replaces only the socket. Logins, limits and faults work as they do with TCP.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;

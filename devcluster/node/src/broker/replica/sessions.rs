@@ -167,7 +167,7 @@ impl FetchSessions {
         }
 
         for (follower, sessions) in disconnected {
-            // The last session of a follower has the time until which it was in sync with idle partitions.
+            // The last session of a follower records when it was last in sync with idle partitions.
             let kept = if follower.is_some() { 1 } else { DISCONNECTED_CONSUMERS };
             sessions.into_iter().rev().skip(kept).for_each(|(_, id)| self.remove(id));
         }
