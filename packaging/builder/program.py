@@ -4,6 +4,7 @@ import json
 import platform
 import re
 import shutil
+import struct
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,11 +15,17 @@ from .files import ROOT, BuildError, File, run
 OLDEST_GLIBC = 17
 
 MACHINES = ["x86_64", "aarch64"]
-SYSTEMS = {"linux": "unknown-linux-gnu", "macos": "apple-darwin"}
+# The system `linux` has glibc. The program for `linux-musl` is static, so it runs on any Linux.
+SYSTEMS = {"linux": "unknown-linux-gnu", "linux-musl": "unknown-linux-musl", "macos": "apple-darwin"}
 TARGETS = [f"{machine}-{system}" for system in SYSTEMS.values() for machine in MACHINES]
 
 # Magic number of a format, and the offset of the processor type with its values for `MACHINES`.
 FORMATS = {"linux": (b"\x7fELF", 18, [0x3E, 0xB7]), "macos": (b"\xcf\xfa\xed\xfe", 4, [0x07, 0x0C])}
+
+# A dynamic program names the versions of glibc's symbols. A static one contains glibc, which reads this variable.
+GLIBC_MARK = re.compile(rb"\0GLIBC_2\.\d|GLIBC_TUNABLES\0")
+# Type of the ELF program header that names the dynamic loader.
+PT_INTERP = 3
 
 CARGO_OPTIONS = ["--release", "--locked", "-p", "kr", "--bin", "kr", "--message-format", "json-render-diagnostics"]
 
@@ -36,13 +43,15 @@ class Program:
         for system, (magic, offset, types) in FORMATS.items():
             if content.startswith(magic) and content[offset] in types:
                 program = Program(path, content, system, MACHINES[types.index(content[offset])])
+                if system == "linux" and not GLIBC_MARK.search(content):
+                    program.system = "linux-musl"
                 program.strip()
                 return program
         raise BuildError(f"{path} is not a program for Linux or macOS on x86-64 or ARM")
 
     def strip(self) -> None:
         """Removes the symbols, which only a debug build has. The tool knows only programs for this machine."""
-        if self.system == "linux" and self.target == host_target() and shutil.which("strip"):
+        if self.system != "macos" and self.target == host_target() and shutil.which("strip"):
             with tempfile.TemporaryDirectory() as work:
                 run("strip", "-o", Path(work, "kr"), self.path.absolute())
                 self.content = Path(work, "kr").read_bytes()
@@ -61,6 +70,11 @@ class Program:
         """Minor version of the oldest glibc with which it runs, or None if it uses none."""
         return max(map(int, re.findall(rb"\0GLIBC_2\.(\d+)", self.content)), default=None)
 
+    @property
+    def is_dynamic_musl(self) -> bool:
+        """True for a program that needs the musl of the machine, as those from Alpine's own compiler do."""
+        return self.system == "linux-musl" and has_interpreter(self.content)
+
     def is_portable(self) -> bool:
         return (self.glibc or 0) <= OLDEST_GLIBC
 
@@ -68,9 +82,23 @@ class Program:
         return File(self.content, 0o755)
 
 
+def has_interpreter(elf: bytes) -> bool:
+    """Returns true if a 64-bit, little-endian ELF program needs a dynamic loader."""
+    # The fields e_phoff, e_phentsize and e_phnum of the file header.
+    start, size, count = struct.unpack_from("<32xQ14xHH", elf)
+    return any(struct.unpack_from("<I", elf, start + index * size) == (PT_INTERP,) for index in range(count))
+
+
+def host_system() -> str:
+    if platform.system() == "Darwin":
+        return "macos"
+    library, _ = platform.libc_ver()
+    return "linux" if library == "glibc" else "linux-musl"
+
+
 def host_target() -> str:
     machine = platform.machine().replace("arm64", "aarch64")
-    return f"{machine}-{SYSTEMS['macos' if platform.system() == 'Darwin' else 'linux']}"
+    return f"{machine}-{SYSTEMS[host_system()]}"
 
 
 def build_native() -> Program:
@@ -79,11 +107,12 @@ def build_native() -> Program:
 
 
 def build_portable(target: str) -> Program:
-    """Builds a program for all machines of a target. For Linux, zig links it against the oldest glibc."""
+    """Builds a program for all machines of a target. For Linux, zig links it against the oldest glibc, or with musl."""
     if "linux" not in target:
         return built_by("cargo", "build", *CARGO_OPTIONS, "--target", target)
     zigbuild = [ROOT / "packaging/toolchain", target, "cargo-zigbuild", "zigbuild"]
-    return built_by(*zigbuild, *CARGO_OPTIONS, "--target", f"{target}.2.{OLDEST_GLIBC}")
+    glibc_suffix = f".2.{OLDEST_GLIBC}" if target.endswith("-gnu") else ""
+    return built_by(*zigbuild, *CARGO_OPTIONS, "--target", target + glibc_suffix)
 
 
 def built_by(*command: object) -> Program:
