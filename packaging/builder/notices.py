@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from .files import ROOT, BuildError, File, Files, read_tree, run
+from .program import host_target
 
 LICENCE_FILE = re.compile(r"(licen[cs]e|copying|copyright|notice|unlicense)([-_.].*)?", re.IGNORECASE)
 SOURCE_SUFFIXES = {".rs", ".yml", ".toml"}
@@ -14,9 +15,13 @@ SOURCE_SUFFIXES = {".rs", ".yml", ".toml"}
 INTRODUCTION = """\
 The program kr contains the Rust crates below, and Rust's standard library (Apache-2.0 OR MIT), whose notices are in
 RUST-NOTICES.html if the compiler came with them. Programs for Linux may contain parts of the runtime libraries of
-zig (MIT, Copyright (c) Zig contributors) and of LLVM (Apache-2.0 WITH LLVM-exception). The C library is not included.
+zig (MIT, Copyright (c) Zig contributors) and of LLVM (Apache-2.0 WITH LLVM-exception). The static program for Linux
+also contains the C library musl (MIT, Copyright (c) Rich Felker and others). The other programs use the system's.
 """
 RULE = "=" * 79
+
+# Libraries that zig links into a program for musl, with their licence files in its installation.
+MUSL_RUNTIME = {"musl": "lib/libc/musl/COPYRIGHT", "zig": "LICENSE", "libunwind": "lib/libunwind/LICENSE.TXT"}
 
 
 def collect(targets: list[str]) -> Files:
@@ -27,10 +32,29 @@ def collect(targets: list[str]) -> Files:
     for name, crate in sorted(crates.items()):
         for text in texts(crate):
             users.setdefault(text, []).append(f"{name} ({crate['license']})")
-    sections = ["\n".join([RULE, *names, RULE, "", text, ""]) for text, names in users.items()]
+    sections = [section(names, text) for text, names in users.items()]
     files = read_tree(ROOT, "LICENSE-*") | {"THIRD-PARTY-NOTICES.txt": File("\n".join([INTRODUCTION, *sections]).encode())}
     library = Path(run("rustc", "--print", "sysroot").strip(), "share/doc/rust/COPYRIGHT-library.html")
     return files | ({"RUST-NOTICES.html": File(library.read_bytes())} if library.exists() else {})
+
+
+def collect_portable(targets: list[str]) -> Files:
+    """Returns the files of `collect`, and the notices of the libraries that zig links statically."""
+    has_musl = any(target.endswith("-musl") for target in targets)
+    return collect(targets) | ({"MUSL-NOTICES.txt": musl_notices()} if has_musl else {})
+
+
+@functools.cache
+def musl_notices() -> File:
+    # All targets share zig, and the target of this machine needs no other download.
+    printed = run(ROOT / "packaging/toolchain", host_target(), "python3", "-c", "import ziglang; print(ziglang.__file__)")
+    zig = Path(printed.strip()).parent
+    sections = [section([name], (zig / path).read_text(encoding="utf-8").strip()) for name, path in MUSL_RUNTIME.items()]
+    return File("\n".join(["The static program for Linux contains these libraries.\n", *sections]).encode())
+
+
+def section(names: list[str], text: str) -> str:
+    return "\n".join([RULE, *names, RULE, "", text, ""])
 
 
 @functools.cache

@@ -40,6 +40,9 @@ def distribution_name() -> str:
 def platform_tag(program: Program) -> str:
     if program.system == "macos":
         return MACOS_TAGS[program.machine]
+    if program.system == "linux-musl" and not program.is_dynamic_musl:
+        # A static program uses no musl of the machine, so it has the tag of the oldest one.
+        return f"musllinux_1_1_{program.machine}"
     if program.glibc is None:
         return f"linux_{program.machine}"
     return f"manylinux_2_{max(program.glibc, OLDEST_GLIBC)}_{program.machine}"
