@@ -7,7 +7,24 @@ const { constants } = require('node:os');
 const { isatty } = require('node:tty');
 const { findProgram } = require('./program.js');
 
-const child = spawn(findProgram(), process.argv.slice(2), { stdio: 'inherit' });
+/**
+ * @param {string} message
+ * @returns {never}
+ */
+function fail(message) {
+  console.error(`error: ${message}`);
+  process.exit(1);
+}
+
+let program = '';
+try {
+  program = findProgram();
+} catch (error) {
+  fail(/** @type {Error} */ (error).message);
+}
+
+const child = spawn(program, process.argv.slice(2), { stdio: 'inherit' });
+child.on('error', (error) => fail(`cannot run ${program}: ${error.message}; set KR_BIN to the path of a kr for this machine`));
 for (const signal of /** @type {const} */ (['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'])) {
   // A terminal sends the signals of its keys to both processes.
   const isSentToBoth = (signal === 'SIGINT' || signal === 'SIGQUIT') && [0, 1, 2].some(isatty);

@@ -1,5 +1,6 @@
 package kr.kafka;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -20,10 +21,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 
-/** Finds and runs the program {@code kr}. */
+/** Finds and runs the program {@code kr}. The file program.js of the npm package selects it by the same rule. */
 final class Program {
     private static final Map<String, String> NAMES =
         Map.of("amd64", "x86_64", "arm64", "aarch64", "Linux", "linux", "Mac OS X", "macos");
+    private static final Map<String, String> GLIBC_LOADERS =
+        Map.of("x86_64-linux", "/lib64/ld-linux-x86-64.so.2", "aarch64-linux", "/lib/ld-linux-aarch64.so.1");
 
     private static Path unpacked;
 
@@ -78,13 +81,10 @@ final class Program {
         if (unpacked != null && Files.exists(unpacked)) {
             return unpacked;
         }
-        String resources = "programs/" + name("os.arch") + "-" + name("os.name");
+        String resources = selectResources();
         // The home of a user without an account is "?".
         Path cache = variable("XDG_CACHE_HOME").map(Path::of).orElse(Path.of(System.getProperty("user.home"), ".cache"));
         try (InputStream digest = Program.class.getResourceAsStream(resources + "/sha256")) {
-            if (digest == null) {
-                throw new KrException("this jar has no " + resources + "; install kr, and set KR_BIN to its path");
-            }
             Path directory = cache.resolve("kr-kafka").resolve(new String(digest.readAllBytes(), UTF_8));
             unpacked = cache.startsWith("?") ? null : unpackTo(directory, resources);
         } catch (IOException unwritable) {
@@ -96,6 +96,37 @@ final class Program {
             unpacked = unpackTo(directory, resources);
         }
         return unpacked;
+    }
+
+    /** Returns the directory in the jar that has the best program for this machine. */
+    private static String selectResources() throws IOException {
+        List<String> platforms = usablePlatforms();
+        for (String platform : platforms) {
+            String resources = "programs/" + platform;
+            if (Program.class.getResource(resources + "/sha256") != null) {
+                return resources;
+            }
+        }
+        throw new KrException("this jar has no programs/" + platforms.get(0) + "; install kr, and set KR_BIN to its path");
+    }
+
+    /** Returns the platforms whose programs run on this machine. The static program is last, because it lacks Kerberos. */
+    private static List<String> usablePlatforms() throws IOException {
+        String platform = name("os.arch") + "-" + name("os.name");
+        String loader = GLIBC_LOADERS.get(platform);
+        if (loader == null) {
+            return List.of(platform);
+        }
+        return isGlibc(Path.of(loader)) ? List.of(platform, platform + "-musl") : List.of(platform + "-musl");
+    }
+
+    /** Returns true if glibc's loader is at this path. Alpine has no such file, or an imitation that cannot run all programs. */
+    private static boolean isGlibc(Path loader) throws IOException {
+        if (!Files.exists(loader)) {
+            return false;
+        }
+        String content = Files.readString(loader, ISO_8859_1);
+        return !content.contains("musl") && !content.contains("gcompat");
     }
 
     private static Path unpackTo(Path directory, String resources) throws IOException {
