@@ -13,15 +13,15 @@ from waiting import POLL, run, until
 
 
 class Screen(contextlib.ExitStack):
-    """Starts the screen with these options. Leaving the context kills it."""
+    """Starts the screen with these options, and with the words of `kr` as the program. Leaving the context kills it."""
 
-    def __init__(self, options, env):
+    def __init__(self, options, env, kr=(KR,)):
         super().__init__()
         self._terminal, theirs = pty.openpty()
         self.callback(os.close, self._terminal)
         self.callback(os.close, theirs)
         termios.tcsetwinsize(theirs, (50, 200))
-        process = subprocess.Popen([KR, "tui", "--no-record", *options], stdin=theirs, stdout=theirs, env=env | {"TERM": "xterm"})
+        process = subprocess.Popen([*kr, "tui", "--no-record", *options], stdin=theirs, stdout=theirs, env=env | {"TERM": "xterm"})
         self.callback(process.wait)
         self.callback(process.kill)
         self._shown = bytearray()
