@@ -42,7 +42,7 @@ class Readme(unittest.TestCase):
 
     def test_links_become_text_without_a_repository(self):
         for text in self.packaged(""):
-            self.assertIn("The guide continues", text)
+            self.assertIn("Start with the **guide**.", text)
             self.assert_no_relative_links(text)
 
     def assert_no_relative_links(self, text):
