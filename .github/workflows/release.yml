@@ -20,6 +20,8 @@ jobs:
         include:
           - { runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu }
           - { runner: ubuntu-24.04, target: aarch64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl }
+          - { runner: ubuntu-24.04, target: aarch64-unknown-linux-musl }
           - { runner: macos-15, target: x86_64-apple-darwin }
           - { runner: macos-15, target: aarch64-apple-darwin }
     runs-on: ${{ matrix.runner }}
@@ -35,7 +37,7 @@ jobs:
           path: target/packages/*
           overwrite: true
 
-  # Two of the programs are cross-compiled, so each starts on a machine of its own kind.
+  # Most programs are cross-compiled, so each starts on a machine of its own kind.
   start:
     needs: program
     strategy:
@@ -44,6 +46,8 @@ jobs:
         include:
           - { runner: ubuntu-24.04, target: x86_64-unknown-linux-gnu }
           - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-gnu }
+          - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl, image: "alpine:3" }
+          - { runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl, image: "alpine:3" }
           - { runner: macos-15-intel, target: x86_64-apple-darwin }
           - { runner: macos-15, target: aarch64-apple-darwin }
     runs-on: ${{ matrix.runner }}
@@ -53,10 +57,16 @@ jobs:
         with:
           name: program-${{ matrix.target }}
           path: target/programs
+      - run: install -m 755 target/programs/* kr
       - name: Check that the program starts a cluster
-        run: |
-          install -m 755 target/programs/* kr
-          ./kr dev run -- ./kr broker list
+        if: ${{ !matrix.image }}
+        run: ./kr dev run -- ./kr broker list
+      # The job itself cannot run in the container, because actions do not support Alpine on ARM.
+      - name: Check that the program starts a cluster in a container
+        if: matrix.image
+        run: docker run --rm --init --volume "$PWD/kr:/usr/local/bin/kr:ro" "$IMAGE" kr dev run -- kr broker list
+        env:
+          IMAGE: ${{ matrix.image }}
 
   packages:
     needs: program
