@@ -131,6 +131,34 @@ impl ConnectionState {
     fn has_permits(&self) -> bool {
         self.waiting.iter().any(|pending| pending.permit.is_some())
     }
+
+    /// Removes the oldest pending request if the frame answers it, and returns it with the size of the response header.
+    ///
+    /// Otherwise the request stays, so that its caller does not wake up before the failure is recorded.
+    fn take_waiter(&mut self, frame: &Bytes) -> Result<(PendingResponse, usize), Failure> {
+        let Some(oldest) = self.waiting.front() else {
+            return Err(Failure::UnsolicitedResponse("received an unexpected response".to_owned()));
+        };
+
+        // The rest of the header depends on the API, so the correlation id is checked first.
+        let expected = oldest.correlation_id;
+        if let Some(received) = frame.first_chunk().copied().map(i32::from_be_bytes)
+            && received != expected
+        {
+            let reason = format!("received a response with correlation id {received} instead of {expected}");
+            let is_for_earlier_request = (0..expected).contains(&received);
+            return Err(if is_for_earlier_request {
+                Failure::UnsolicitedResponse(reason)
+            } else {
+                Failure::InvalidResponse(reason)
+            });
+        }
+
+        let (_, length) = decode_response_header(oldest.key, oldest.version, frame).map_err(|error| {
+            Failure::InvalidResponse(format!("received a response without header: {error}"))
+        })?;
+        Ok((self.waiting.pop_front().expect("a request is pending"), length))
+    }
 }
 
 /// Reason why a connection ended.
@@ -142,6 +170,8 @@ enum Failure {
     NotConnected(String),
     /// The data is not a valid response, and a retry would not help.
     InvalidResponse(String),
+    /// A response arrived that no request waited for, such as a duplicate.
+    UnsolicitedResponse(String),
     /// The server belongs to another cluster.
     OtherCluster(Box<OtherCluster>),
     /// TLS or SASL failed.
@@ -477,7 +507,7 @@ impl Connection {
                 tracing::debug!(broker = %self.address(), api, version, bytes = response.body.len(), "answer");
                 Ok(response)
             }
-            Some(None) => Err(self.lost()),
+            Some(None) => Err(self.lost(key)),
             None => Err(self.timed_out(api, wait)),
         }
     }
@@ -520,7 +550,7 @@ impl Connection {
             self.queue.send(Outgoing { frame, waiter: Waiter::Written(done) }).await.ok()?;
             written.await.ok()
         });
-        sent.await.ok_or_else(|| self.timed_out(name_of(key), wait))?.ok_or_else(|| self.lost())
+        sent.await.ok_or_else(|| self.timed_out(name_of(key), wait))?.ok_or_else(|| self.lost(key))
     }
 
     /// Checks the safety rules for Produce. [`Connection::ask`] checks all other requests.
@@ -541,7 +571,8 @@ impl Connection {
         encode(header).map_err(|source| Error::Encode { api, version, source })
     }
 
-    fn lost(&self) -> Error {
+    /// Returns the error for a request of the API `key` that the end of the connection has left unanswered.
+    fn lost(&self, key: i16) -> Error {
         let address = self.address().clone();
         match self.shared.lock().failure.clone() {
             Some(Failure::Security(source)) => Error::Security { address, source },
@@ -550,7 +581,13 @@ impl Connection {
             Some(Failure::NotConnected(reason)) => {
                 Error::Connect { address, source: io::Error::other(reason) }
             }
-            Some(Failure::InvalidResponse(reason)) => Error::NotABroker { address, reason },
+            // A read is retried on a new connection. A change is not, because the broker may have made it.
+            Some(Failure::UnsolicitedResponse(reason)) if safety::only_reads(key) => {
+                Error::Disconnected { address, reason }
+            }
+            Some(Failure::InvalidResponse(reason) | Failure::UnsolicitedResponse(reason)) => {
+                Error::NotABroker { address, reason }
+            }
             Some(Failure::TooSlow { bytes, after }) => Error::TooSlow { address, bytes, after },
             None => Error::Disconnected { address, reason: "it was closed".to_owned() },
         }
@@ -603,16 +640,8 @@ impl SharedState {
     }
 
     /// Passes a frame to the oldest pending request.
-    fn answer(&self, frame: Bytes) -> Result<(), String> {
-        let waiter = self.lock().waiting.pop_front().ok_or("received an unexpected response")?;
-        let (correlation_id, length) = decode_response_header(waiter.key, waiter.version, &frame)
-            .map_err(|error| format!("received a response without header: {error}"))?;
-        if correlation_id != waiter.correlation_id {
-            return Err(format!(
-                "received a response with correlation id {correlation_id} instead of {}",
-                waiter.correlation_id
-            ));
-        }
+    fn answer(&self, frame: Bytes) -> Result<(), Failure> {
+        let (waiter, length) = self.lock().take_waiter(&frame)?;
         let body = frame.slice(length..);
         let throttle = message::throttle_time(waiter.key, waiter.version, &body);
         let throttle = throttle.map(|time| self.throttle.start(waiter.key, time));
@@ -682,8 +711,8 @@ where
                 if frame.len() < READ_BYTES {
                     release_large_buffer(&mut frames);
                 }
-                if let Err(reason) = shared.answer(frame) {
-                    break Failure::InvalidResponse(reason);
+                if let Err(failure) = shared.answer(frame) {
+                    break failure;
                 }
                 if shared.is_finished() {
                     return;

@@ -3,8 +3,10 @@
 
 use std::time::Duration;
 
+use kr_client::admin::NewTopic;
 use kr_client::{Client, Error, Options};
 use kr_test_support::fake::{FakeCluster, Reply, Seen};
+use kr_wire::api::ApiKey;
 use tokio::time::Instant;
 
 use super::options;
@@ -93,6 +95,42 @@ async fn unsolicited_response_only_closes_the_connection() {
     assert!(client.list_topics().await.is_err());
     cluster.script(|_, _| None);
     assert!(client.list_topics().await.is_ok());
+}
+
+/// Makes the broker answer the previous request again, just before it answers the next request of an API.
+fn repeat_a_response_before(cluster: &FakeCluster, api: ApiKey) {
+    let mut has_repeated = false;
+    cluster.twist(move |seen, response| {
+        if has_repeated || seen.header.api_key != api as i16 {
+            return Reply::Raw(response);
+        }
+        has_repeated = true;
+        Reply::Raw([frame(seen.header.correlation_id - 1, &[0; 6]), response].concat())
+    });
+}
+
+#[tokio::test]
+async fn read_is_retried_if_an_unsolicited_response_arrives_first() {
+    let cluster = FakeCluster::start(1);
+    cluster.state().add_topic("orders", 1);
+    let client = Client::connect(options(&cluster)).await.unwrap();
+    repeat_a_response_before(&cluster, ApiKey::Metadata);
+
+    assert_eq!(client.visible_topics().await.unwrap().len(), 1);
+    assert_eq!(cluster.count(ApiKey::ApiVersions as i16), 2, "the connection is replaced");
+}
+
+#[tokio::test]
+async fn change_is_not_retried_if_an_unsolicited_response_arrives_first() {
+    let cluster = FakeCluster::start(1);
+    let client = Client::connect(options(&cluster)).await.unwrap();
+    repeat_a_response_before(&cluster, ApiKey::CreateTopics);
+
+    let topic = NewTopic { name: "orders".to_owned(), ..NewTopic::default() };
+    let error = client.create_topics(&[topic], false).await.unwrap_err();
+
+    assert!(matches!(error, Error::NotABroker { .. }), "{error:?}");
+    assert_eq!(cluster.count(ApiKey::CreateTopics as i16), 1);
 }
 
 #[tokio::test]
