@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use kr_test_support::files::replace_directory;
 use kr_test_support::machine::{CLOSED_ADDRESS, connection_refused};
 
 use super::{FakeCluster, Ran, Setting, run_in};
@@ -22,7 +23,7 @@ impl Home {
 
     fn written(&self) -> String {
         let text = std::fs::read_to_string(self.config()).unwrap();
-        text.replace(&self.dir.path().display().to_string(), "HOME")
+        replace_directory(&text, self.dir.path(), "HOME")
     }
 
     fn file(&self, name: &str, text: &str) -> PathBuf {
@@ -37,10 +38,9 @@ impl Home {
 
     fn run_with(&self, stdin: &[u8], args: &[&str]) -> Ran {
         let home = self.dir.path().display().to_string();
-        let environment =
-            vec![("HOME".to_owned(), home.clone()), ("KAFKA_PASSWORD".to_owned(), "geheim".to_owned())];
+        let environment = vec![("HOME".to_owned(), home), ("KAFKA_PASSWORD".to_owned(), "geheim".to_owned())];
         let ran = run_in(Setting { environment, stdin: stdin.to_vec(), ..Setting::clean() }, args);
-        let plain = |text: String| text.replace(&home, "HOME");
+        let plain = |text: String| replace_directory(&text, self.dir.path(), "HOME");
         Ran { stdout: plain(ran.stdout), stderr: plain(ran.stderr), ..ran }
     }
 }

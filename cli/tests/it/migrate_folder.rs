@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+use kr_test_support::files::real_path;
 use kr_test_support::sample::sample;
 use serde_json::{Value, json};
 
@@ -126,7 +127,7 @@ fn registration(id: i32) -> Value {
 fn healthy_cluster_gets_a_short_answer_in_every_directory() {
     let team = Team::prepared();
     assert!(team.read("m/brief.txt").contains("\nREADY"));
-    assert!(team.read("m/rollback.sh").contains(&team.path("m/A-zookeeper").display().to_string()));
+    assert!(team.read("m/rollback.sh").contains(&real_path(&team.path("m/A-zookeeper"))));
     let ran = team.run_in("brokers/1", "check ../../m");
     assert!(ran.code == 0 && ran.stdout.starts_with("READY"), "{}", ran.page());
     for command in COMMANDS {
@@ -314,7 +315,7 @@ fn script_judges_the_cluster_with_its_folder() {
     shell.arg(team.path("m/plan.sh")).arg("zookeeper").env("FUNCTIONS", team.path("functions.sh"));
     let calls =
         String::from_utf8(shell.output().expect("there is a shell").stdout).expect("the output is text");
-    let start = format!("migrate check {} ", team.path("m").display());
+    let start = format!("migrate check {} ", real_path(&team.path("m")));
     assert!(calls.contains(&start) && !calls.contains("--properties"), "{calls}");
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
+use kr_test_support::files::replace_directory;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -52,10 +53,17 @@ impl Project {
     fn run(&self, line: &str) -> Ran {
         let home = self.home.path().display().to_string();
         let words: Vec<String> = line.split(' ').map(|word| word.replace('~', &home)).collect();
-        let setting = Setting { environment: vec![("HOME".to_owned(), home.clone())], ..Setting::clean() };
+        let setting = Setting { environment: vec![("HOME".to_owned(), home)], ..Setting::clean() };
         let ran = run_in(setting, &words.iter().map(String::as_str).collect::<Vec<_>>());
-        let plain = |text: String| text.replace(&home, "~").replace(&self.registry.url(), "URL");
-        Ran { stdout: plain(ran.stdout), stderr: plain(ran.stderr), ..ran }
+        Ran {
+            stdout: self.with_placeholders(&ran.stdout),
+            stderr: self.with_placeholders(&ran.stderr),
+            ..ran
+        }
+    }
+
+    fn with_placeholders(&self, text: &str) -> String {
+        replace_directory(text, self.home.path(), "~").replace(&self.registry.url(), "URL")
     }
 
     #[track_caller]

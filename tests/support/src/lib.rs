@@ -1,7 +1,8 @@
-//! Fake servers, a clock, ports and samples for the tests of the other crates. It is not part of the program.
+//! Fake servers, a clock, ports, files and samples for the tests of the other crates. It is not part of the program.
 
 pub mod clock;
 pub mod fake;
+pub mod files;
 pub mod machine;
 pub mod recorded;
 pub mod sample;
