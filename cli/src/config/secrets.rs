@@ -388,11 +388,9 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn keyring_is_read_with_its_tool() {
-        use std::os::unix::fs::PermissionsExt;
         let dir = tempfile::tempdir().unwrap();
         let tool = dir.path().join("secret-tool");
-        std::fs::write(&tool, "#!/bin/sh\necho \"$*\"\n").unwrap();
-        std::fs::set_permissions(&tool, std::fs::Permissions::from_mode(0o755)).unwrap();
+        kr_test_support::files::write_script(&tool, "#!/bin/sh\necho \"$*\"\n");
         let path = format!("{}:/usr/bin:/bin", dir.path().display());
         let environment = Environment::of([("PATH".to_owned(), path)]);
         let mut lookup = SecretResolver { environment: &environment, io: None };

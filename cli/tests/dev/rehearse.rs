@@ -3,13 +3,13 @@
 
 use std::fs;
 use std::io::Read;
-use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 
+use kr_test_support::files::write_script;
 use kr_test_support::recorded::recorded;
 use serde_json::{Value, json};
 
-use super::{User, first_item, text};
+use super::{User, first_item, lasting_port, text};
 
 const CLUSTER_ID: &str = "b3JpZ2luYWwtY2x1c3Rlcg";
 
@@ -40,8 +40,7 @@ fn distribution(user: &User, broker: &str) -> String {
     fs::create_dir_all(&bin).unwrap();
     for (name, script) in [("zookeeper-server-start.sh", "exec sleep 600"), ("kafka-server-start.sh", broker)]
     {
-        fs::write(bin.join(name), format!("#!/bin/sh\n{script}\n")).unwrap();
-        fs::set_permissions(bin.join(name), fs::Permissions::from_mode(0o755)).unwrap();
+        write_script(&bin.join(name), &format!("#!/bin/sh\n{script}\n"));
     }
     user.home.path().join("kafka").display().to_string()
 }
@@ -94,7 +93,7 @@ fn brokers_that_end_at_the_start_fail_the_step_with_the_finding() {
         "--kafka",
         &kafka,
         "--port",
-        "24310",
+        &lasting_port(),
         "-o",
         "json",
     ]);
@@ -112,8 +111,16 @@ fn nodes_end_when_kr_is_killed() {
     let pipe = user.home.path().join("pipe");
     assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
     let kafka = distribution(&user, &format!("exec sleep 600 >'{}'", pipe.display()));
-    let args =
-        ["migrate", "rehearse", "--zk-dump", &export(&user, &[]), "--kafka", &kafka, "--port", "24320"];
+    let args = [
+        "migrate",
+        "rehearse",
+        "--zk-dump",
+        &export(&user, &[]),
+        "--kafka",
+        &kafka,
+        "--port",
+        &lasting_port(),
+    ];
     let mut kr = user
         .command(&args)
         .env("TMPDIR", user.home.path())

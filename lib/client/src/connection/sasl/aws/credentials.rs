@@ -191,10 +191,7 @@ if [ "$1" = sts ]; then echo "{\"Credentials\":$keys}"; else echo "$keys"; fi"#;
         std::fs::create_dir(&dir).unwrap();
         std::fs::write(dir.join("config"), CONFIG).unwrap();
         std::fs::write(dir.join("credentials"), CREDENTIALS).unwrap();
-        // A file that this process has written cannot be executed while another test forks.
-        let mut install = Command::new("sh");
-        install.args(["-c", "printf %s \"$0\" > aws; chmod +x aws", FAKE_AWS]).current_dir(home.path());
-        assert!(install.status().await.unwrap().success());
+        kr_test_support::files::write_script(&home.path().join("aws"), FAKE_AWS);
         let mut options = Options::default();
         options.set_property("sasl.jaas.config", &format!("IAMLoginModule required {login};")).unwrap();
         let mut aws = options.security.sasl().aws.clone();
