@@ -96,7 +96,7 @@ impl Session {
         let program = Path::new(env!("CARGO_BIN_EXE_kr")).parent().expect("the program is in a directory");
         let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap_or_default());
         let home = user.home.path().display().to_string();
-        let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
+        let (pty, pts) = crate::pty::open();
         pty.resize(pty_process::Size::new(150, 200)).unwrap();
         let shell = pty_process::blocking::Command::new(shell).args(args).current_dir(&home);
         let shell = shell

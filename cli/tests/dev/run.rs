@@ -202,7 +202,7 @@ fn next_run_removes_only_the_leftovers_of_killed_runs() {
 #[test]
 fn terminal_interrupt_reaches_the_command_once() {
     let user = User::new();
-    let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
+    let (pty, pts) = crate::pty::open();
     let script = "trap 'echo interrupted' INT; trap 'echo over; exit 7' TERM; echo ready; \
                   while :; do sleep 0.02; done";
     let mut child = pty_process::blocking::Command::new(env!("CARGO_BIN_EXE_kr"))
@@ -226,6 +226,8 @@ fn terminal_interrupt_reaches_the_command_once() {
     // Signals are forwarded in order, so a second interrupt would arrive before this one.
     signal("-TERM", child.id().into());
     assert_eq!(until("over"), ["over"]);
+    // On macOS, a session leader ends only when its output has been read.
+    lines.for_each(drop);
     assert_eq!(child.wait().expect("the process ends").code(), Some(7));
 }
 

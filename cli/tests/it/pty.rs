@@ -1,9 +1,13 @@
 //! Pseudoterminal that runs a program and keeps what it draws. The tests in `dev` use it as well.
+//!
+//! macOS revokes a terminal when its session leader ends, and its modes can then no longer be read. So a shell leads the
+//! session and outlives the program, as in a user's terminal.
 
 use std::io::{Read, Write};
 use std::num::NonZeroU16;
+use std::os::unix::process::ExitStatusExt;
 use std::process::{Child, ExitStatus};
-use std::sync::{Arc, Condvar, Mutex};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use pty_process::Size;
@@ -18,6 +22,28 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Control sequence that ends a synchronized update, and with it a frame.
 const END_OF_FRAME: &[u8] = b"\x1b[?2026l";
+
+/// Script of the session leader. Its arguments are a directory for the files `pid` and `status`, and the command.
+///
+/// The shell survives Ctrl-C through a handler, because the command would inherit an ignored signal.
+const SESSION_LEADER: &str = r#"
+    reports=$1
+    shift
+    trap : INT
+    sh -c 'echo $$ >"$0/pid" && exec "$@"' "$reports" "$@"
+    status=$?
+    trap '' INT
+    echo $status >"$reports/status"
+    exec sleep 3600
+"#;
+
+/// Opens a pseudoterminal. On macOS, this can fail if another thread does it at the same time.
+pub fn open() -> (Pty, Pts) {
+    static OPENING: Mutex<()> = Mutex::new(());
+
+    let _opening = OPENING.lock().unwrap_or_else(PoisonError::into_inner);
+    pty_process::blocking::open().expect("a pseudoterminal is available")
+}
 
 /// Output of the program.
 pub struct Output {
@@ -47,7 +73,9 @@ pub struct Terminal {
     pts: Pts,
     before: Termios,
     pub output: Arc<(Mutex<Output>, Condvar)>,
-    child: Child,
+    session_leader: Mutex<Child>,
+    /// Directory in which the session leader reports the process id and the exit code of the program.
+    reports: TempDir,
     pub home: TempDir,
 }
 
@@ -59,13 +87,20 @@ impl Terminal {
 
     /// Starts a program with this home directory.
     pub fn start_at(home: TempDir, program: &str, args: &[&str], environment: &[(&str, &str)]) -> Self {
-        let (pty, pts) = pty_process::blocking::open().expect("a pseudoterminal is available");
+        let (pty, pts) = open();
         pty.resize(Size::new(30, 100)).unwrap();
         let before = tcgetattr(&pts).unwrap();
-        let command = Command::new(program).args(args).env_clear().env("HOME", home.path());
+
+        let reports = tempfile::tempdir().unwrap();
+        let command = Command::new("sh").args(["-c", SESSION_LEADER, "sh"]).arg(reports.path());
+        // A shell would not pass on all of these: bash removes `PS1`.
+        let command =
+            command.arg("env").args(environment.iter().map(|(name, value)| format!("{name}={value}")));
+        let command = command.arg(program).args(args).env_clear().env("HOME", home.path());
         let command = command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
-        let command = command.env("TERM", "xterm-256color").envs(environment.iter().copied());
-        let child = command.current_dir(home.path()).spawn_borrowed(&pts).expect("the program starts");
+        let mut command = command.env("TERM", "xterm-256color").current_dir(home.path());
+        let session_leader = Mutex::new(command.spawn_borrowed(&pts).expect("a shell starts"));
+
         let pty = Arc::new(pty);
         let screen = vt100::Parser::new(cells(30), cells(100), 0);
         let output = Output { bytes: Vec::new(), frames: Vec::new(), screen, is_over: false };
@@ -84,7 +119,7 @@ impl Terminal {
                 }
             }
         });
-        Self { pty, pts, before, output, child, home }
+        Self { pty, pts, before, output, session_leader, reports, home }
     }
 
     pub fn wait(&self, what: &str, is_it: impl Fn(&Output) -> bool) {
@@ -122,21 +157,53 @@ impl Terminal {
         self.pty.resize(Size::new(rows, columns)).unwrap();
     }
 
+    /// Sends a signal to the program.
     pub fn signal(&self, signal: Signal) {
-        kill_process(Pid::from_child(&self.child), signal).unwrap();
+        kill_process(self.pid().expect("the program starts"), signal).unwrap();
     }
 
-    /// Waits until the program ends.
+    /// Waits until the program ends. If a signal has killed it, the exit code is above 128.
     pub fn end(&mut self) -> ExitStatus {
+        let code = self.wait_for_report("status").expect("the program ends");
+        // The second byte of a wait status is the exit code.
+        ExitStatus::from_raw(code << 8)
+    }
+
+    fn pid(&self) -> Option<Pid> {
+        Pid::from_raw(self.wait_for_report("pid")?)
+    }
+
+    /// Returns the number in a file of the session leader, or `None` if it is not written yet.
+    fn report(&self, name: &str) -> Option<i32> {
+        let text = std::fs::read_to_string(self.reports.path().join(name)).ok()?;
+        text.strip_suffix('\n')?.parse().ok()
+    }
+
+    /// Like [`Terminal::report`], but waits until the deadline or the end of the session.
+    fn wait_for_report(&self, name: &str) -> Option<i32> {
         let end = Instant::now() + TIMEOUT;
-        loop {
-            if let Some(status) = self.child.try_wait().unwrap() {
-                return status;
-            }
-            assert!(Instant::now() < end, "the program does not end");
-            // There is no notification for the end of a child process.
+        while self.report(name).is_none() && self.has_session_leader() && Instant::now() < end {
+            // There is no notification for a new file.
             std::thread::park_timeout(Duration::from_millis(5));
         }
+        self.report(name)
+    }
+
+    fn has_session_leader(&self) -> bool {
+        matches!(self.session_leader.lock().unwrap().try_wait(), Ok(None))
+    }
+
+    fn end_session(&self) {
+        let mut session_leader = self.session_leader.lock().unwrap();
+        let _ = session_leader.kill();
+        let _ = session_leader.wait();
+    }
+
+    /// Returns the settings of the terminal. Panics on every system if macOS would have revoked the terminal.
+    fn settings(&self) -> Termios {
+        let settings = tcgetattr(&self.pts);
+        assert!(self.has_session_leader(), "the terminal was queried after its session leader had ended");
+        settings.unwrap()
     }
 
     /// Panics unless the terminal is in the state before the program started.
@@ -149,20 +216,29 @@ impl Terminal {
         assert!(!screen.bracketed_paste());
         assert_eq!(screen.mouse_protocol_mode(), MouseProtocolMode::None);
         let modes = |termios: &Termios| {
-            (termios.input_modes, termios.output_modes, termios.control_modes, termios.local_modes)
+            // macOS sets this flag by itself when a terminal leaves raw mode.
+            let local_modes = termios.local_modes - LocalModes::PENDIN;
+            (termios.input_modes, termios.output_modes, termios.control_modes, local_modes)
         };
-        assert_eq!(modes(&tcgetattr(&self.pts).unwrap()), modes(&self.before));
+        assert_eq!(modes(&self.settings()), modes(&self.before));
     }
 
     pub fn is_raw(&self) -> bool {
-        !tcgetattr(&self.pts).unwrap().local_modes.contains(LocalModes::ICANON)
+        !self.settings().local_modes.contains(LocalModes::ICANON)
     }
 }
 
 impl Drop for Terminal {
     fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        if self.report("status").is_none()
+            && let Some(pid) = self.pid()
+        {
+            let _ = kill_process(pid, Signal::KILL);
+            // The program must not write to its home directory while that is removed.
+            self.wait_for_report("status");
+        }
+        // The terminal closes only afterwards, so that macOS cannot revoke a device that another test has just got.
+        self.end_session();
     }
 }
 
@@ -173,4 +249,14 @@ pub fn trimmed(text: &str) -> String {
 
 fn cells(count: u16) -> NonZeroU16 {
     NonZeroU16::new(count).expect("the terminal has at least one cell")
+}
+
+#[test]
+#[should_panic(expected = "queried after its session leader had ended")]
+fn terminal_cannot_be_queried_without_its_session_leader() {
+    let mut terminal = Terminal::start("true", &[], &[]);
+    terminal.end();
+
+    terminal.end_session();
+    terminal.is_raw();
 }

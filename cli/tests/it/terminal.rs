@@ -34,6 +34,15 @@ fn cluster() -> FakeCluster {
 }
 
 #[test]
+#[should_panic(expected = "left == right")]
+fn terminal_left_in_raw_mode_does_not_count_as_restored() {
+    let mut terminal = Terminal::start("stty", &["raw"], &[]);
+    terminal.end();
+
+    terminal.assert_restored();
+}
+
+#[test]
 fn quitting_restores_the_terminal() {
     let cluster = cluster();
     let mut terminal = Terminal::tui(&cluster, &[]);
@@ -140,7 +149,7 @@ fn no_colours_are_written_if_disabled() {
 
 #[test]
 fn pipe_is_rejected_with_alternatives() {
-    let (pty, pts) = pty_process::blocking::open().unwrap();
+    let (pty, pts) = crate::pty::open();
     let home = tempfile::tempdir().unwrap();
     let command = Command::new(env!("CARGO_BIN_EXE_kr")).arg("tui").env_clear().env("HOME", home.path());
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn_borrowed(&pts).unwrap();

@@ -67,7 +67,7 @@ impl Machine {
 
     /// Runs the screen until it shows the event of a planted config, and returns its output. This leaves a recording.
     fn watch_screen(&self) -> Vec<u8> {
-        let (mut pty, pts) = pty_process::blocking::open().unwrap();
+        let (mut pty, pts) = crate::pty::open();
         pty.resize(pty_process::Size::new(100, 200)).unwrap();
         let command = pty_process::blocking::Command::new(env!("CARGO_BIN_EXE_kr"));
         let mut child = command.arg("tui").env_clear().envs(self.environment()).spawn(pts).unwrap();
