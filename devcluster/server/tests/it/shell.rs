@@ -220,6 +220,15 @@ impl Running {
             std::thread::sleep(Duration::from_millis(2));
         }
     }
+
+    /// Waits until the node has polled its sockets, and has handled what it was willing to read from them.
+    fn wait_for_poll(&self) {
+        let accepted = |seen: &[String]| seen.iter().filter(|event| *event == "accepted").count();
+        let before = accepted(&self.status().1);
+
+        let _marker = self.connect();
+        self.until("a later connection is accepted", |(_, seen)| accepted(seen) > before);
+    }
 }
 
 fn wait<T>(future: impl Future<Output = T>) -> T {
@@ -331,13 +340,18 @@ fn requests_without_an_answer_free_their_place() {
 fn reading_stops_at_the_bound_of_unanswered_requests() {
     let node = start_with(Limits { unanswered: 4, ..Limits::default() }, None);
     let mut stream = node.connect();
-    send(&mut stream, b".");
-    node.until("first request", |(frames, _)| *frames == 1);
-    for _ in 0..10 {
+    stream.set_nodelay(true).expect("a socket");
+
+    // One at a time, so that no read brings several.
+    for sent in 1..=4 {
         send(&mut stream, b".");
-        // One at a time, so that no read brings several.
-        std::thread::sleep(Duration::from_millis(10));
+        node.until("the request is read", |(frames, _)| *frames == sent);
     }
+    for _ in 0..7 {
+        send(&mut stream, b".");
+        node.wait_for_poll();
+    }
+
     assert_eq!(node.status().0, 4);
     // Others are served.
     assert_eq!(ask(&mut node.connect(), b"echo"), b"echo");
@@ -347,12 +361,13 @@ fn reading_stops_at_the_bound_of_unanswered_requests() {
 fn client_that_takes_no_answers_is_not_read_and_gets_all_of_them_later() {
     let node = start();
     let mut stream = node.connect();
+    stream.set_nodelay(true).expect("a socket");
     // The node handles everything that one read returns, so the later requests must wait for that.
     stream.write_all(&framed(b"b").concat().repeat(12)).expect("write");
     node.until("the first requests are read", |(frames, _)| *frames > 0);
     for _ in 0..4 {
         send(&mut stream, b"b");
-        std::thread::sleep(Duration::from_millis(5));
+        node.wait_for_poll();
     }
     assert!(node.status().0 < 16, "{:?}", node.status());
     for _ in 0..16 {
