@@ -3,11 +3,20 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    #[cfg(all(target_env = "gnu", target_feature = "crt-static"))]
-    resolve_names_without_plugins();
+    kr_os::prepare_process();
     share_kerberos_config();
-    kr_devcluster::raise_low_file_limit();
-    kr::run(std::env::args_os(), kr::Environment::of_process(), kr::Io::of_process()).into()
+    let exit = kr::run(std::env::args_os(), kr::Environment::of_process(), kr::Io::of_process());
+    warn_of_skipped_locks();
+    exit.into()
+}
+
+/// Names the paths that the command has used without a lock. This comes last, so that `kr tui` does not draw over it.
+fn warn_of_skipped_locks() {
+    for (path, error) in kr_os::lock::skipped() {
+        let warning = format!("warning: used {} without a lock: {error}", path.display());
+        let hint = "hint: on this file system, do not run two commands at once that change the same files";
+        kr::Io::of_process().print_stderr(&format!("{}\n{hint}", kr_text::escape::escape(&warning)));
+    }
 }
 
 /// Passes the `krb5.conf` of Java's tools to the system's Kerberos library, which takes it only from the environment.
@@ -17,21 +26,4 @@ fn share_kerberos_config() {
         // SAFETY: no other thread is running yet.
         unsafe { std::env::set_var("KRB5_CONFIG", file) };
     }
-}
-
-/// Makes glibc resolve host names with `/etc/hosts` and DNS only, regardless of `/etc/nsswitch.conf`.
-///
-/// The other services are plugins for the machine's own glibc. A static program that loads one crashes, unless it was
-/// built with the same version of glibc.
-#[cfg(all(target_env = "gnu", target_feature = "crt-static"))]
-#[expect(unsafe_code, reason = "glibc has no safe interface for this")]
-fn resolve_names_without_plugins() {
-    use std::ffi::{c_char, c_int};
-
-    unsafe extern "C" {
-        fn __nss_configure_lookup(database: *const c_char, services: *const c_char) -> c_int;
-    }
-    // SAFETY: both arguments are constant strings that end with a zero byte, and no other thread is running yet.
-    let status = unsafe { __nss_configure_lookup(c"hosts".as_ptr(), c"files dns".as_ptr()) };
-    assert_eq!(status, 0, "these services are built into glibc");
 }

@@ -51,7 +51,7 @@ pub async fn run(
             .hint("without a terminal, use `kr watch` for events and `kr doctor` for problems"));
     }
 
-    kr_devcluster::release_unused_memory();
+    kr_os::heap::release_regularly();
     let source = match recording {
         Some(recording) => recording.show(args.speed)?,
         None => {

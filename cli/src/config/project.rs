@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use kr_client::file_lock::UpdateLock;
 use kr_ops::error::Kind;
+use kr_os::lock::UpdateLock;
 
 use super::secrets;
 use super::store::Store;

@@ -29,7 +29,7 @@ use crate::error::{CliError, unanswered};
 use crate::process::environment::Environment;
 use crate::process::io::Io;
 
-pub use kr_client::private_file::{ExistingFile, open_private, write_private};
+pub use kr_os::private_file::{ExistingFile, open_private, write_private};
 
 /// Reference to a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -230,9 +230,7 @@ impl SecretResolver<'_> {
                 })
             }
             SecretReference::Command(command) => {
-                let mut shell = std::process::Command::new("sh");
-                shell.arg("-c").arg(command);
-                run(shell, "its command").map_err(failed)
+                run(kr_os::process::shell(command), "its command").map_err(failed)
             }
             SecretReference::Keyring { service, user } => {
                 let mut tool = keyring(service, user);

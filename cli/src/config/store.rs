@@ -8,12 +8,12 @@ use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use kr_client::file_lock::UpdateLock;
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
 use kr_health::{Data, Expectations};
 use kr_maps::CollectMap;
 use kr_ops::error::Kind;
+use kr_os::lock::UpdateLock;
 use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 

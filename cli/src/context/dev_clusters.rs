@@ -1,15 +1,15 @@
 //! Access to the clusters of `kr dev`, which `kr migrate` and `kr tui` use too: their directories, their supervisors, and
 //! temporary clusters.
 
-use std::fs::DirBuilder;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use kr_devcluster::{
     Cluster, ClusterDir, DeletedCluster, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, Up, UpError, is_valid_name,
     up,
 };
 use kr_ops::error::Kind;
+use kr_os::file::{is_own_dir, is_writable, user_dir_in};
+use kr_os::private_file::create_private_dir;
 
 use crate::config::forget_dev_context;
 use crate::context::Context;
@@ -43,17 +43,14 @@ pub fn root(context: &Context) -> Result<PathBuf, CliError> {
 /// containers. A directory that `$KR_DATA_DIR` names is never replaced.
 pub fn ensure_writable_root(context: &mut Context) -> Result<(), CliError> {
     let environment = &mut context.environment;
-    let create = |dir: &PathBuf| DirBuilder::new().recursive(true).mode(0o700).create(dir);
-    let is_writable =
-        |dir: PathBuf| create(&dir).is_ok() && rustix::fs::access(&dir, rustix::fs::Access::WRITE_OK).is_ok();
-    if environment.var("KR_DATA_DIR").is_some() || environment.data_dir().is_some_and(is_writable) {
+    let is_usable = |dir: PathBuf| create_private_dir(&dir).is_ok() && is_writable(&dir);
+    if environment.var("KR_DATA_DIR").is_some() || environment.data_dir().is_some_and(is_usable) {
         return Ok(());
     }
-    let user = rustix::process::geteuid().as_raw();
-    let dir = PathBuf::from(environment.var("TMPDIR").unwrap_or("/tmp")).join(format!("kr-{user}"));
+
+    let dir = user_dir_in(Path::new(environment.var("TMPDIR").unwrap_or("/tmp")));
     // Another user may have created the name.
-    let created = create(&dir).and_then(|()| dir.symlink_metadata());
-    if !created.is_ok_and(|found| found.is_dir() && found.uid() == user && found.mode() & 0o022 == 0) {
+    if create_private_dir(&dir).is_err() || !is_own_dir(&dir) {
         let message =
             format!("cannot write to the home directory, or create the private directory {}", dir.display());
         return Err(CliError::failed(message).hint("choose a directory that can be written with KR_DATA_DIR"));

@@ -1,13 +1,11 @@
 //! Questions to the user. Commands ask through [`AnswerSource`], so that tests can answer.
 
-use std::fs::File;
-use std::io::{self, IsTerminal, Read};
-use std::os::fd::AsFd;
+use std::io;
 
 use dialoguer::console::{Key, Term};
 use dialoguer::theme::{ColorfulTheme, SimpleTheme, Theme};
 use dialoguer::{Editor, Input};
-use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
+use kr_os::terminal::read_hidden_line;
 
 /// Source of answers to questions.
 pub trait AnswerSource: Send {
@@ -88,7 +86,9 @@ impl AnswerSource for Terminal {
         let mut prompt = String::new();
         self.theme.format_password_prompt(&mut prompt, question).map_err(io::Error::other)?;
         loop {
-            let secret = read_without_echo(&prompt)?;
+            let secret = read_hidden_line(|| Term::stderr().write_str(&prompt));
+            Term::stderr().write_line("")?;
+            let secret = secret?;
             if !secret.is_empty() {
                 return Ok(secret);
             }
@@ -97,40 +97,6 @@ impl AnswerSource for Terminal {
 
     fn edit(&mut self, text: &str, extension: &str) -> io::Result<Option<String>> {
         Editor::new().extension(extension).edit(text).map_err(io_error)
-    }
-}
-
-/// Reads a hidden line. Ctrl-C ends that line instead of raising a signal, which would leave the echo off.
-fn read_without_echo(prompt: &str) -> io::Result<String> {
-    let input = if io::stdin().is_terminal() {
-        File::from(io::stdin().as_fd().try_clone_to_owned()?)
-    } else {
-        File::open("/dev/tty")?
-    };
-    let original = tcgetattr(&input)?;
-    let interrupt = original.special_codes[SpecialCodeIndex::VINTR];
-    let mut hidden = original.clone();
-    hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
-    hidden.special_codes[SpecialCodeIndex::VEOL] = interrupt;
-
-    tcsetattr(&input, OptionalActions::Flush, &hidden)?;
-    let line = Term::stderr().write_str(prompt).and_then(|()| read_until_enter(&input, interrupt));
-    tcsetattr(&input, OptionalActions::Now, &original)?;
-    Term::stderr().write_line("")?;
-    line
-}
-
-fn read_until_enter(mut input: &File, interrupt: u8) -> io::Result<String> {
-    let mut line = Vec::new();
-    loop {
-        let mut byte = [0];
-        if input.read(&mut byte)? == 0 || byte == [interrupt] {
-            return Err(io::ErrorKind::Interrupted.into());
-        }
-        if byte == *b"\n" {
-            return String::from_utf8(line).map_err(io::Error::other);
-        }
-        line.extend(byte);
     }
 }
 

@@ -29,13 +29,12 @@ pub struct Io {
     pub measure: fn() -> Option<Screen>,
 }
 
-/// Returns standard output without the buffer of the standard library, which searches all output for newlines.
+/// Returns standard output, if possible without the buffer of the standard library.
 fn unbuffered_stdout() -> Box<dyn Write + Send> {
-    #[cfg(unix)]
-    if let Ok(stdout) = std::os::fd::AsFd::as_fd(&io::stdout()).try_clone_to_owned() {
-        return Box::new(std::fs::File::from(stdout));
+    match kr_os::terminal::unbuffered_stdout() {
+        Ok(stdout) => Box::new(stdout),
+        Err(_) => Box::new(io::stdout()),
     }
-    Box::new(io::stdout())
 }
 
 /// Size of a terminal, in characters.

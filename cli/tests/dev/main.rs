@@ -416,6 +416,23 @@ fn low_soft_limit_of_open_files_does_not_make_brokers_unreachable() {
 }
 
 #[test]
+fn programs_of_the_user_keep_the_limit_of_open_files() {
+    let user = User::new();
+    let with_low_limit = |line: &str| {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!("ulimit -S -n 200 && exec \"$0\" {line}"), env!("CARGO_BIN_EXE_kr")]);
+        shell.env_clear().env("HOME", user.home.path()).output().expect("sh runs")
+    };
+
+    let run = with_low_limit("dev run -n 1 -- /bin/sh -c 'ulimit -S -n'");
+    assert_eq!(text(&run.stdout), "200\n", "{run:?}");
+
+    let proxy = "--proxy-command 'echo limit $(ulimit -S -n) >&2; false'";
+    let failed = with_low_limit(&format!("topic list -b {} {proxy}", machine::CLOSED_ADDRESS));
+    assert!(text(&failed.stderr).contains("limit 200"), "{failed:?}");
+}
+
+#[test]
 fn disk_of_a_test_cluster_is_empty_unlike_that_of_the_machine() {
     for is_test_cluster in [true, false] {
         let user = User::new();

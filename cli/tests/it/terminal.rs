@@ -98,6 +98,21 @@ fn frequent_resizing_ends_with_the_correct_size() {
 }
 
 #[test]
+fn hidden_prompt_reads_all_of_a_long_password() {
+    let cluster = super::acls::cluster_with(&[50, 51]);
+    let arguments = ["-b", &cluster.bootstrap()[0], "user", "set", "ann", "--yes"];
+    let start = "p".repeat(5000);
+    for (repeated, is_accepted) in [("1", true), ("2", false)] {
+        let mut terminal = Terminal::start(env!("CARGO_BIN_EXE_kr"), &arguments, &[]);
+        terminal.wait_text("password of ann");
+        terminal.write(&format!("{start}1\r"));
+        terminal.wait_text("repeat the password");
+        terminal.write(&format!("{start}{repeated}\r"));
+        assert_eq!(terminal.end().success(), is_accepted);
+    }
+}
+
+#[test]
 fn ctrl_z_restores_the_terminal_and_fg_resumes_the_program() {
     let cluster = cluster();
     let mut shell = Terminal::start("sh", &["-i"], &[("PS1", "ready> ")]);

@@ -9,18 +9,18 @@
 //!                       node-1/        log directory of node 1, in Kafka's format
 //! ```
 
-use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use kr_client::file_lock::LockableFile;
+use kr_os::file::FileId;
+use kr_os::local_socket;
+use kr_os::lock::{LockedFile, is_locked};
+use kr_os::private_file::create_private_dir;
 
 use crate::deletion;
 use crate::error::UpError;
-use crate::os::unix_socket;
 use crate::spec::is_valid_name;
 use crate::state_file::{self, State, StateError};
 
@@ -36,8 +36,6 @@ pub(crate) const SECURITY: &str = "security";
 /// Directory with the future content of a cluster. With its suffix, a leftover does not prevent a new cluster.
 const STAGING: &str = "import.tmp";
 const CONTROL: &str = "control.sock";
-/// Maximum length of a socket path. The operating system allows 108 bytes on Linux and 104 on macOS.
-const SOCKET_PATH_MAX: usize = 100;
 
 /// Directory of a cluster. It need not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +47,7 @@ pub struct ClusterDir {
 /// Lock that allows this process to run the cluster. Released when its last clone is dropped or the process dies.
 #[derive(Clone, Debug)]
 pub struct ClusterLock {
-    file: Arc<LockableFile>,
+    file: Arc<LockedFile>,
     path: PathBuf,
 }
 
@@ -57,9 +55,8 @@ impl ClusterLock {
     /// Returns true if the locked file is still in its directory. If not, the directory was removed or replaced, and
     /// another process can take the lock of the new one.
     pub(crate) fn is_in_place(&self) -> bool {
-        let id = |file: fs::Metadata| (file.dev(), file.ino());
-        match (self.file.metadata(), fs::metadata(&self.path)) {
-            (Ok(held), Ok(found)) => id(held) == id(found),
+        match (FileId::from_file(&self.file), FileId::from_path(&self.path)) {
+            (Ok(held), Ok(found)) => held == found,
             (_, Err(error)) if error.kind() == io::ErrorKind::NotFound => false,
             // Another error, for example of the disk, does not prove that the file was removed.
             _ => true,
@@ -120,21 +117,17 @@ impl ClusterDir {
     /// Returns the path of the control socket. If the path in the cluster's directory is too long for a socket, it is a
     /// short path in `/tmp` derived from it.
     pub fn control_socket(&self) -> PathBuf {
-        let path = self.dir.join(CONTROL);
-        if path.as_os_str().len() <= SOCKET_PATH_MAX {
-            return path;
-        }
-        unix_socket::short_path(&path)
+        local_socket::usable_path(self.dir.join(CONTROL))
     }
 
     /// Deletes the control socket, if there is one.
     pub(crate) fn remove_control_socket(&self) {
-        unix_socket::remove(&self.control_socket());
+        local_socket::remove(&self.control_socket());
     }
 
     /// Creates the directory with access for this user only.
     pub fn create(&self) -> Result<(), UpError> {
-        let create = || DirBuilder::new().recursive(true).mode(0o700).create(self.logs());
+        let create = || create_private_dir(&self.logs());
         // Until this process holds the lock, another one may take the directory for a leftover and delete it.
         let is_deleted =
             |made: &io::Result<()>| made.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound);
@@ -157,18 +150,14 @@ impl ClusterDir {
     pub fn lock(&self) -> io::Result<Option<ClusterLock>> {
         let path = self.dir.join(LOCK);
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path)?;
-        match file.try_lock() {
-            Ok(()) => {
-                let lock = ClusterLock { file: Arc::new(LockableFile(file)), path };
-                if !lock.is_in_place() {
-                    return Err(io::ErrorKind::NotFound.into());
-                }
-                deletion::finish_replacement(self)?;
-                Ok(Some(lock))
-            }
-            Err(fs::TryLockError::WouldBlock) => Ok(None),
-            Err(error) => Err(error.into()),
+        let Some(file) = LockedFile::try_lock(file)? else { return Ok(None) };
+
+        let lock = ClusterLock { file: Arc::new(file), path };
+        if !lock.is_in_place() {
+            return Err(io::ErrorKind::NotFound.into());
         }
+        deletion::finish_replacement(self)?;
+        Ok(Some(lock))
     }
 
     /// Returns the directory in which the holder of the lock prepares new content for this one.
@@ -178,9 +167,8 @@ impl ClusterDir {
 
     /// Returns true if a supervisor holds the lock.
     pub fn is_running(&self) -> bool {
-        // Opened without creating the file, so that the check leaves no trace.
-        let Ok(file) = File::open(self.dir.join(LOCK)) else { return false };
-        matches!(LockableFile(file).try_lock_shared(), Err(fs::TryLockError::WouldBlock))
+        // No supervisor can start without the file, or on a file system without locks.
+        is_locked(&self.dir.join(LOCK)).unwrap_or(false)
     }
 
     /// Returns the error for a cluster that runs, although its data is to be copied or replaced.
@@ -207,7 +195,7 @@ impl ClusterDir {
         for entry in fs::read_dir(&self.dir)? {
             let name = entry?.file_name();
             let ours = [LOCK, LOGS, CONTROL, SECURITY].iter().any(|known| name == *known)
-                || name.as_bytes().ends_with(b".tmp");
+                || name.as_encoded_bytes().ends_with(b".tmp");
             if !ours {
                 return Ok(Some(name.to_string_lossy().into_owned()));
             }

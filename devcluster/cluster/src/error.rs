@@ -4,8 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rustix::io::Errno;
-
+use kr_os::errors::disk_full;
 use kr_text::duration::show_duration;
 use kr_text::shell;
 
@@ -242,7 +241,7 @@ impl UpError {
             Self::NoQuorum { name, .. } => {
                 return Some(format!("undo the faults with `kr dev heal --name {name}`"));
             }
-            Self::NodeEnded { reason, .. } if reason.contains(&Errno::NOSPC.to_string()) => {
+            Self::NodeEnded { reason, .. } if reason.contains(&disk_full().to_string()) => {
                 "free some space and run `kr dev up`, or choose another directory with KR_DATA_DIR"
             }
             Self::NodeEnded { .. } | Self::NotReady { .. } | Self::Security { .. } => {
@@ -294,12 +293,12 @@ mod tests {
 
     #[test]
     fn failed_node_gets_the_hint_for_a_full_disk_only_if_it_is_full() {
-        let hint = |error: Errno| {
-            let reason = format!("cannot write /workspace/log: {}", io::Error::from(error));
+        let hint = |error: io::Error| {
+            let reason = format!("cannot write /workspace/log: {error}");
             UpError::NodeEnded { node: 1, reason }.hint().expect("a hint")
         };
-        assert!(hint(Errno::NOSPC).contains("free some space"));
-        assert!(hint(Errno::ACCESS).contains("kr dev logs"));
+        assert!(hint(disk_full()).contains("free some space"));
+        assert!(hint(io::ErrorKind::PermissionDenied.into()).contains("kr dev logs"));
     }
 
     #[test]

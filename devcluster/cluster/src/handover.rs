@@ -1,10 +1,11 @@
 //! Settings and security files of a cluster for brokers that run elsewhere.
 
 use std::collections::BTreeMap;
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::io;
-use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
+
+use kr_os::private_file::create_private_dir;
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
@@ -51,7 +52,7 @@ pub fn copy_security(state: &State, from: &Path, to: &Path) -> Result<(), UpErro
 
 /// Copies a directory. Files keep their permissions.
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
-    DirBuilder::new().mode(0o700).create(to)?;
+    create_private_dir(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let target = to.join(entry.file_name());

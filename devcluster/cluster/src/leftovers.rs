@@ -4,12 +4,10 @@
 //! A directory whose lock is free is left over; otherwise the cluster is still running. The operating system has
 //! already released the ports.
 
-use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, kill_process};
+use kr_os::{process, process_tree};
 
 use crate::cluster_dir::ClusterDir;
 use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete};
@@ -80,7 +78,7 @@ pub async fn end_processes(state: &State) {
     let began = Instant::now();
     for pid in processes(run) {
         // The process may have ended in the meantime.
-        let _ = kill_process(pid, Signal::TERM);
+        let _ = process::terminate(pid);
     }
     loop {
         let left = processes(run);
@@ -89,7 +87,7 @@ pub async fn end_processes(state: &State) {
         }
         if began.elapsed() > TERM_GRACE_PERIOD {
             for pid in left {
-                let _ = kill_process(pid, Signal::KILL);
+                let _ = process::kill(pid);
             }
             return;
         }
@@ -97,38 +95,20 @@ pub async fn end_processes(state: &State) {
     }
 }
 
+/// Kills a command of `kr dev run`, the other processes of the run, and all their descendants. Returns when they have
+/// ended.
+pub async fn kill_command(pid: u32, run: &str) {
+    process_tree::kill_tree(pid, &format!("{RUN_VARIABLE}={run}")).await;
+}
+
 /// Returns the processes of this user that have the variable of this run.
-pub(crate) fn processes(run: &str) -> Vec<Pid> {
-    let variable = format!("{RUN_VARIABLE}={run}");
-    if cfg!(target_os = "linux") { processes_in_proc(&variable) } else { processes_by_ps(&variable) }
-}
-
-fn processes_in_proc(variable: &str) -> Vec<Pid> {
-    let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
-    let of_run = |entry: fs::DirEntry| {
-        let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
-        let environment = fs::read(entry.path().join("environ")).ok()?;
-        environment.split(|byte| *byte == 0).any(|found| found == variable.as_bytes()).then_some(pid)
-    };
-    entries.flatten().filter_map(of_run).collect()
-}
-
-fn processes_by_ps(variable: &str) -> Vec<Pid> {
-    // `x` includes processes without a terminal, `e` appends the environment to the command, and `ww` does not cut it.
-    let Ok(output) = Command::new("ps").args(["xeww", "-o", "pid=", "-o", "command="]).output() else {
-        return Vec::new();
-    };
-    let of_run = |line: &str| {
-        let mut words = line.split_whitespace();
-        let pid = Pid::from_raw(words.next()?.parse().ok()?)?;
-        words.any(|word| word == variable).then_some(pid)
-    };
-    String::from_utf8_lossy(&output.stdout).lines().filter_map(of_run).collect()
+fn processes(run: &str) -> Vec<u32> {
+    process_tree::with_variable(&format!("{RUN_VARIABLE}={run}"))
 }
 
 #[cfg(test)]
 mod tests {
-    use std::process::{Child, Stdio};
+    use std::process::{Child, Command, Stdio};
 
     use kr_node::Profile;
 
@@ -156,23 +136,6 @@ mod tests {
     fn worker_waits_for_the_end_of_its_input() {
         if std::env::var_os(WORKER_VARIABLE).is_some() {
             std::io::read_to_string(std::io::stdin()).expect("the input can be read");
-        }
-    }
-
-    #[test]
-    fn ps_finds_only_the_processes_with_the_variable() {
-        let run = format!("ps-{}", std::process::id());
-        let mut children = [start_worker(&run), start_worker(&format!("{run}0"))];
-        // A new process has no environment for a moment.
-        let deadline = Instant::now() + Duration::from_secs(30);
-        let mut found = Vec::new();
-        while found.is_empty() && Instant::now() < deadline {
-            found = processes_by_ps(&format!("{RUN_VARIABLE}={run}"));
-        }
-        assert_eq!(found, [Pid::from_child(&children[0])]);
-        for child in &mut children {
-            // Waiting closes the input.
-            child.wait().expect("the worker ends");
         }
     }
 

@@ -42,7 +42,6 @@ pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, Reque
 
 pub use crate::address_map::address_map;
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
-pub use crate::chaos::process_tree::kill_command;
 pub use crate::chaos::run::{Chaos, ChaosEvent, ChaosSummary};
 pub use crate::chaos::schedule::{ChaosKind, Schedule, Step};
 pub use crate::cluster::control::{Remote, RemoteError, Reply, Request};
@@ -56,14 +55,12 @@ pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::faults::targets::{Partition, Target, TargetError};
 pub use crate::formatted_dirs::check_log_dirs;
 pub use crate::handover::{copy_security, hand_over};
-pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, end_processes, remove_leftovers, run_id};
+pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, end_processes, kill_command, remove_leftovers, run_id};
 pub use crate::logs::{LogLine, REQUESTS_LOG, Reader as LogReader, SUPERVISOR, node_log};
 pub use crate::nodes::dispatcher::Notice;
 pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
-pub use crate::os::detach::{leave_session, release_stdout};
-pub use crate::os::open_files::{TooFew, raise_low_file_limit};
+pub use crate::os::open_files::TooFew;
 pub use crate::os::ports::PortError;
-pub use crate::os::release_unused_memory;
 pub use crate::plan::check;
 pub use crate::plan::error::PlanError;
 pub use crate::plan::properties::{

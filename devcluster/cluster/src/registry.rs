@@ -7,10 +7,10 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use kr_client::options::NodeLogin;
-use kr_client::private_file::write_private_unsynced;
 use kr_client::{Address, Options};
 use kr_kafka::listener::SecurityProtocol;
 use kr_node::{Level, ListenerConfig, Listeners};
+use kr_os::private_file::write_private_unsynced;
 use kr_registry_server::{ClusterAccess, Login, Registry, TlsLoader};
 use tokio::sync::watch;
 

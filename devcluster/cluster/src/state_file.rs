@@ -8,9 +8,9 @@ use std::io;
 use std::net::IpAddr;
 use std::path::Path;
 
-use kr_client::private_file::write_private_unsynced;
 use kr_maps::CollectMap;
 use kr_node::{Listeners, Profile, Roles};
+use kr_os::private_file::write_private_unsynced;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::listen::{AdvertisedAddress, is_localhost, server};

@@ -10,9 +10,9 @@ use kr_kafka::topic_name;
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 use kr_node::{Listeners, Profile, Seed};
+use kr_os::local_socket::{self, LocalListener};
 use kr_server::{DeferredSyncs, FlushPool, MemoryNetwork, Syncs};
 use kr_wire::metadata_records::MetadataRecord;
-use tokio::net::UnixListener;
 use tokio::sync::{broadcast, mpsc, watch};
 
 use crate::cluster::control::{self, Remote};
@@ -387,7 +387,7 @@ fn syncs(state: &State) -> Syncs {
 }
 
 /// Starts the tasks that end with the cluster.
-fn spawn_tasks(socket: UnixListener, inner: &Arc<Inner>) {
+fn spawn_tasks(socket: LocalListener, inner: &Arc<Inner>) {
     tokio::spawn(control::serve(socket, Arc::downgrade(inner)));
     tokio::spawn(cluster::stalls::watch(&inner.state.borrow(), Arc::downgrade(inner)));
     tokio::spawn(cluster::leaders::balance_after_restarts(
@@ -395,16 +395,15 @@ fn spawn_tasks(socket: UnixListener, inner: &Arc<Inner>) {
         Arc::downgrade(inner),
     ));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(inner)));
-    #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    tokio::spawn(crate::os::heap::trim_when_idle(Arc::downgrade(inner)));
+    kr_os::heap::release_when_idle(Arc::downgrade(inner));
 }
 
 /// Writes the state with the id of this process, and binds the control socket.
-fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<UnixListener, UpError> {
+fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<LocalListener, UpError> {
     state.pid = Some(std::process::id());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
     let path = cluster_dir.control_socket();
-    crate::os::unix_socket::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))
+    local_socket::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))
 }
 
 /// Serves tokens until the cluster ends, on the port of the last run if that is free. Returns the port.

@@ -1,21 +1,21 @@
 //! Copies log directories, usually without their metadata log. All new files are private, because logs contain credentials.
 //!
-//! Links are followed, so that no file of a copy leads to the original.
+//! Links are followed, so that no file of a copy leads to the original. Holes are kept, because Apache Kafka preallocates
+//! 20 MiB of indexes per partition, and trims them only at a clean shutdown.
 
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use kr_client::private_file::{ExistingFile, open_private};
 use kr_log::layout::{self, DirState, FileKind};
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, checkpoint};
+use kr_os::file::{next_data, stored_size};
+use kr_os::private_file::{ExistingFile, create_private_dir, open_private};
 use kr_wire::ids::{DirectoryId, Uuid};
-use rustix::io::Errno;
 
 use crate::error::InterchangeError;
 
@@ -202,27 +202,6 @@ fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), Intercha
     metadata.modified().and_then(|time| target.set_modified(time)).map_err(failed)
 }
 
-/// Returns the size of a file without its holes.
-fn stored_size(metadata: &fs::Metadata) -> u64 {
-    const BLOCK_BYTES: u64 = 512;
-    metadata.len().min(metadata.blocks().saturating_mul(BLOCK_BYTES))
-}
-
-/// Returns the first part of a range that is not a hole. Apache Kafka preallocates 20 MiB of indexes per partition, and
-/// trims them only at a clean shutdown.
-fn next_data(file: &File, within: Range<u64>) -> io::Result<Option<Range<u64>>> {
-    if within.is_empty() {
-        return Ok(None);
-    }
-    let data = match rustix::fs::seek(file, rustix::fs::SeekFrom::Data(within.start)) {
-        Ok(start) => start..rustix::fs::seek(file, rustix::fs::SeekFrom::Hole(start))?.min(within.end),
-        Err(Errno::NXIO) => return Ok(None),
-        // The file system does not report holes.
-        Err(_) => within,
-    };
-    Ok((!data.is_empty()).then_some(data))
-}
-
 /// Copies bytes to the same position. The zeros at the end of an index are not written, because a copy of the original
 /// may have filled its holes.
 fn copy_range(source: &mut File, target: &mut File, range: Range<u64>, is_index: bool) -> io::Result<()> {
@@ -261,7 +240,7 @@ pub(crate) fn random_directory_id() -> DirectoryId {
 
 /// Creates a private directory with its parents.
 pub(crate) fn create_dir(path: &Path) -> Result<(), InterchangeError> {
-    DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(InterchangeError::at("create", path))
+    create_private_dir(path).map_err(InterchangeError::at("create", path))
 }
 
 /// Creates a private file, which must not exist.

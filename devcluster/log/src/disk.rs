@@ -15,12 +15,20 @@ mod real;
 
 use std::fmt::Debug;
 use std::io;
-use std::os::fd::BorrowedFd;
+use std::os::fd::{AsFd, BorrowedFd};
 use std::path::Path;
 use std::sync::Arc;
 
 pub use chore::Chore;
 pub use real::{DirLock, RealDisk};
+
+/// Socket to which a file can be sent.
+pub type BorrowedSocket<'a> = BorrowedFd<'a>;
+
+/// Borrows a socket for [`DiskFile::send_to`].
+pub fn borrow_socket(socket: &impl AsFd) -> BorrowedSocket<'_> {
+    socket.as_fd()
+}
 
 /// File system. The simulator and the tests have their own implementation.
 pub trait Disk: Send + Sync + Debug {
@@ -89,7 +97,7 @@ pub trait DiskFile: Send + Sync + Debug {
     fn read_at(&self, buffer: &mut [u8], at: u64) -> io::Result<usize>;
     /// Sends as many bytes of the file to a socket as it accepts at once. Returns their number, or 0 at the end of the
     /// file. Disks in tests do not support this.
-    fn send_to(&self, _socket: BorrowedFd<'_>, _at: u64, _len: usize) -> io::Result<usize> {
+    fn send_to(&self, _socket: BorrowedSocket<'_>, _at: u64, _len: usize) -> io::Result<usize> {
         Err(io::ErrorKind::Unsupported.into())
     }
     /// Writes all bytes at a position. Extends the file if necessary.

@@ -35,7 +35,9 @@ mod validate;
 
 pub use cleaner::{CleanedSegment, CleanerLimits, Cleaning, CleaningId, CleaningStep, pause_after};
 pub use config::{CleanupPolicy, Compression, LogConfig, TimestampType};
-pub use disk::{Chore, DirEntry, DirLock, Disk, DiskFile, FreeSpace, RealDisk};
+pub use disk::{
+    BorrowedSocket, Chore, DirEntry, DirLock, Disk, DiskFile, FreeSpace, RealDisk, borrow_socket,
+};
 pub use epoch_cache::{EpochCache, EpochEnd, EpochStart};
 pub use error::{AppendError, LogError, ReadError, RecordError};
 pub use housekeeping::{ChoreMark, Housekeeping};

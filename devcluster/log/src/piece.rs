@@ -5,12 +5,11 @@
 //! this way, because they are never truncated. A piece does not keep the file open.
 
 use std::io;
-use std::os::fd::BorrowedFd;
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
 
-use crate::disk::DiskFile;
+use crate::disk::{BorrowedSocket, DiskFile};
 
 /// Part of the data to send.
 #[derive(Clone, Debug)]
@@ -120,7 +119,7 @@ impl FileRange {
     ///
     /// # Errors
     /// Errors of the socket, including `WouldBlock`, and of the file.
-    pub fn send(&self, socket: BorrowedFd<'_>) -> io::Result<usize> {
+    pub fn send(&self, socket: BorrowedSocket<'_>) -> io::Result<usize> {
         self.file.send_to(socket, self.at, self.len)
     }
 

@@ -42,7 +42,8 @@ impl<S: Send + 'static> CleanerThreads<S> {
         let stop = self.stop.clone();
         let sender = self.sender.clone();
         let started = thread::Builder::new().name("kr-cleaner".to_owned()).spawn(move || {
-            lower_priority();
+            // No request waits for this thread.
+            kr_os::process::lower_thread_priority();
             // Blocks while the node is paused, and returns false when the thread must stop.
             let wait_until_runnable = || {
                 while control.wanted() == Wanted::Paused && !stop.load(Ordering::Relaxed) {
@@ -119,16 +120,3 @@ fn run(
     }
     None
 }
-
-/// Lowers the priority of this thread, because no request waits for it.
-fn lower_priority() {
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    {
-        // On Linux, this changes only the current thread. If it is not permitted, the thread keeps its priority.
-        let _ = rustix::process::setpriority_process(None, LOW_PRIORITY);
-    }
-}
-
-/// Nice value: 0 is the default, 19 the lowest priority.
-#[cfg(any(target_os = "linux", target_os = "android"))]
-const LOW_PRIORITY: i32 = 10;

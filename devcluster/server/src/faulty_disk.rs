@@ -7,13 +7,12 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::Bound;
-use std::os::fd::BorrowedFd;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use kr_log::{DirEntry, Disk, DiskFile, FreeSpace, RealDisk, layout};
-use rustix::io::Errno;
+use kr_log::{BorrowedSocket, DirEntry, Disk, DiskFile, FreeSpace, RealDisk, layout};
+use kr_os::errors::{disk_failed, disk_full};
 
 use crate::syncs::Syncs;
 
@@ -127,12 +126,12 @@ impl Shared {
 
     fn check(&self, path: &Path, operation: Operation) -> io::Result<()> {
         let error = match self.defect_of(path) {
-            Some(DiskDefect::Failed) => Errno::IO,
-            Some(DiskDefect::Full) if operation == Operation::NeedsSpace => Errno::NOSPC,
+            Some(DiskDefect::Failed) => disk_failed(),
+            Some(DiskDefect::Full) if operation == Operation::NeedsSpace => disk_full(),
             Some(DiskDefect::Full) | None => return Ok(()),
         };
         self.has_failed.store(true, Ordering::Relaxed);
-        Err(error.into())
+        Err(error)
     }
 
     /// Checks an operation that needs space only if the path does not exist.
@@ -259,7 +258,7 @@ impl DiskFile for FaultyFile {
         self.real.read_at(buffer, at)
     }
 
-    fn send_to(&self, socket: BorrowedFd<'_>, at: u64, len: usize) -> io::Result<usize> {
+    fn send_to(&self, socket: BorrowedSocket<'_>, at: u64, len: usize) -> io::Result<usize> {
         self.shared.check(&self.path, Operation::Other)?;
         self.real.send_to(socket, at, len)
     }

@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use crate::file_lock::UpdateLock;
-use crate::private_file::{ExistingFile, open_private};
 use crate::undo::UndoData;
+use kr_os::lock::UpdateLock;
+use kr_os::private_file::{ExistingFile, open_private};
 
 /// Size of the end of the journal in which a new id must not occur. Only ids of the same second can be equal.
 const RECENT_BYTES: u64 = 512 * 1024;

@@ -52,11 +52,9 @@ impl Isolation {
     /// Returns the command that runs a shell script in this network.
     pub(crate) fn shell(&self, script: &str) -> Command {
         let Self::Namespace(options) = self else {
-            let mut command = Command::new("sh");
-            command.args(["-c", script]);
-            return command;
+            return kr_os::process::shell(script);
         };
-        let mut command = Command::new("unshare");
+        let mut command = kr_os::process::user_command("unshare");
         command.args(*options).args(["sh", "-c", &format!("{LOOPBACK_UP} || exit\n{script}")]);
         command
     }

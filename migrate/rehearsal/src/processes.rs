@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use kr_client::private_file::{ExistingFile, open_private};
 use kr_migrate::config::Files;
 use kr_migrate::runbook::link_old_folders;
 use kr_migrate::source::zk_files::write;
 use kr_migrate::tree::Tree;
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use kr_os::private_file::{ExistingFile, open_private};
+use kr_os::process;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
@@ -208,10 +208,8 @@ impl Processes {
     /// Kills a node, such as `broker-1`, without a shutdown.
     pub(crate) fn kill(&self, node: &str) -> Result<(), Error> {
         self.directory.write(&format!("{node}/stopping"), "")?;
-        let killed = kr_text::file::read(&self.directory.join(node).join("pid")).and_then(|text| {
-            let pid = text.trim().parse().ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::InvalidData)?;
-            Ok(kill_process(pid, Signal::KILL)?)
-        });
+        let killed = kr_text::file::read(&self.directory.join(node).join("pid"))
+            .and_then(|text| process::kill(text.trim().parse().map_err(|_| io::ErrorKind::InvalidData)?));
         killed.map_err(Error::failed(format!("cannot kill {node}")))
     }
 
@@ -241,10 +239,13 @@ fn spawn_supervisor(directory: &Directory, isolation: &Isolation) -> io::Result<
     // The scripts call `kr` by its name.
     let bin = directory.join("bin");
     fs::create_dir_all(&bin)?;
-    std::os::unix::fs::symlink(std::env::current_exe()?, bin.join("kr"))?;
+    kr_os::file::symlink(std::env::current_exe()?, bin.join("kr"))?;
     let path = std::env::var_os("PATH").unwrap_or_default();
     let path = std::env::join_paths(std::iter::once(bin).chain(std::env::split_paths(&path)));
-    Command::from(isolation.shell(include_str!("supervisor.sh")))
+
+    let mut supervisor = isolation.shell(include_str!("supervisor.sh"));
+    process::lead_new_group(&mut supervisor);
+    Command::from(supervisor)
         .env_clear()
         .env("WAIT_MINUTES", WAIT_MINUTES)
         .envs(INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))))
@@ -253,8 +254,6 @@ fn spawn_supervisor(directory: &Directory, isolation: &Isolation) -> io::Result<
         // The contexts of the user must not select another cluster.
         .env("KR_CONFIG", directory.join("config.toml"))
         .current_dir(directory.path())
-        // Ctrl-C does not reach this group, and one signal ends all of it.
-        .process_group(0)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -264,8 +263,8 @@ fn spawn_supervisor(directory: &Directory, isolation: &Isolation) -> io::Result<
 impl Drop for Processes {
     fn drop(&mut self) {
         // The supervisor is never waited for, so no other process can have its id.
-        if let Some(group) = self.supervisor.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
-            let _ = kill_process_group(group, Signal::KILL);
+        if let Some(group) = self.supervisor.id() {
+            let _ = process::kill_group(group);
         }
     }
 }

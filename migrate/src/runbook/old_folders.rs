@@ -1,8 +1,9 @@
 //! Numbered names of the folders of each phase, which release 0.1 wrote and scripts of users still refer to.
 
 use std::io;
-use std::os::unix::fs::symlink;
 use std::path::Path;
+
+use kr_os::file::symlink;
 
 use crate::config::Stage;
 

@@ -182,7 +182,9 @@ fn manifest(path: &str, text: &str) -> Manifest {
     let mut section = "";
     for line in text.lines() {
         if let Some(name) = line.strip_prefix('[') {
-            section = name.trim_end_matches(']');
+            // Dependencies of one platform count like the others.
+            let name = name.trim_end_matches(']');
+            section = name.rsplit_once("'.").map_or(name, |(_, table)| table);
             continue;
         }
         let Some((key, value)) = line.split_once('=') else { continue };

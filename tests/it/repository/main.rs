@@ -8,6 +8,7 @@ mod generated;
 mod layers;
 mod links;
 mod node;
+mod platform;
 mod review;
 mod settings;
 mod text;

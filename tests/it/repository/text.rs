@@ -9,15 +9,13 @@ use crate::tree;
 const DIRECT: [&str; 2] = ["read_to_string(", "read_line("];
 
 /// Files that may use these functions, with the reason.
-const ALLOWED: [(&str, &str); 11] = [
+const ALLOWED: [(&str, &str); 9] = [
     ("cli/src/commands/dev/detach.rs", "messages from a supervisor"),
     ("cli/src/commands/migrate/evidence.rs", "/proc/mounts"),
     ("cli/src/parse/complete/cache.rs", "a cache"),
     ("cli/src/config/project.rs", "the register of trusted files"),
-    ("cli/src/process/signals/mod.rs", "/proc/self/status"),
     ("devcluster/cluster/src/cluster/control.rs", "messages from a supervisor"),
-    ("devcluster/cluster/src/os/heap.rs", "/proc/self/smaps"),
-    ("devcluster/cluster/src/os/holder.rs", "/proc"),
+    ("lib/os/src/", "/proc, and the terminal"),
     ("tests/", "tests"),
     ("lib/text/src/", "the reader itself"),
     ("tui/benches/", "/proc, and output of a server"),

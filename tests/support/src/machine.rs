@@ -2,7 +2,7 @@
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpListener};
 
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use kr_os::open_files;
 
 /// Address that refuses connections. The system never assigns this port, unlike one that a test has released.
 pub const CLOSED_ADDRESS: SocketAddr = SocketAddr::V4(SocketAddrV4::new(Ipv4Addr::LOCALHOST, 1));
@@ -28,12 +28,5 @@ pub fn reserve_ports() -> u16 {
 
 /// Raises the soft limit of open files, as the program does when it starts. All tests of a process share the limit.
 pub fn raise_file_limit() {
-    /// Highest soft limit that macOS accepts.
-    const OPEN_MAX: u64 = 10_240;
-    let limit = getrlimit(Resource::Nofile);
-    let wanted = limit.maximum.map_or(OPEN_MAX, |maximum| maximum.min(OPEN_MAX));
-    if limit.current.is_some_and(|current| current < wanted) {
-        setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limit })
-            .expect("it is below the hard limit");
-    }
+    open_files::raise_limit(open_files::FOR_CLIENTS);
 }

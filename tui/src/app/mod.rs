@@ -19,7 +19,7 @@ use kr_monitor::format::Zone;
 use kr_monitor::recording::{RecordingBuffer, RecordingStore};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use kr_os::signal::{ScreenSignal, ScreenSignals};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
@@ -100,6 +100,8 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
         }
     };
     let gap = if options.is_remote { GAP_REMOTE } else { GAP };
+    // From here on, neither a signal nor a panic may end the program without restoring the terminal.
+    let signals = ScreenSignals::take()?;
     terminal::install_panic_hook();
     terminal::enter(&title(&model), options.with_mouse)?;
     let renderer =
@@ -109,7 +111,7 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
     let (results, finished) = mpsc::channel(8);
     let clipboard = Clipboard::of(std::env::consts::OS, options.is_remote);
     Core { model, renderer, clipboard, session, contexts, store, results, directory: options.directory }
-        .run(inputs, finished)
+        .run(inputs, finished, signals)
         .await
 }
 
@@ -139,30 +141,6 @@ enum TaskResult {
     Connected(String, Result<Box<ClusterAccess>, String>),
 }
 
-/// Signals that terminate, suspend or resume the program.
-struct Signals {
-    terminate: Signal,
-    hang_up: Signal,
-    interrupt: Signal,
-    stop: Signal,
-    go_on: Signal,
-}
-
-impl Signals {
-    fn listen() -> io::Result<Self> {
-        // Tokio has no constants for these two signals, and their numbers differ between systems.
-        let stop = SignalKind::from_raw(rustix::process::Signal::TSTP.as_raw());
-        let go_on = SignalKind::from_raw(rustix::process::Signal::CONT.as_raw());
-        Ok(Self {
-            terminate: signal(SignalKind::terminate())?,
-            hang_up: signal(SignalKind::hangup())?,
-            interrupt: signal(SignalKind::interrupt())?,
-            stop: signal(stop)?,
-            go_on: signal(go_on)?,
-        })
-    }
-}
-
 impl Core {
     /// Runs the event loop until the user or a signal ends it, then restores the terminal. Each turn executes the
     /// pending commands, draws the model if it has changed, and waits for the next message.
@@ -170,8 +148,8 @@ impl Core {
         mut self,
         mut inputs: mpsc::Receiver<Msg>,
         mut finished: mpsc::Receiver<TaskResult>,
+        mut signals: ScreenSignals,
     ) -> io::Result<()> {
-        let mut signals = Signals::listen().inspect_err(|_| self.renderer.leave())?;
         let mut clock = tokio::time::interval(Duration::from_secs(1));
         clock.set_missed_tick_behavior(MissedTickBehavior::Skip);
 
@@ -197,11 +175,11 @@ impl Core {
                 Some(msg) = self.session.inbox.recv() => self.fold(msg, &mut inputs),
                 Some(result) = finished.recv() => self.finish(result),
                 _ = clock.tick() => self.take(Msg::Tick(system_time())),
-                _ = signals.terminate.recv() => vec![Cmd::Quit],
-                _ = signals.hang_up.recv() => vec![Cmd::Quit],
-                _ = signals.interrupt.recv() => vec![Cmd::Quit],
-                _ = signals.stop.recv() => vec![Cmd::Suspend],
-                _ = signals.go_on.recv() => self.resume_after_suspend(),
+                signal = signals.next() => match signal {
+                    ScreenSignal::End => vec![Cmd::Quit],
+                    ScreenSignal::Suspend => vec![Cmd::Suspend],
+                    ScreenSignal::Resume => self.resume_after_suspend(),
+                },
             };
         }
     }
@@ -322,9 +300,8 @@ impl Core {
     /// Restores the terminal and suspends the program, as Ctrl-Z does in a shell. SIGCONT resumes it.
     fn suspend(&mut self) {
         self.renderer.leave();
-        // Stop the whole process group, as a terminal does, so that wrapper scripts stop as well. Ignore the error if
-        // there is no group.
-        let _ = rustix::process::kill_current_process_group(rustix::process::Signal::STOP);
+        // This fails only if there is no process group.
+        let _ = kr_os::signal::suspend();
     }
 
     fn resume_after_suspend(&mut self) -> Vec<Cmd> {

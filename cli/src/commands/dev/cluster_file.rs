@@ -30,7 +30,7 @@ use super::test_data;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{cluster_directory, up_error};
 use crate::inputs::cluster_files::{first_names, load_to_copy, passwords};
-use crate::process::signals::Signals;
+use kr_os::signal::Signals;
 
 /// Cluster files of a new or running cluster.
 #[derive(Clone, Debug, Default, Args)]

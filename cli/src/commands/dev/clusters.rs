@@ -10,7 +10,7 @@ use crate::config::dev_login::DEFAULT_NAME;
 pub(super) use crate::config::dev_login::NAME_VARIABLE;
 use crate::config::{Config, ValueSource};
 use crate::context::dev_clusters::{cluster_directory, up_error};
-use crate::process::signals::Signals;
+use kr_os::signal::Signals;
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
 pub const READY_TIMEOUT: Duration = Duration::from_secs(60);

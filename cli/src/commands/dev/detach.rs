@@ -9,11 +9,10 @@ use std::io;
 use std::process::Stdio;
 use std::time::Instant;
 
-use kr_devcluster::{
-    ClusterDir, DeletedCluster, PROCESS_LOG, RUN_VARIABLE, check, leave_session, release_stdout,
-};
+use kr_devcluster::{ClusterDir, DeletedCluster, PROCESS_LOG, RUN_VARIABLE, check};
 use kr_interchange::Snapshots;
 use kr_ops::error::Kind;
+use kr_os::process::{leave_session, release_stdout};
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};

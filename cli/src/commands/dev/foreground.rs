@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::context::dev_clusters::up_error;
 use crate::error::{CliError, Exit};
 use crate::output::escape::escape;
-use crate::process::signals::Signals;
+use kr_os::signal::Signals;
 
 /// Interval between updates.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);

@@ -20,7 +20,7 @@ use crate::context::dev_clusters::{
     NAME_SUFFIX, cluster_directory, ensure_writable_root, remove_leftovers, root, start_temporary,
     temporary_name, up_error,
 };
-use crate::process::signals::Signals;
+use kr_os::signal::Signals;
 
 /// Request to run a cluster. The supervisor of a detached cluster receives it as JSON.
 #[derive(Debug, Serialize, Deserialize)]

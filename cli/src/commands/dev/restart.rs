@@ -1,11 +1,10 @@
 //! `kr dev run --chaos --restarts`: kills the command with all its processes, so that it can be started again.
 
 use std::io;
-use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use kr_devcluster::{Cluster, GroupAction, kill_command, run_id};
-use rustix::process::Signal;
+use kr_os::process::was_killed;
 use tokio::process::Child;
 
 use crate::declaration::declare;
@@ -18,7 +17,7 @@ pub(super) async fn kill(child: &mut Child, cluster: &Cluster) -> io::Result<Opt
         kill_command(pid, &run_id(&cluster.state())).await;
     }
     let status = child.wait().await?;
-    if status.signal() != Some(Signal::KILL.as_raw()) {
+    if !was_killed(status) {
         return Ok(Some(status));
     }
     // The next start would otherwise wait a whole session timeout for the partitions of its predecessor.

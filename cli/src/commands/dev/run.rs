@@ -6,12 +6,12 @@
 use std::ffi::{OsStr, OsString};
 use std::io;
 use std::ops::RangeInclusive;
-use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use clap::Args;
 use kr_devcluster::{ChaosEvent, Cluster, End, RUN_VARIABLE, end_processes, run_id};
-use rustix::process::{Pid, Signal, kill_process};
+use kr_os::process::{exit_code, user_command};
+use kr_os::signal::CommandSignals;
 use tokio::process::{Child, Command};
 
 use super::chaos::{self, ChaosArgs, ChaosRun};
@@ -28,7 +28,6 @@ use crate::config::forget_dev_context;
 use crate::context::Context;
 use crate::declaration::{Names, declare};
 use crate::error::{CliError, Exit, report};
-use crate::process::signals::{CommandSignals, Received};
 
 declare!("dev run", selects: ConfigFile, needs: []);
 
@@ -113,7 +112,7 @@ async fn with_cluster(
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
     let variables = variables(cluster.cluster_dir(), &cluster.state(), args.user.as_deref(), context)?;
     let mut chaos = args.chaos.start(cluster, context).await;
-    let mut command = Command::new(program);
+    let mut command = Command::from(user_command(program));
     command
         .args(arguments)
         .env_clear()
@@ -164,7 +163,8 @@ async fn wait_for_command(
             status = child.wait() => return Ok(Some(exit_of(status.map_err(failed)?))),
             received = signals.next() => {
                 is_interrupted = true;
-                forward_signal(received, &child);
+                // This fails if the command has just ended.
+                let _ = child.id().map(|id| received.forward_to(id));
             }
             event = ChaosRun::next_event(chaos.as_deref_mut()) => {
                 if event == ChaosEvent::Restart && is_cluster_running && !is_interrupted {
@@ -182,17 +182,6 @@ async fn wait_for_command(
     }
 }
 
-fn forward_signal(received: Received, child: &Child) {
-    if received.is_from_terminal {
-        return;
-    }
-    let pid = child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
-    if let (Some(pid), Some(signal)) = (pid, Signal::from_named_raw(received.signal)) {
-        // Ignore the error if the command has just ended.
-        let _ = kill_process(pid, signal);
-    }
-}
-
 fn report_spawn_failure(program: &OsStr, error: io::Error, context: &mut Context) -> Exit {
     let exit = if error.kind() == io::ErrorKind::NotFound { NOT_FOUND } else { NOT_EXECUTABLE };
     let error = CliError::failed(format!("cannot run {}", program.to_string_lossy())).caused_by(error);
@@ -201,6 +190,5 @@ fn report_spawn_failure(program: &OsStr, error: io::Error, context: &mut Context
 }
 
 fn exit_of(status: ExitStatus) -> Exit {
-    let code = status.code().or_else(|| status.signal().map(|signal| 128 + signal));
-    Exit(code.and_then(|code| u8::try_from(code).ok()).unwrap_or(Exit::FAILED.0))
+    Exit(exit_code(status).and_then(|code| u8::try_from(code).ok()).unwrap_or(Exit::FAILED.0))
 }

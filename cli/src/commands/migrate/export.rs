@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use jiff::Timestamp;
-use kr_client::private_file::replace_private;
 use kr_migrate::source::dump::Dump;
+use kr_os::private_file::replace_private;
 
 use super::source::SourceArgs;
 use crate::commands::prelude::*;

@@ -3,7 +3,6 @@
 
 use std::path::Path;
 
-use kr_client::file_lock::UpdateLock;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::Verdict;
 use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, override_path};
@@ -15,6 +14,7 @@ use kr_migrate::model::Model;
 use kr_migrate::runbook::{Route, Runbook, Variables, controller_services, rollback, text};
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
+use kr_os::lock::UpdateLock;
 use kr_text::list::comma_separated;
 
 use super::brief::Brief;

@@ -12,7 +12,7 @@ use kr_rehearsal::{Distribution, FIRST_PORT};
 use super::rehearsal_error::rehearsal_error;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::start_temporary;
-use crate::process::signals::Signals;
+use kr_os::signal::Signals;
 
 declare!("migrate recovery", selects: Cluster, needs: []);
 

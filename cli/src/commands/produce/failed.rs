@@ -1,10 +1,10 @@
 //! Rules of `kr produce --failed`: the files that it accepts, and the time for reading the input that was not sent.
 
 use std::io::ErrorKind;
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::Duration;
 
+use kr_os::file::FileId;
 use kr_records::input::{Cut, FailedFile, InputRules, SaveError};
 
 use super::ProduceArgs;
@@ -47,7 +47,7 @@ pub(super) fn create(args: &ProduceArgs, rules: &InputRules) -> Result<Option<Fa
 
 /// Fails if the file is one of the inputs, under any name.
 fn refuse_input(args: &ProduceArgs, file: &Path) -> Result<(), CliError> {
-    let identity = |path: &Path| path.metadata().ok().map(|metadata| (metadata.dev(), metadata.ino()));
+    let identity = |path: &Path| FileId::from_path(path).ok();
     let own = if file.is_file() { identity(file) } else { None };
     if input_paths(args).any(|input| input == file || (own.is_some() && identity(input) == own)) {
         let message = format!("cannot save records to {}: it is also the input", file.display());

@@ -59,7 +59,7 @@ pub(super) async fn run(
     };
     let socket = TcpListener::bind(address).map_err(failed)?;
     context.note(&format!("serving http://{}/metrics", socket.local_addr().map_err(failed)?));
-    kr_devcluster::release_unused_memory();
+    kr_os::heap::release_regularly();
 
     let exporter = Arc::new(Exporter::default());
     exporter.state().unrecorded.expectations = Arc::clone(&context.config.expectations);

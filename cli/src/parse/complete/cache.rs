@@ -12,7 +12,8 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 use kr_client::options::service::Service;
-use kr_client::private_file::write_private_unsynced;
+use kr_os::lock::LockedFile;
+use kr_os::private_file::{create_private_dir, write_private_unsynced};
 
 use super::request::request_names;
 use super::typed::TypedCommand;
@@ -62,13 +63,15 @@ fn ask_in_background(listing: Listing, typed: &TypedCommand, wait: Duration) -> 
 /// or another process is already making it.
 pub(super) fn refresh(listing: Listing, typed: &TypedCommand) -> Option<String> {
     // Without a terminal, a tunnel or a command for a secret cannot ask a question while the user types.
-    kr_devcluster::leave_session().ok()?;
+    kr_os::process::leave_session().ok()?;
     let config = Config::load(&typed.global, &typed.environment).ok()?;
     let file = cache_file(listing, &config, &typed.environment);
-    let lock = file.as_deref().and_then(open_lock);
-    if lock.as_ref().is_some_and(|lock| matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock))) {
-        return None;
-    }
+    // The lock only saves a request. Without its file, the directory cannot hold a cache either.
+    let _lock = match file.as_deref().and_then(open_lock) {
+        Some((lock, path)) => Some(LockedFile::try_lock_or_warn(lock, &path)?),
+        None => None,
+    };
+
     let text = request_names(listing, &config, &typed.environment)?.join("\n");
     if let Some(file) = file {
         // Without a cache, the next completion only takes longer.
@@ -77,10 +80,10 @@ pub(super) fn refresh(listing: Listing, typed: &TypedCommand) -> Option<String> 
     Some(text)
 }
 
-fn open_lock(file: &Path) -> Option<File> {
-    use std::os::unix::fs::DirBuilderExt as _;
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(file.parent()?).ok()?;
-    File::create(file.with_extension("lock")).ok()
+fn open_lock(file: &Path) -> Option<(File, PathBuf)> {
+    create_private_dir(file.parent()?).ok()?;
+    let path = file.with_extension("lock");
+    Some((File::create(&path).ok()?, path))
 }
 
 /// Returns the cache file for a listing. Each login has its own, because users may see different names.

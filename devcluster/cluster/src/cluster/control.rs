@@ -11,20 +11,17 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use kr_node::{FaultRule, GroupAction, RuleError, RuleStatus};
+use kr_os::local_socket::{self, LocalListener, LocalStream};
 use kr_text::duration::show_duration;
 use kr_traffic::ClientList;
-use rustix::process::{Pid, Signal, kill_process};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader};
-use tokio::net::unix::OwnedWriteHalf;
-use tokio::net::{UnixListener, UnixStream};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 
 use crate::cluster::{Cluster, Inner};
 use crate::faults::fault::{Fault, FaultError, RebalancedGroup};
 use crate::faults::targets::Target;
 use crate::nodes::membership::{ChangedNode, NodeChange, NodeChangeError};
-use crate::os::unix_socket;
 use crate::spec::TopicSpec;
 use crate::status::{Action, ClusterStatus, NodeReport};
 use crate::traffic::TraceOptions;
@@ -255,20 +252,10 @@ impl Remote {
         }
     }
 
-    /// Resumes the process if it is suspended, as after Ctrl-Z. The kernel names the process, because the id in the state
-    /// file may be that in a container.
-    async fn resume_process(&self) -> io::Result<()> {
-        let peer = unix_socket::connect(&self.socket).await?.peer_cred()?;
-        if let Some(pid) = peer.pid().and_then(Pid::from_raw) {
-            kill_process(pid, Signal::CONT)?;
-        }
-        Ok(())
-    }
-
     /// Shuts the cluster down, also if its process is suspended.
     pub async fn down(&self) -> Result<(), RemoteError> {
         // The request reports a process that does not answer.
-        let _ = self.resume_process().await;
+        let _ = local_socket::resume_listener(&self.socket).await;
         match self.call(&Request::Down, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Down => Ok(()),
             other => Err(invalid_response(&other)),
@@ -289,7 +276,7 @@ impl Remote {
         &self,
         request: &Request,
         timeout: Duration,
-    ) -> Result<(Reply, BufReader<UnixStream>), RemoteError> {
+    ) -> Result<(Reply, BufReader<LocalStream>), RemoteError> {
         let asked = tokio::time::timeout(timeout, self.exchange(request)).await;
         match asked.map_err(|_| RemoteError::TimedOut(timeout))?? {
             (Reply::Error { message, hint }, _) => Err(RemoteError::Refused { message, hint }),
@@ -298,13 +285,13 @@ impl Remote {
     }
 
     /// Sends a request on a new connection.
-    pub(crate) async fn send(&self, request: &Request) -> io::Result<UnixStream> {
-        let mut stream = unix_socket::connect(&self.socket).await?;
+    pub(crate) async fn send(&self, request: &Request) -> io::Result<LocalStream> {
+        let mut stream = local_socket::connect(&self.socket).await?;
         stream.write_all(&line(request)).await?;
         Ok(stream)
     }
 
-    async fn exchange(&self, request: &Request) -> Result<(Reply, BufReader<UnixStream>), RemoteError> {
+    async fn exchange(&self, request: &Request) -> Result<(Reply, BufReader<LocalStream>), RemoteError> {
         let mut stream = BufReader::new(self.send(request).await?);
         let mut text = String::new();
         (&mut stream).take(REPLY_MAX_BYTES).read_line(&mut text).await?;
@@ -329,8 +316,8 @@ fn line(document: &impl Serialize) -> Vec<u8> {
 }
 
 /// Answers requests until the cluster ends.
-pub(crate) async fn serve(socket: UnixListener, cluster: Weak<Inner>) {
-    while let Ok((stream, _)) = socket.accept().await {
+pub(crate) async fn serve(socket: LocalListener, cluster: Weak<Inner>) {
+    while let Ok(stream) = socket.accept().await {
         if cluster.strong_count() == 0 {
             return;
         }
@@ -338,7 +325,7 @@ pub(crate) async fn serve(socket: UnixListener, cluster: Weak<Inner>) {
     }
 }
 
-async fn serve_connection(stream: UnixStream, cluster: Weak<Inner>) {
+async fn serve_connection(stream: LocalStream, cluster: Weak<Inner>) {
     let (read, mut write) = stream.into_split();
     let mut read = BufReader::new(read.take(LINE_MAX_BYTES));
     let mut text = String::new();
@@ -364,7 +351,7 @@ async fn serve_trace(
     cluster: Cluster,
     options: TraceOptions,
     read: impl AsyncRead + Unpin,
-    mut write: OwnedWriteHalf,
+    mut write: impl AsyncWrite + Unpin,
 ) {
     let with_messages = options.with_messages;
     let mut ended = cluster.inner.ended.subscribe();

@@ -6,8 +6,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use kr_os::local_socket::LocalStream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::UnixStream;
 
 use crate::cluster::Cluster;
 use crate::cluster::control::{Remote, RemoteError, Request};
@@ -25,7 +25,7 @@ const CHANGED: u8 = b'c';
 
 /// Cluster in another process whose nodes do not change their files. Dropping it lets them continue.
 #[derive(Debug)]
-pub struct FrozenCluster(UnixStream);
+pub struct FrozenCluster(LocalStream);
 
 impl Remote {
     /// Stops all nodes between two events. No node is added or removed until they continue.

@@ -1,6 +1,6 @@
 //! Raises the limit of open files, and distributes it among the nodes of a cluster.
 
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use kr_os::open_files::{FOR_CLIENTS, raise_limit};
 
 /// Files reserved for the process itself: standard streams, control socket, event loops and temporary files.
 const FIXED: u64 = 64;
@@ -12,9 +12,6 @@ const MAX_DATA_FILES: u64 = 2048;
 const MIN_CONNECTIONS: u64 = 16;
 /// Maximum number of client connections per node.
 const MAX_CONNECTIONS: u64 = 1024;
-
-/// Soft limit that macOS accepts. Its hard limit is usually unlimited, but it may reject that as a soft limit.
-const OPEN_MAX: u64 = 10_240;
 
 /// Maximum number of open files for each purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,36 +34,25 @@ pub struct TooFew {
     pub needed: u64,
 }
 
-/// Raises the soft limit as far as possible and distributes it.
+/// Raises the soft limit as far as a cluster of this size can use, and distributes it.
 pub fn raise(nodes: usize) -> Result<Shares, TooFew> {
-    let limits = getrlimit(Resource::Nofile);
-    let set = |current| setrlimit(Resource::Nofile, Rlimit { current, ..limits }).is_ok();
-    share(highest_accepted(limits, set).unwrap_or(u64::MAX), nodes)
+    share(raise_limit(wanted_limit(nodes)), nodes)
 }
 
-/// Raises a low soft limit, such as the 256 of macOS, so that a client can connect to all brokers of a large cluster.
-pub fn raise_low_file_limit() {
-    let limits = getrlimit(Resource::Nofile);
-    let wanted = limits.maximum.map_or(OPEN_MAX, |maximum| maximum.min(OPEN_MAX));
-    if limits.current.is_some_and(|current| current < wanted) {
-        // Most commands also work with the old limit.
-        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limits });
-    }
+/// Returns the limit with which each share has its maximum, and the process can also be a client of its cluster.
+fn wanted_limit(nodes: usize) -> u64 {
+    let count = nodes as u64;
+    FOR_CLIENTS + FIXED + MAX_DATA_FILES + files_of_nodes(count) + count * MAX_CONNECTIONS
 }
 
-/// Returns the highest soft limit that `set` accepts, or the current one. `None` is unlimited.
-fn highest_accepted(limits: Rlimit, set: impl Fn(Option<u64>) -> bool) -> Option<u64> {
-    if set(limits.maximum) {
-        return limits.maximum;
-    }
-    let is_higher = limits.current.is_some_and(|current| current < OPEN_MAX);
-    if is_higher && set(Some(OPEN_MAX)) { Some(OPEN_MAX) } else { limits.current }
+/// Returns the number of files for listeners, event loops, locks and logs, and for the connections between the nodes.
+fn files_of_nodes(count: u64) -> u64 {
+    count.saturating_mul(12 + 4 * count)
 }
 
 fn share(limit: u64, nodes: usize) -> Result<Shares, TooFew> {
     let count = nodes as u64;
-    // Each node needs files for listeners, event loop, lock and log, and for connections to and from every other node.
-    let links = count.saturating_mul(12 + 4 * count);
+    let links = files_of_nodes(count);
     let needed = FIXED + MIN_DATA_FILES + links + count * MIN_CONNECTIONS;
     if limit < needed {
         return Err(TooFew { limit, nodes, needed });
@@ -97,12 +83,10 @@ mod tests {
     }
 
     #[test]
-    fn finite_limit_is_tried_if_an_unlimited_one_is_rejected() {
-        let limits = |current| Rlimit { current: Some(current), maximum: None };
-        assert_eq!(highest_accepted(limits(256), |_| true), None);
-        assert_eq!(highest_accepted(limits(256), |limit| limit.is_some()), Some(10_240));
-        assert_eq!(highest_accepted(limits(50_000), |limit| limit.is_some()), Some(50_000));
-        assert_eq!(highest_accepted(limits(256), |_| false), Some(256));
+    fn wanted_limit_gives_the_same_shares_as_no_limit() {
+        for nodes in [1, 3, 10, 100] {
+            assert_eq!(share(wanted_limit(nodes), nodes), share(u64::MAX, nodes));
+        }
     }
 
     #[test]

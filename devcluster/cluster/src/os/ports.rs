@@ -9,12 +9,11 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, TcpListener};
 
 use socket2::{Domain, Protocol, Socket, Type};
 
-use crate::os::holder;
 use crate::plan::PortRule;
 
 /// Number of connections that the kernel completes before the node accepts them. The kernel silently lowers it to its
 /// own limit, which is 128 by default on macOS.
-pub(crate) const BACKLOG: i32 = 1024;
+const BACKLOG: i32 = 1024;
 /// Maximum number of ports to try.
 const TRIES: u16 = 1000;
 
@@ -84,7 +83,7 @@ impl Port {
             PortRule::Exactly(number) => match bind(number) {
                 Ok(port) => Ok(port),
                 Err(error) if is_taken(&error) => {
-                    Err(PortError::Taken { port: number, by: holder::of_port(number) })
+                    Err(PortError::Taken { port: number, by: kr_os::port_holder::find(number) })
                 }
                 Err(source) => Err(refused(number, source)),
             },

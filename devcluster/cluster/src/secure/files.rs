@@ -9,14 +9,13 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use kr_client::file_lock::UpdateLock;
-use kr_client::private_file::write_private_unsynced;
 use kr_maps::CollectMap;
+use kr_os::lock::UpdateLock;
+use kr_os::private_file::{create_private_dir, write_private_unsynced};
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
@@ -111,7 +110,7 @@ pub(super) fn secret(path: &Path) -> Result<String, UpError> {
 
 /// Atomically replaces a file by one that only its owner can read. Creates its directory.
 pub(super) fn write_private(path: &Path, content: &str) -> Result<(), UpError> {
-    let directory = DirBuilder::new().recursive(true).mode(0o700).create(path.parent().unwrap_or(path));
+    let directory = create_private_dir(path.parent().unwrap_or(path));
     let written = directory.and_then(|()| write_private_unsynced(path, content));
     written.map_err(|source| UpError::disk("write", path, source))
 }
@@ -119,6 +118,5 @@ pub(super) fn write_private(path: &Path, content: &str) -> Result<(), UpError> {
 /// Atomically replaces a file without secrets, which may be mounted into a container of another user.
 pub(super) fn write_public(path: &Path, content: &str) -> Result<(), UpError> {
     write_private(path, content)?;
-    fs::set_permissions(path, PermissionsExt::from_mode(0o644))
-        .map_err(|source| UpError::disk("write", path, source))
+    kr_os::file::make_public(path).map_err(|source| UpError::disk("write", path, source))
 }

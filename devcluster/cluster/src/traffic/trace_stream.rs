@@ -5,10 +5,10 @@
 use std::io;
 use std::sync::atomic::Ordering;
 
+use kr_os::local_socket::LocalStream;
 use kr_traffic::TraceLine;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
-use tokio::net::UnixStream;
 
 use crate::traffic::{QueuedRequest, Subscription};
 
@@ -95,13 +95,13 @@ fn line(event: &TraceEvent) -> Vec<u8> {
 /// Running trace of a cluster in another process.
 #[derive(Debug)]
 pub struct Trace {
-    stream: BufReader<UnixStream>,
+    stream: BufReader<LocalStream>,
     /// Start of the next line. Keeping it here makes [`Trace::next`] safe to cancel.
     line: Vec<u8>,
 }
 
 impl Trace {
-    pub(crate) fn new(stream: BufReader<UnixStream>) -> Self {
+    pub(crate) fn new(stream: BufReader<LocalStream>) -> Self {
         Self { stream, line: Vec::new() }
     }
 
@@ -168,7 +168,7 @@ mod tests {
         for number in 0..100 {
             (sink.observe)(served(number, 1 << 20), Clock::now());
         }
-        let (ours, theirs) = UnixStream::pair().unwrap();
+        let (ours, theirs) = LocalStream::pair().unwrap();
         let mut trace = Trace::new(BufReader::new(ours));
         trace.stop().await.unwrap();
         let sender = tokio::spawn(send(subscription, false, theirs.into_split(), std::future::pending()));

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
-use kr_client::private_file::write_private;
 use kr_devcluster::ScramCredential;
+use kr_os::private_file::write_private;
 use serde::{Deserialize, Serialize};
 
 use crate::error::InterchangeError;

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kr_devcluster::ClusterDir;
+use kr_os::file::{is_writable, symlink};
 
 use crate::error::InterchangeError;
 
@@ -40,7 +41,7 @@ pub(super) fn link(
     if root.canonicalize().is_ok_and(|present| present == dir) {
         return Ok(());
     }
-    let moved = fs::remove_file(root).and_then(|()| std::os::unix::fs::symlink(dir, root));
+    let moved = fs::remove_file(root).and_then(|()| symlink(dir, root));
     moved.map_err(InterchangeError::at("replace", root))
 }
 
@@ -85,10 +86,6 @@ fn mounted_directory(image: &Path) -> Option<PathBuf> {
 fn data_of_apache_kafka(dir: &Path) -> Option<PathBuf> {
     let entries = dir.ancestors().take(2).flat_map(fs::read_dir).flatten().flatten();
     entries.map(|entry| entry.path()).find(|path| path.join("meta.properties").exists())
-}
-
-fn is_writable(dir: &Path) -> bool {
-    rustix::fs::access(dir, rustix::fs::Access::WRITE_OK).is_ok()
 }
 
 /// Refuses a directory of all clusters that cannot be written, or that Apache Kafka has used.

@@ -1,13 +1,11 @@
 //! Finds the log directories that a user means, and groups them by node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, layout};
 use kr_wire::ids::{DirectoryId, NodeId};
-use rustix::process::{Flock, FlockType, fcntl_getlk};
 
 use crate::copy::LogDir;
 use crate::error::InterchangeError;
@@ -159,6 +157,5 @@ fn search(path: &Path, depth: usize) -> Result<Vec<PathBuf>, InterchangeError> {
 
 /// Returns true if another process holds Kafka's lock of a log directory. The test takes no lock itself.
 fn is_locked(dir: &Path) -> bool {
-    let Ok(file) = File::open(dir.join(layout::LOCK)) else { return false };
-    matches!(fcntl_getlk(&file, &Flock::from(FlockType::WriteLock)), Ok(Some(_)))
+    kr_os::file::has_java_lock(&dir.join(layout::LOCK))
 }

@@ -1,6 +1,6 @@
 //! Content of one snapshot: copies it from a cluster, and into a new one.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -8,6 +8,7 @@ use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security};
 use kr_kafka::topic_name;
 use kr_log::layout::{self, Leftover};
 use kr_metadata::ResourceType;
+use kr_os::lock::DirLock;
 use kr_wire::metadata_records::ConfigRecord;
 use kr_wire::time::Now;
 use serde::{Deserialize, Serialize};
@@ -49,11 +50,11 @@ pub struct Snapshot {
     pub info: SnapshotInfo,
     /// Nodes and settings of the original cluster.
     pub state: State,
-    _lock: File,
+    _lock: DirLock,
 }
 
 impl Snapshot {
-    pub(super) fn read(name: &str, dir: PathBuf, lock: File) -> Result<Self, InterchangeError> {
+    pub(super) fn read(name: &str, dir: PathBuf, lock: DirLock) -> Result<Self, InterchangeError> {
         let unusable = |why: &dyn std::fmt::Display| unusable(name, why);
         let text =
             fs::read(dir.join(INFO_FILE)).map_err(|error| unusable(&format!("{INFO_FILE}: {error}")))?;

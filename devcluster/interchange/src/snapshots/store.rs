@@ -3,13 +3,13 @@
 //! Readers hold a shared lock on the directory, and a process that changes names holds an exclusive one. Entries that
 //! begin with a dot are not snapshots: `.NAME.old` is one that is being replaced, and `.ID.tmp` is unfinished work.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use kr_client::file_lock::LockableFile;
 use kr_devcluster::{ClusterDir, State, is_valid_name};
 use kr_log::{Disk, RealDisk};
+use kr_os::lock::{DirLock, is_locked};
 
 use super::content::{self, INFO_FILE, Snapshot};
 use crate::copy::{Transfer, create_dir};
@@ -51,7 +51,7 @@ pub struct SnapshotDraft {
     /// State and directory of the cluster, once it is copied.
     origin: Option<(State, PathBuf)>,
     /// Shows other processes that the directory is not left over.
-    _lock: LockableFile,
+    _lock: DirLock,
 }
 
 impl Snapshots {
@@ -89,7 +89,7 @@ impl Snapshots {
     /// Fails if it does not exist, or cannot be read.
     pub fn open(&self, name: &str) -> Result<Snapshot, InterchangeError> {
         self.existing(name)?;
-        let lock = self.lock(File::lock_shared)?;
+        let lock = self.lock(DirLock::shared)?;
         Snapshot::read(name, self.existing(name)?, lock)
     }
 
@@ -116,8 +116,8 @@ impl Snapshots {
     }
 
     /// Takes the exclusive lock to change what has this name. Fails if that is a snapshot, and `proof` is not for it.
-    fn lock_name(&self, name: &str, proof: Option<&NamedSnapshot>) -> Result<File, InterchangeError> {
-        let lock = self.lock(File::lock)?;
+    fn lock_name(&self, name: &str, proof: Option<&NamedSnapshot>) -> Result<DirLock, InterchangeError> {
+        let lock = self.lock(DirLock::exclusive)?;
         if self.named(name).is_ok_and(|present| Some(&present) != proof) {
             let reason = format!("another process has just saved a snapshot \"{name}\"");
             return Err(InterchangeError::refused(reason, "check it with `kr dev snapshot list`"));
@@ -131,19 +131,18 @@ impl Snapshots {
     /// Fails if the directory cannot be written.
     pub fn draft(&self) -> Result<SnapshotDraft, InterchangeError> {
         create_dir(&self.dir)?;
-        let _names = self.lock(File::lock)?;
+        let _names = self.lock(DirLock::exclusive)?;
         for entry in self.entries()?.iter().filter(|entry| entry.starts_with('.') && entry.ends_with(".tmp"))
         {
             let path = self.dir.join(entry);
-            if File::open(&path).is_ok_and(|dir| dir.try_lock().is_ok()) {
+            if matches!(is_locked(&path), Ok(false)) {
                 // The next snapshot tries again.
                 let _ = fs::remove_dir_all(path);
             }
         }
         let dir = self.temporary();
         create_dir(&dir)?;
-        let lock = File::open(&dir).and_then(|file| file.lock().map(|()| LockableFile(file)));
-        let lock = lock.map_err(InterchangeError::at("lock", &dir))?;
+        let lock = DirLock::exclusive(&dir).map_err(InterchangeError::at("lock", &dir))?;
         Ok(SnapshotDraft { snapshots: self.clone(), dir, origin: None, _lock: lock })
     }
 
@@ -179,9 +178,8 @@ impl Snapshots {
         }
     }
 
-    fn lock(&self, take: fn(&File) -> io::Result<()>) -> Result<File, InterchangeError> {
-        let lock = File::open(&self.dir).and_then(|file| take(&file).map(|()| file));
-        lock.map_err(InterchangeError::at("lock", &self.dir))
+    fn lock(&self, take: fn(&Path) -> io::Result<DirLock>) -> Result<DirLock, InterchangeError> {
+        take(&self.dir).map_err(InterchangeError::at("lock", &self.dir))
     }
 
     fn old(&self, name: &str) -> PathBuf {

@@ -1,13 +1,12 @@
 //! Handles whose operations perform chores: a file that is still to be written or renamed, and a round of chores.
 
 use std::io;
-use std::os::fd::BorrowedFd;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock, Weak};
 
 use super::Housekeeping;
 use super::queue::Entry;
-use crate::disk::DiskFile;
+use crate::disk::{BorrowedSocket, DiskFile};
 
 /// File that a pending chore creates. Reading it does not wait for that chore, but everything else does.
 #[derive(Debug)]
@@ -75,7 +74,7 @@ impl DiskFile for PendingFile {
         }
     }
 
-    fn send_to(&self, socket: BorrowedFd<'_>, at: u64, len: usize) -> io::Result<usize> {
+    fn send_to(&self, socket: BorrowedSocket<'_>, at: u64, len: usize) -> io::Result<usize> {
         self.read_with(|file| file.send_to(socket, at, len))
     }
 

@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
-use std::os::fd::AsFd;
 
 use bytes::Bytes;
 use kr_log::Piece;
@@ -75,7 +74,7 @@ impl WriteHalf {
 /// Writes the first pieces of the queue: either several buffers, or one range of a file.
 fn write_front(socket: &TcpStream, unsent: &VecDeque<Piece>) -> io::Result<usize> {
     if let Some(Piece::File(range)) = unsent.front() {
-        return socket.try_io(Interest::WRITABLE, || range.send(socket.as_fd()));
+        return socket.try_io(Interest::WRITABLE, || range.send(kr_log::borrow_socket(socket)));
     }
 
     let mut slices = [IoSlice::new(&[]); WRITE_PIECES];

@@ -6,6 +6,7 @@ use std::path::Path;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::review::copies::describe_missed_tombstones;
+use kr_os::lock::LockedFile;
 
 use super::ArchiveCopy;
 use super::previous::other_origin;
@@ -21,12 +22,15 @@ pub(super) async fn open(
     path: &Path,
     source: &Source,
     observer: &mut dyn Observer,
-) -> Result<Archive, OpsError> {
+) -> Result<(Archive, LockedFile), OpsError> {
     let name = path.display().to_string();
     let file =
         File::open(path).map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
     let refused = |why: &str| OpsError::new(Kind::Refused, format!("did not add to {name}: {why}"));
-    file.try_lock().map_err(|_| refused("another process is writing it"))?;
+    let lock = file.try_clone().and_then(LockedFile::try_lock);
+    let lock =
+        lock.map_err(|error| refused("cannot lock it").caused_by(error).hint("use another file system"))?;
+    let lock = lock.ok_or_else(|| refused("another process is writing it"))?;
 
     let archive =
         Archive::new(file, &name).scan(u64::MAX, observer).await.map_err(|error| match error.kind {
@@ -36,7 +40,7 @@ pub(super) async fn open(
 
     match other_origin(&archive.contents, &source.contents) {
         Some(reason) if !archive.contents.topics.is_empty() => Err(refused(&reason).hint("use a new file")),
-        _ => Ok(archive),
+        _ => Ok((archive, lock)),
     }
 }
 

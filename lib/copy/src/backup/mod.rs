@@ -12,10 +12,11 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use kr_client::admin::TopicPartition;
-use kr_client::private_file::{ExistingFile, open_private};
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::Report;
+use kr_os::lock::LockedFile;
+use kr_os::private_file::{ExistingFile, open_private};
 
 pub use self::previous::find_previous;
 use self::previous::has_content;
@@ -42,13 +43,15 @@ pub struct ArchiveCopy {
     source: Source,
     /// Path of the archive; `None` for a stream.
     path: Option<PathBuf>,
-    /// Archive of earlier runs, whose file is locked.
+    /// Archive of earlier runs.
     earlier: Option<Archive>,
     ranges: Ranges,
     /// Partitions in which the earlier runs have values of keys that the source has deleted.
     with_deleted_keys: BTreeSet<TopicPartition>,
     tally: Tally,
-    /// File that this run has written. A new one stays locked through it.
+    /// Lock of the file, from the moment at which it is first read or written.
+    lock: Option<LockedFile>,
+    /// File that this run has written.
     written: Option<File>,
 }
 
@@ -81,11 +84,13 @@ impl ArchiveCopy {
             earlier: None,
             with_deleted_keys: BTreeSet::new(),
             tally,
+            lock: None,
             written: None,
         };
 
         let mut unknown: Vec<_> = copy.ranges.keys().cloned().collect();
-        if let Some(mut earlier) = earlier {
+        if let Some((mut earlier, lock)) = earlier {
+            copy.lock = Some(lock);
             unknown = copy.follow_earlier_runs(&mut earlier, observer).await;
             copy.find_deleted_topics(&earlier).await?;
             copy.find_missed_tombstones(&earlier, observer).await?;
@@ -136,8 +141,11 @@ impl ArchiveCopy {
             let is_regular = file.metadata()?.is_file();
             match &self.earlier {
                 Some(earlier) => file.set_len(earlier.length)?,
-                None if is_regular && (file.try_lock().is_err() || file.metadata()?.len() > 0) => {
-                    return Err(io::Error::other("another process is writing it"));
+                None if is_regular => {
+                    self.lock = LockedFile::try_lock(file.try_clone()?)?;
+                    if self.lock.is_none() || file.metadata()?.len() > 0 {
+                        return Err(io::Error::other("another process is writing it"));
+                    }
                 }
                 None => {}
             }

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use kr_client::admin::TopicPartition;
-use kr_client::private_file::write_private;
 use kr_ops::error::OpsError;
+use kr_os::private_file::write_private;
 use serde::{Deserialize, Serialize};
 
 use super::ClusterCopy;

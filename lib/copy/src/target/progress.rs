@@ -8,10 +8,10 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
-use kr_client::file_lock::LockableFile;
-use kr_client::private_file::{ExistingFile, open_private};
 use kr_client::produce::Sequence;
 use kr_ops::topic::retention::TopicConfigs;
+use kr_os::lock::LockedFile;
+use kr_os::private_file::{ExistingFile, open_private};
 use kr_wire::ids::ProducerId;
 use serde::{Deserialize, Serialize};
 
@@ -270,7 +270,7 @@ pub(super) struct ProgressFile {
     pub mark: ProducerMark,
     identity: CopyIdentity,
     /// The file if it exists. It is locked.
-    file: Option<LockableFile>,
+    file: Option<LockedFile>,
     /// Size of the part of the file that is valid.
     length: u64,
     /// True if the file may have more than that.
@@ -310,8 +310,7 @@ impl ProgressFile {
 
     fn lock(&mut self) -> io::Result<&File> {
         let file = File::options().read(true).append(true).open(&self.path)?;
-        file.try_lock()?;
-        Ok(self.file.insert(LockableFile(file)))
+        Ok(self.file.insert(LockedFile::try_lock(file)?.ok_or(io::ErrorKind::WouldBlock)?))
     }
 
     /// Reads all entries again. Returns their state and their size; a last line without its end does not count.

@@ -15,8 +15,8 @@ use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, failures};
 use kr_ops::topic::retention::{CLEANUP_POLICY, TopicConfigs, configs_to_keep_as_much};
+use kr_os::errors::too_many_open_files;
 use kr_text::count::counted;
-use rustix::io::Errno;
 
 use super::failures::{cannot_fit, not_created};
 use super::follow::Following;
@@ -111,8 +111,8 @@ fn progress_error(topic: &str, path: &Path, error: io::Error) -> OpsError {
 
 /// Returns the error for a file of the progress directory that cannot be read or written.
 pub(super) fn unusable_progress(path: &Path, error: io::Error) -> OpsError {
-    let hint = match Errno::from_io_error(&error) {
-        Some(Errno::MFILE) => {
+    let hint = match error.raw_os_error() {
+        code if code == too_many_open_files().raw_os_error() => {
             "each topic keeps one file open: raise `ulimit -n`, or copy fewer topics at once"
         }
         None => "delete the file; the copy then compares both sides to continue",
@@ -424,8 +424,8 @@ mod tests {
 
     #[test]
     fn hint_for_a_progress_file_fits_the_cause() {
-        let hint = |errno: Errno| progress_error("t", Path::new("t.jsonl"), errno.into()).hints.concat();
-        assert!(hint(Errno::MFILE).contains("ulimit -n"));
-        assert!(hint(Errno::ACCESS).contains("--progress-dir"));
+        let hint = |error| progress_error("t", Path::new("t.jsonl"), error).hints.concat();
+        assert!(hint(too_many_open_files()).contains("ulimit -n"));
+        assert!(hint(kr_os::errors::disk_full()).contains("--progress-dir"));
     }
 }

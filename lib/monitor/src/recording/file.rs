@@ -1,13 +1,12 @@
 //! Recording files (`.krs`): frames with their lengths and checksums. If the last frame is incomplete, the file is read
 //! up to it. Files are readable only by their owner, and locked while they are written.
 
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, File};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-use kr_client::file_lock::LockableFile;
-use kr_client::private_file::{ExistingFile, open_private};
+use kr_os::lock::LockedFile;
+use kr_os::private_file::{ExistingFile, create_private_dir, open_private};
 
 use super::buffer::{Frame, FrameKind, RecordingBuffer};
 
@@ -108,7 +107,7 @@ fn next_frame(bytes: &[u8]) -> Option<(Frame, &[u8])> {
 #[derive(Debug)]
 pub struct RecordingFile {
     path: PathBuf,
-    file: LockableFile,
+    file: LockedFile,
     bytes: u64,
     cap_bytes: u64,
     /// Offsets of the base frames, at which the file can be cut.
@@ -119,7 +118,7 @@ impl RecordingFile {
     /// Creates a new file and missing directories. An existing file is replaced.
     pub fn create(path: &Path, cap_bytes: u64) -> io::Result<Self> {
         if let Some(parent) = path.parent() {
-            DirBuilder::new().recursive(true).mode(0o700).create(parent)?;
+            create_private_dir(parent)?;
         }
         let mut file = create(path)?;
         file.write_all(&header())?;
@@ -186,11 +185,11 @@ impl RecordingFile {
 }
 
 /// Creates a file that only its owner can read, and locks it, so that it is not removed while it is written.
-fn create(path: &Path) -> io::Result<LockableFile> {
-    let file = open_private(path, ExistingFile::Overwrite)?;
-    // Some network file systems do not support locks. The recording works without one.
-    let _ = file.try_lock();
-    Ok(LockableFile(file))
+fn create(path: &Path) -> io::Result<LockedFile> {
+    let file = LockedFile::try_lock_or_warn(open_private(path, ExistingFile::Append)?, path);
+    let file = file.ok_or_else(|| io::Error::other("another process is writing it"))?;
+    file.set_len(0)?;
+    Ok(file)
 }
 
 fn header() -> [u8; 4] {

@@ -1,10 +1,10 @@
 //! Directory of recordings, with limits on their number and total size.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use kr_client::file_lock::LockableFile;
+use kr_os::lock::is_locked;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -76,8 +76,8 @@ impl RecordingStore {
 }
 
 fn is_written(path: &Path) -> bool {
-    File::open(path)
-        .is_ok_and(|file| matches!(LockableFile(file).try_lock(), Err(fs::TryLockError::WouldBlock)))
+    // On a file system without locks, only the limits protect a recording, and its writer warns.
+    is_locked(path).unwrap_or(false)
 }
 
 #[cfg(test)]
@@ -108,7 +108,7 @@ mod tests {
             let path = directory.path().join(format!("{index}.krs"));
             fs::write(&path, vec![0; 100]).unwrap();
             let at = SystemTime::now() + std::time::Duration::from_secs(index);
-            File::options().write(true).open(&path).unwrap().set_modified(at).unwrap();
+            fs::File::options().write(true).open(&path).unwrap().set_modified(at).unwrap();
         }
         fs::write(directory.path().join("notes.txt"), "mine").unwrap();
         let left = || {

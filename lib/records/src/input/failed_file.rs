@@ -3,11 +3,11 @@
 //! Records of unknown outcome go to a second file, because sending them again could duplicate them. Neither file ever
 //! replaces data. The first write error is kept for [`FailedFile::finish`], and nothing is saved after it.
 
-use std::fs::{File, TryLockError};
+use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use kr_client::file_lock::LockableFile;
+use kr_os::lock::LockedFile;
 use kr_text::stream::TextStream;
 
 use super::{Cut, InputRules, Origin, READ_BYTES};
@@ -148,7 +148,7 @@ impl FailedFile {
 #[derive(Debug)]
 struct RecordFile {
     path: PathBuf,
-    file: Option<LockableFile>,
+    file: Option<LockedFile>,
     /// Bytes that are not written yet.
     buffer: Vec<u8>,
     /// Number of bytes in the file.
@@ -214,18 +214,17 @@ impl RecordFile {
 }
 
 /// Opens a regular file that is new or empty, and locks it against other runs.
-fn open_empty(path: &Path) -> io::Result<LockableFile> {
+fn open_empty(path: &Path) -> io::Result<LockedFile> {
     // Opening a named pipe would block.
     if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return Err(io::Error::other("it is not a regular file"));
     }
-    let file = LockableFile(File::options().create(true).append(true).open(path)?);
+    let file = File::options().create(true).append(true).open(path)?;
     let taken = |reason| Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
-    match file.try_lock() {
-        Err(TryLockError::WouldBlock) => taken("another process is using it"),
-        _ if file.metadata()?.len() > 0 => taken("it already exists and is not empty"),
-        // Some file systems have no locks.
-        _ => Ok(file),
+    match LockedFile::try_lock_or_warn(file, path) {
+        None => taken("another process is using it"),
+        Some(file) if file.metadata()?.len() > 0 => taken("it already exists and is not empty"),
+        Some(file) => Ok(file),
     }
 }
 

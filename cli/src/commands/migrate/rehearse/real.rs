@@ -11,7 +11,7 @@ use super::{RehearseArgs, report};
 use crate::commands::migrate::inputs::require_zookeeper;
 use crate::commands::migrate::rehearsal_error::rehearsal_error;
 use crate::commands::prelude::*;
-use crate::process::signals::Signals;
+use kr_os::signal::Signals;
 
 /// Runs the migration forward, back, and to the end, with the distribution in `kafka`. Exits with [`Exit::CONDITION`] if it
 /// does not finish or a check blocks it.

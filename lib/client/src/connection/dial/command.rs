@@ -10,18 +10,14 @@ use std::process::Stdio;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use kr_os::process::{GuardedGroup, shell};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
-use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command};
+use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::NotConnected;
 use crate::options::Address;
-
-/// Script of the leader of the process group. Its input ends when the connection is dropped or this process dies, even
-/// by SIGKILL. The command then has two seconds to pass on the last bytes, before its whole group is killed. The signals
-/// are those that the group gets if the command tries to use the terminal.
-const WATCHDOG: &str = "trap '' HUP TTIN TTOU; read -r _; sleep 2; kill -s KILL 0";
 
 /// Number of bytes at the end of standard error that are kept.
 const STDERR_BYTES: usize = 600;
@@ -36,7 +32,8 @@ pub(super) struct CommandStream {
     output: ChildStdout,
     /// Description of the failure of the command. `None` as soon as it has passed on data.
     failure: Option<oneshot::Receiver<String>>,
-    _watchdog: Child,
+    /// The command has two seconds to pass on the last bytes after this is dropped.
+    _group: GuardedGroup,
 }
 
 /// Starts the command for a connection to `target`.
@@ -46,22 +43,16 @@ pub(super) fn start(template: &str, target: &Address) -> io::Result<CommandStrea
 }
 
 fn spawn(line: &str) -> io::Result<CommandStream> {
-    let shell = |script: &str, group: i32, output: fn() -> Stdio| {
-        let mut shell = Command::new("/bin/sh");
-        shell.args(["-c", script]).process_group(group);
-        shell.stdin(Stdio::piped()).stdout(output()).stderr(output()).spawn()
-    };
-
-    let watchdog = shell(WATCHDOG, 0, Stdio::null)?;
-    let group =
-        watchdog.id().and_then(|id| i32::try_from(id).ok()).expect("the process has not been awaited");
-    let mut child = shell(line, group, Stdio::piped)?;
+    let mut command = shell(line);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let group = GuardedGroup::start()?;
+    let mut child = group.spawn(command)?;
 
     let input = child.stdin.take();
     let output = child.stdout.take().expect("it is piped");
     let (report, failure) = oneshot::channel();
     tokio::spawn(supervise(child, report));
-    Ok(CommandStream { input, output, failure: Some(failure), _watchdog: watchdog })
+    Ok(CommandStream { input, output, failure: Some(failure), _group: group })
 }
 
 /// Replaces `%h`, `%p` and `%%`.
@@ -204,7 +195,7 @@ mod tests {
     #[tokio::test]
     async fn children_that_ignore_the_end_of_their_input_end_with_the_connection() {
         let stream = spawn("trap '' HUP TERM; sleep 600 & wait").unwrap();
-        let CommandStream { input, mut output, _watchdog: watchdog, .. } = stream;
+        let CommandStream { input, mut output, _group: group, .. } = stream;
         drop((input, watchdog));
         // The output ends when the last process that has inherited it is gone.
         let ended = timeout(Duration::from_secs(120), output.read(&mut [0])).await;

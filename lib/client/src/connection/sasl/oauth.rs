@@ -263,8 +263,8 @@ pub(super) async fn read_token_file(file: &Path) -> Result<String, String> {
 
 /// Runs a shell command. Its output is the token, or JSON with the token in `token` or `access_token`.
 async fn of_command(command: &str) -> Result<Token, String> {
-    let mut shell = tokio::process::Command::new("sh");
-    shell.arg("-c").arg(command).stdin(std::process::Stdio::null()).stderr(std::process::Stdio::inherit());
+    let mut shell = tokio::process::Command::from(kr_os::process::shell(command));
+    shell.stdin(std::process::Stdio::null()).stderr(std::process::Stdio::inherit());
     let output = shell.kill_on_drop(true).output().await.map_err(|error| error.to_string())?;
     if !output.status.success() {
         return Err(format!("the command failed: {}", output.status));

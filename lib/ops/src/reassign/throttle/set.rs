@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
-use kr_client::file_lock::UpdateLock;
 use kr_client::{Client, ErrorClass, ErrorCode};
 use kr_kafka::throttle_keys::RATES;
+use kr_os::lock::UpdateLock;
 use kr_text::size::human_bytes;
 use tokio::time::timeout;
 

@@ -5,9 +5,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use kr_client::admin::ConfigTarget;
-use kr_client::file_lock::UpdateLock;
-use kr_client::private_file::write_private;
 use kr_client::undo::ConfigsBefore;
+use kr_os::lock::UpdateLock;
+use kr_os::private_file::write_private;
 use serde::{Deserialize, Serialize};
 
 use super::limits::ThrottleKey;

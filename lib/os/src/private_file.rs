@@ -4,8 +4,9 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
+
+use crate::file::{dirs_for_owner, open_for_owner};
 
 /// Treatment of a file that already exists. Its permissions do not change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +27,12 @@ pub fn open_private(file: &Path, existing: ExistingFile) -> io::Result<File> {
         ExistingFile::Append => options.create(true).append(true),
         ExistingFile::Refuse => options.create_new(true),
     };
-    options.write(true).mode(0o600).open(file)
+    open_for_owner(file, options.write(true))
+}
+
+/// Creates a directory and its missing parents, for their owner only. Existing directories keep their permissions.
+pub fn create_private_dir(dir: &Path) -> io::Result<()> {
+    dirs_for_owner().recursive(true).create(dir)
 }
 
 /// Atomically replaces a file by one that only its owner can read. For a path that may be a pipe or `/dev/stdout`, use
@@ -85,6 +91,13 @@ mod tests {
         assert!(replace_private(&file, |_| Err(io::ErrorKind::StorageFull.into())).is_err());
         assert_eq!((fs::read_to_string(&file).unwrap().as_str(), mode(&file)), ("new", 0o600));
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn new_directories_are_private() {
+        let dir = tempfile::tempdir().unwrap();
+        create_private_dir(&dir.path().join("a/b")).unwrap();
+        assert_eq!(["a", "a/b"].map(|name| mode(&dir.path().join(name))), [0o700; 2]);
     }
 
     #[test]

@@ -2,6 +2,8 @@
 //!
 //! All commands have two guarantees. A second signal ends the process immediately. The first signal also does if the
 //! command does not react to it, because it waits for input at the terminal or for the reader of a pipe.
+//!
+//! `kr dev up`, `kr dev run` and `kr tui` handle each signal themselves, with the receivers of [`kr_os::signal`].
 
 use std::future::pending;
 use std::sync::LazyLock;
@@ -9,8 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-use signal_hook::low_level::emulate_default_handler;
+use kr_os::signal::{EndListener, EndRequest};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -42,52 +43,40 @@ static ENDING: LazyLock<Ending> = LazyLock::new(|| Ending {
 });
 
 /// Installs the signal handlers on first access. `None` if that failed. Then signals end the process as usual.
-static LISTENER: LazyLock<Option<signal_hook::iterator::Handle>> = LazyLock::new(|| {
-    let signals = signal_hook::iterator::Signals::new([SIGINT, SIGTERM]).ok()?;
-    let handle = signals.handle();
-    thread::Builder::new().name("signals".to_owned()).spawn(move || listen(signals)).ok().map(|_| handle)
+static LISTENER: LazyLock<Option<EndListener>> = LazyLock::new(|| {
+    let mut first = None;
+    EndListener::start(move |request| handle(request, &mut first)).ok()
 });
 
 /// Makes SIGHUP an interrupt, for a command that must account for its input. Under `nohup`, it stays ignored.
 pub(crate) fn interrupt_on_hang_up() {
-    if let Some(listener) = LISTENER.as_ref()
-        && !super::ignores_hang_up()
-    {
+    if let Some(listener) = LISTENER.as_ref() {
         // After a failure, the signal ends the process as usual.
-        let _ = listener.add_signal(SIGHUP);
+        let _ = listener.include_hang_up();
     }
 }
 
-fn listen(mut signals: signal_hook::iterator::Signals) {
-    let mut first: Option<Instant> = None;
-    for signal in signals.forever() {
-        if ENDING.is_left_alone.load(Ordering::Relaxed) {
-            continue;
-        }
-
-        match first {
-            None => {
-                first = Some(Instant::now());
-                ENDING.is_wanted.send_replace(true);
-                thread::spawn(move || {
-                    thread::sleep(REACTION_TIMEOUT);
-                    if ENDING.has_reacted.load(Ordering::Relaxed) {
-                        thread::sleep(FINISH_TIMEOUT);
-                    }
-                    end_process(signal);
-                });
-            }
-            Some(first) if first.elapsed() >= DUPLICATE_WINDOW => end_process(signal),
-            Some(_) => {}
-        }
+/// Handles one signal. `first` is the time of the first one.
+fn handle(request: EndRequest, first: &mut Option<Instant>) {
+    if ENDING.is_left_alone.load(Ordering::Relaxed) {
+        return;
     }
-}
 
-/// Ends the process with the default action of the signal. The shell that started it then restores the terminal and
-/// ends its own loop.
-fn end_process(signal: i32) {
-    // This fails only for invalid signal numbers.
-    let _ = emulate_default_handler(signal);
+    match first {
+        None => {
+            *first = Some(Instant::now());
+            ENDING.is_wanted.send_replace(true);
+            thread::spawn(move || {
+                thread::sleep(REACTION_TIMEOUT);
+                if ENDING.has_reacted.load(Ordering::Relaxed) {
+                    thread::sleep(FINISH_TIMEOUT);
+                }
+                request.end_process();
+            });
+        }
+        Some(first) if first.elapsed() >= DUPLICATE_WINDOW => request.end_process(),
+        Some(_) => {}
+    }
 }
 
 /// Waits for Ctrl-C or SIGTERM, so that a command can leave its group, end its transaction and report its progress.

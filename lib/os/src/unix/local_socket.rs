@@ -1,4 +1,4 @@
-//! Unix sockets that only their owner can use.
+//! Sockets between processes of one machine, which only their owner can use.
 //!
 //! Some folders cannot hold a socket, such as those that macOS or Windows shares with a container. The socket is then in
 //! `/tmp`, under a name that both sides derive from the path that they asked for.
@@ -11,14 +11,38 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use rustix::process::getuid;
+use rustix::process::{Signal, getuid};
 use socket2::{Domain, SockAddr, Socket, Type};
 use tokio::net::{UnixListener, UnixStream};
 
-use super::ports::BACKLOG;
+use super::process::send;
+
+/// Maximum length of a socket's path. The system allows 108 bytes on Linux and 104 on macOS.
+const PATH_MAX_BYTES: usize = 100;
+/// Number of connections that the kernel completes before they are accepted. It may lower this to its own limit.
+const BACKLOG: i32 = 1024;
+
+/// Connection between two processes.
+pub type LocalStream = UnixStream;
+
+/// Socket that accepts connections.
+#[derive(Debug)]
+pub struct LocalListener(UnixListener);
+
+impl LocalListener {
+    /// Waits for the next connection.
+    pub async fn accept(&self) -> io::Result<LocalStream> {
+        Ok(self.0.accept().await?.0)
+    }
+}
+
+/// Returns this path if it is short enough for a socket, and otherwise a path in `/tmp` that stands for it.
+pub fn usable_path(path: PathBuf) -> PathBuf {
+    if path.as_os_str().len() <= PATH_MAX_BYTES { path } else { short_path(&path) }
+}
 
 /// Listens on a path, or on its fallback. The caller holds a lock, so an existing file is from a process that died.
-pub(crate) fn bind(path: &Path) -> io::Result<UnixListener> {
+pub fn bind(path: &Path) -> io::Result<LocalListener> {
     remove(path);
     bind_private(path).or_else(|error| {
         // The file exists if only its permissions could not be set.
@@ -29,7 +53,7 @@ pub(crate) fn bind(path: &Path) -> io::Result<UnixListener> {
 }
 
 /// Connects to the socket that [`bind`] has created for a path.
-pub(crate) async fn connect(path: &Path) -> io::Result<UnixStream> {
+pub async fn connect(path: &Path) -> io::Result<LocalStream> {
     let error = match UnixStream::connect(path).await {
         Ok(stream) => return Ok(stream),
         Err(error) => error,
@@ -41,8 +65,17 @@ pub(crate) async fn connect(path: &Path) -> io::Result<UnixStream> {
     }
 }
 
+/// Resumes the process that listens on a path if it is suspended, as after Ctrl-Z. The kernel names the process, so this
+/// also works if it has another id in a container.
+pub async fn resume_listener(path: &Path) -> io::Result<()> {
+    match connect(path).await?.peer_cred()?.pid() {
+        Some(pid) => send(pid.cast_unsigned(), Signal::CONT),
+        None => Ok(()),
+    }
+}
+
 /// Deletes the socket that [`bind`] has created for a path. Errors are ignored, because a leftover does no harm.
-pub(crate) fn remove(path: &Path) {
+pub fn remove(path: &Path) {
     let _ = fs::remove_file(path);
     if let Some(fallback) = fallback_path(path) {
         let _ = fs::remove_file(fallback);
@@ -50,7 +83,7 @@ pub(crate) fn remove(path: &Path) {
 }
 
 /// Returns a short path in `/tmp` that stands for a path. It is the same in all versions.
-pub(crate) fn short_path(path: &Path) -> PathBuf {
+fn short_path(path: &Path) -> PathBuf {
     PathBuf::from(format!("/tmp/kr-{}-{:016x}.sock", getuid().as_raw(), fingerprint(path.as_os_str())))
 }
 
@@ -65,13 +98,13 @@ fn belongs_to_user(path: &Path) -> bool {
 }
 
 /// Binds a socket. It asks for no login, so it is closed to other users before it listens.
-fn bind_private(path: &Path) -> io::Result<UnixListener> {
+fn bind_private(path: &Path) -> io::Result<LocalListener> {
     let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
     socket.bind(&SockAddr::unix(path)?)?;
     fs::set_permissions(path, Permissions::from_mode(0o600))?;
     socket.listen(BACKLOG)?;
     socket.set_nonblocking(true)?;
-    UnixListener::from_std(OwnedFd::from(socket).into())
+    UnixListener::from_std(OwnedFd::from(socket).into()).map(LocalListener)
 }
 
 /// Returns the FNV-1a hash of a text. It is short and the same in all versions, but not suitable for secrets.

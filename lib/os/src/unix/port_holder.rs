@@ -4,7 +4,7 @@
 use std::fs;
 
 /// Returns name and pid of the process that listens on a local port, for example `java (pid 4711)`.
-pub fn of_port(port: u16) -> Option<String> {
+pub fn find(port: u16) -> Option<String> {
     let inodes: Vec<String> =
         ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().flat_map(|table| inodes(table, port)).collect();
     if inodes.is_empty() {

@@ -1,9 +1,6 @@
-//! Signals that request this process to end: Ctrl-C, SIGTERM, SIGHUP.
+//! Signals that ask this process to end or to pause. Each kind of command has one receiver here.
 //!
-//! Commands that end by themselves when they are interrupted use [`interrupted`]. `kr dev up` and `kr dev run` manage
-//! other processes and handle each signal themselves.
-
-mod ending;
+//! Creating a receiver installs handlers, which replace the default actions for the rest of the process.
 
 use std::fs::File;
 use std::future::pending;
@@ -11,17 +8,19 @@ use std::io;
 use std::process::Command;
 use std::thread;
 
-use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+use signal_hook::consts::{SIGCONT, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
 use signal_hook::iterator::exfiltrator::WithOrigin;
 use signal_hook::iterator::{Handle, SignalsInfo};
+use signal_hook::low_level::emulate_default_handler;
 use signal_hook::low_level::siginfo::Cause;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 
-pub(crate) use ending::{LEAVING, interrupt_on_hang_up, interrupted, leave, stop_handling};
+use super::process::send;
 
-/// Receives the signals that arrive after its creation.
-pub(crate) struct Signals {
+/// Receives Ctrl-C, SIGTERM and SIGHUP, for a command that waits for them in its own loop.
+#[derive(Debug)]
+pub struct Signals {
     interrupt: Signal,
     terminate: Signal,
     /// `None` under `nohup`, where the process ignores the end of the terminal.
@@ -29,17 +28,21 @@ pub(crate) struct Signals {
 }
 
 impl Signals {
-    /// Installs handlers for the signals, which replace their default actions.
-    pub(crate) fn take() -> io::Result<Self> {
+    /// Installs the handlers.
+    pub fn take() -> io::Result<Self> {
+        Self::take_with(!ignores_hang_up())
+    }
+
+    fn take_with(has_hang_up: bool) -> io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
             terminate: signal(SignalKind::terminate())?,
-            hang_up: if ignores_hang_up() { None } else { Some(signal(SignalKind::hangup())?) },
+            hang_up: has_hang_up.then(|| signal(SignalKind::hangup())).transpose()?,
         })
     }
 
     /// Waits for the next signal.
-    pub(crate) async fn next(&mut self) {
+    pub async fn next(&mut self) {
         let hang_up = async {
             match &mut self.hang_up {
                 Some(signal) => signal.recv().await,
@@ -54,28 +57,114 @@ impl Signals {
     }
 }
 
+/// Meaning of a signal for a program that owns the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ScreenSignal {
+    /// The program must end.
+    End,
+    /// The program must restore the terminal, and call [`suspend`].
+    Suspend,
+    /// The program continues after a suspension.
+    Resume,
+}
+
+/// Receives the signals for a program that owns the screen. It ends with its terminal, also under `nohup`.
+#[derive(Debug)]
+pub struct ScreenSignals {
+    end: Signals,
+    suspend: Signal,
+    resume: Signal,
+}
+
+impl ScreenSignals {
+    /// Installs the handlers.
+    pub fn take() -> io::Result<Self> {
+        Ok(Self {
+            end: Signals::take_with(true)?,
+            suspend: signal(SignalKind::from_raw(SIGTSTP))?,
+            resume: signal(SignalKind::from_raw(SIGCONT))?,
+        })
+    }
+
+    /// Waits for the next signal.
+    pub async fn next(&mut self) -> ScreenSignal {
+        tokio::select! {
+            () = self.end.next() => ScreenSignal::End,
+            _ = self.suspend.recv() => ScreenSignal::Suspend,
+            _ = self.resume.recv() => ScreenSignal::Resume,
+        }
+    }
+}
+
+/// Suspends the whole process group, as Ctrl-Z does, so that wrapper scripts stop as well.
+pub fn suspend() -> io::Result<()> {
+    Ok(rustix::process::kill_current_process_group(rustix::process::Signal::STOP)?)
+}
+
+/// Signal that an [`EndListener`] has received.
+#[derive(Clone, Copy, Debug)]
+pub struct EndRequest(i32);
+
+impl EndRequest {
+    /// Ends the process with the default action of the signal. The shell that started it then restores the terminal and
+    /// ends its own loop.
+    pub fn end_process(self) {
+        // This fails only for invalid signal numbers.
+        let _ = emulate_default_handler(self.0);
+    }
+}
+
+/// Receives Ctrl-C and SIGTERM in its own thread, so that they arrive even while the command is blocked.
+#[derive(Debug)]
+pub struct EndListener(Handle);
+
+impl EndListener {
+    /// Installs the handlers, and calls `on_request` for each signal until the process ends.
+    pub fn start(on_request: impl FnMut(EndRequest) + Send + 'static) -> io::Result<Self> {
+        let mut signals = signal_hook::iterator::Signals::new([SIGINT, SIGTERM])?;
+        let handle = signals.handle();
+        let listen = move || signals.forever().map(EndRequest).for_each(on_request);
+        thread::Builder::new().name("signals".to_owned()).spawn(listen)?;
+        Ok(Self(handle))
+    }
+
+    /// Also receives SIGHUP, unless the process runs under `nohup`.
+    pub fn include_hang_up(&self) -> io::Result<()> {
+        if ignores_hang_up() { Ok(()) } else { self.0.add_signal(SIGHUP) }
+    }
+}
+
 /// Maximum number of signals that wait to be forwarded. A user cannot press Ctrl-C faster than this.
 const RECEIVED_SIGNALS: usize = 64;
 
-/// A signal that this process received.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Received {
-    /// Signal number.
-    pub(crate) signal: i32,
-    /// True if the terminal sent the signal, for example for Ctrl-C. In that case every process in the foreground
-    /// received it.
-    pub(crate) is_from_terminal: bool,
+/// Signal that [`CommandSignals`] has received.
+#[derive(Clone, Copy, Debug)]
+pub struct Received {
+    signal: i32,
+    /// True if the terminal sent the signal, for example for Ctrl-C.
+    is_from_terminal: bool,
+}
+
+impl Received {
+    /// Sends the signal to a child, unless the terminal has sent it to all processes in the foreground.
+    pub fn forward_to(self, child: u32) -> io::Result<()> {
+        match rustix::process::Signal::from_named_raw(self.signal) {
+            Some(signal) if !self.is_from_terminal => send(child, signal),
+            _ => Ok(()),
+        }
+    }
 }
 
 /// Receives signals that must be forwarded to a command that this process runs.
-pub(crate) struct CommandSignals {
+#[derive(Debug)]
+pub struct CommandSignals {
     received: mpsc::Receiver<Received>,
     handle: Handle,
 }
 
 impl CommandSignals {
-    /// Installs handlers for the signals, which replace their default actions.
-    pub(crate) fn take() -> io::Result<Self> {
+    /// Installs the handlers.
+    pub fn take() -> io::Result<Self> {
         let mut wanted = vec![SIGINT, SIGQUIT, SIGTERM];
         if !ignores_hang_up() {
             wanted.push(SIGHUP);
@@ -97,7 +186,7 @@ impl CommandSignals {
     }
 
     /// Waits for the next signal.
-    pub(crate) async fn next(&mut self) -> Received {
+    pub async fn next(&mut self) -> Received {
         match self.received.recv().await {
             Some(received) => received,
             // The sending thread runs until `self` is dropped.

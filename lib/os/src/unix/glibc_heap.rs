@@ -1,7 +1,6 @@
 //! Returns free heap memory and unused pages of the program to the system.
 //!
-//! glibc keeps the memory of freed requests and batches, which is more than 100 MB after a load. Other allocators are
-//! left alone.
+//! glibc keeps the memory of freed requests and batches, which is more than 100 MB after a load.
 #![expect(unsafe_code, reason = "glibc has no safe interface for this")]
 
 use std::ffi::{c_int, c_long, c_void};
@@ -38,12 +37,12 @@ const REGULAR_INTERVAL: Duration = Duration::from_secs(20);
 /// CPU time per interval, in microseconds, below which the process is idle. A busy one would need the memory again.
 const IDLE_CPU_MICROS: c_long = 100_000;
 
-/// Releases free memory whenever the process becomes idle, until the cluster is dropped.
-pub(crate) async fn trim_when_idle<T>(cluster: Weak<T>) {
+/// Releases free memory whenever the process becomes idle, until `owner` is dropped.
+pub(super) async fn trim_when_idle<T>(owner: Weak<T>) {
     mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
     mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
     let mut idle_intervals = 0_u64;
-    while cluster.strong_count() > 0 {
+    while owner.strong_count() > 0 {
         let before = clock();
         tokio::time::sleep(INTERVAL).await;
         let is_idle = clock().wrapping_sub(before) < IDLE_CPU_MICROS;
@@ -59,7 +58,7 @@ pub(crate) async fn trim_when_idle<T>(cluster: Weak<T>) {
 }
 
 /// Releases free memory regularly, for a process that is never idle.
-pub(crate) async fn trim_regularly() {
+pub(super) async fn trim_regularly() {
     mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
     tokio::time::sleep(REGULAR_INTERVAL).await;
     unmap_program();

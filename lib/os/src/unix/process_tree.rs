@@ -1,0 +1,159 @@
+//! Finds processes by their parents or their environment, and kills a process with all its descendants.
+//!
+//! Linux lists them in `/proc`. Other systems are asked with `ps`.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use rustix::process::Signal;
+
+use super::process::send;
+
+/// Maximum time to wait for killed processes. One of another user, or one that waits for a disk, may not end.
+const END_TIMEOUT: Duration = Duration::from_secs(5);
+const END_POLL: Duration = Duration::from_millis(10);
+
+/// Running process and its parent.
+type Link = (u32, u32);
+
+/// Kills a process, all others that have a variable, and all their descendants at once, as a crash of their machine
+/// would. Returns when they have ended. `variable` has the form `NAME=VALUE`.
+///
+/// The variable finds processes that have left their parents, and the parents find those without the variable.
+pub async fn kill_tree(root: u32, variable: &str) {
+    let began = Instant::now();
+    let mut frozen = BTreeSet::new();
+    let mut found = vec![root];
+    // All are frozen first, so that none can start another process or react to the end of one.
+    while !found.is_empty() && began.elapsed() < END_TIMEOUT {
+        send_to_all(&found, Signal::STOP);
+        frozen.extend(found);
+        found = with_variable(variable);
+        found.extend(links().into_iter().filter(|(_, parent)| frozen.contains(parent)).map(|(pid, _)| pid));
+        found.retain(|pid| !frozen.contains(pid));
+    }
+    found.extend(frozen);
+    send_to_all(&found, Signal::KILL);
+
+    let began = Instant::now();
+    while links().iter().any(|(pid, _)| found.contains(pid)) && began.elapsed() < END_TIMEOUT {
+        tokio::time::sleep(END_POLL).await;
+    }
+}
+
+fn send_to_all(pids: &[u32], signal: Signal) {
+    for pid in pids {
+        // The process may have ended in the meantime.
+        let _ = send(*pid, signal);
+    }
+}
+
+/// Returns the processes of this user whose environment contains `variable`, in the form `NAME=VALUE`.
+pub fn with_variable(variable: &str) -> Vec<u32> {
+    if cfg!(target_os = "linux") { with_variable_in_proc(variable) } else { with_variable_by_ps(variable) }
+}
+
+fn with_variable_in_proc(variable: &str) -> Vec<u32> {
+    let has_variable =
+        |environment: &[u8]| environment.split(|byte| *byte == 0).any(|found| found == variable.as_bytes());
+    proc_files("environ").filter(|(_, environment)| has_variable(environment)).map(|(pid, _)| pid).collect()
+}
+
+fn with_variable_by_ps(variable: &str) -> Vec<u32> {
+    // `x` includes processes without a terminal, `e` appends the environment to the command, and `ww` does not cut it.
+    let rows = ps_rows(&["xeww", "-o", "pid=", "-o", "command="]).into_iter();
+    rows.filter(|(_, rest)| rest.split_whitespace().any(|word| word == variable))
+        .map(|(pid, _)| pid)
+        .collect()
+}
+
+/// Returns all processes that have not ended.
+fn links() -> Vec<Link> {
+    if cfg!(target_os = "linux") { links_in_proc() } else { links_by_ps() }
+}
+
+fn links_in_proc() -> Vec<Link> {
+    // The name of the program is in parentheses, and can contain any character.
+    proc_files("stat")
+        .filter_map(|(pid, stat)| link(pid, String::from_utf8_lossy(&stat).rsplit_once(')')?.1))
+        .collect()
+}
+
+fn links_by_ps() -> Vec<Link> {
+    let rows = ps_rows(&["-A", "-o", "pid=", "-o", "state=", "-o", "ppid="]);
+    rows.into_iter().filter_map(|(pid, rest)| link(pid, &rest)).collect()
+}
+
+/// Reads `STATE PARENT`. Returns `None` for a zombie.
+fn link(pid: u32, fields: &str) -> Option<Link> {
+    let mut fields = fields.split_whitespace();
+    fields.next().filter(|state| !state.starts_with('Z'))?;
+    Some((pid, fields.next()?.parse().ok()?))
+}
+
+/// Returns the content of `/proc/PID/NAME` for each process for which this user may read it.
+fn proc_files(name: &str) -> impl Iterator<Item = (u32, Vec<u8>)> {
+    fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(move |entry| {
+        let pid = entry.file_name().to_str()?.parse().ok()?;
+        Some((pid, fs::read(entry.path().join(name)).ok()?))
+    })
+}
+
+/// Runs `ps` with the process id as its first column. Returns each id with the rest of its row.
+fn ps_rows(options: &[&str]) -> Vec<(u32, String)> {
+    let Ok(output) = Command::new("ps").args(options).output() else { return Vec::new() };
+    let read = |line: &str| {
+        let (pid, rest) = line.trim_start().split_once(' ')?;
+        Some((pid.parse().ok()?, rest.to_owned()))
+    };
+    String::from_utf8_lossy(&output.stdout).lines().filter_map(read).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{self, BufRead, BufReader};
+    use std::process::{Child, Stdio};
+
+    use super::*;
+
+    const WORKER_VARIABLE: &str = "TEST_WORKER";
+
+    /// Starts this test program, because macOS hides the environment of system programs. Returns when it runs.
+    fn start_worker(value: &str) -> Child {
+        let mut command = Command::new(std::env::current_exe().unwrap());
+        command.arg("worker_waits_for_the_end_of_its_input").env(WORKER_VARIABLE, value);
+        let mut worker = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        BufReader::new(worker.stdout.as_mut().unwrap()).fill_buf().unwrap();
+        worker
+    }
+
+    /// Entry point for `start_worker`.
+    #[test]
+    fn worker_waits_for_the_end_of_its_input() {
+        if std::env::var_os(WORKER_VARIABLE).is_some() {
+            io::read_to_string(io::stdin()).unwrap();
+        }
+    }
+
+    #[test]
+    fn both_searches_find_only_the_processes_with_the_variable() {
+        let value = format!("of-{}", std::process::id());
+        let mut workers = [start_worker(&value), start_worker(&format!("{value}0x"))];
+
+        let variable = format!("{WORKER_VARIABLE}={value}");
+        assert_eq!(with_variable(&variable), [workers[0].id()]);
+        assert_eq!(with_variable_by_ps(&variable), [workers[0].id()]);
+        for worker in &mut workers {
+            // Waiting closes the input.
+            worker.wait().unwrap();
+        }
+    }
+
+    #[test]
+    fn both_listings_have_this_process_with_its_parent() {
+        let own = (std::process::id(), std::os::unix::process::parent_id());
+        assert!(links().contains(&own) && links_by_ps().contains(&own));
+    }
+}

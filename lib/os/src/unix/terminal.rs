@@ -1,0 +1,122 @@
+//! Standard streams as files, and the input of secrets at a terminal.
+
+use std::fs::File;
+use std::io::{self, IsTerminal, Read};
+use std::os::fd::AsFd;
+
+use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
+
+/// Returns standard output without the buffer of the standard library, which searches all output for newlines.
+pub fn unbuffered_stdout() -> io::Result<File> {
+    io::stdout().as_fd().try_clone_to_owned().map(File::from)
+}
+
+/// Reads a line from the terminal without showing it. `show_prompt` is called as soon as the echo is off.
+///
+/// The terminal's own line editing is off too, because it takes only 1,024 bytes on macOS and 4,096 on Linux.
+///
+/// # Errors
+/// Fails with `Interrupted` for Ctrl-C. That key raises no signal, which would leave the echo off.
+pub fn read_hidden_line(show_prompt: impl FnOnce() -> io::Result<()>) -> io::Result<String> {
+    let input = if io::stdin().is_terminal() {
+        File::from(io::stdin().as_fd().try_clone_to_owned()?)
+    } else {
+        File::open("/dev/tty")?
+    };
+    let original = tcgetattr(&input)?;
+
+    let mut hidden = original.clone();
+    hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG | LocalModes::ICANON | LocalModes::IEXTEN);
+    hidden.special_codes[SpecialCodeIndex::VMIN] = 1;
+    hidden.special_codes[SpecialCodeIndex::VTIME] = 0;
+
+    tcsetattr(&input, OptionalActions::Flush, &hidden)?;
+    let line = show_prompt().and_then(|()| read_line(&input, EditingKeys::from_settings(&original)));
+    tcsetattr(&input, OptionalActions::Now, &original)?;
+    line
+}
+
+/// Bytes that the user's settings of the terminal give a meaning.
+#[derive(Clone, Copy)]
+struct EditingKeys {
+    interrupt: u8,
+    end_of_input: u8,
+    erase_character: u8,
+    erase_word: u8,
+    erase_line: u8,
+}
+
+impl EditingKeys {
+    fn from_settings(settings: &Termios) -> Self {
+        let codes = &settings.special_codes;
+        Self {
+            interrupt: codes[SpecialCodeIndex::VINTR],
+            end_of_input: codes[SpecialCodeIndex::VEOF],
+            erase_character: codes[SpecialCodeIndex::VERASE],
+            erase_word: codes[SpecialCodeIndex::VWERASE],
+            erase_line: codes[SpecialCodeIndex::VKILL],
+        }
+    }
+}
+
+/// Reads single bytes, so that the input after the line stays in the terminal.
+fn read_line(mut input: impl Read, keys: EditingKeys) -> io::Result<String> {
+    let mut line = Vec::new();
+    loop {
+        let mut byte = [0];
+        if input.read(&mut byte)? == 0 {
+            return Err(io::ErrorKind::Interrupted.into());
+        }
+
+        match byte[0] {
+            b'\n' => return String::from_utf8(line).map_err(io::Error::other),
+            key if key == keys.interrupt => return Err(io::ErrorKind::Interrupted.into()),
+            key if key == keys.end_of_input && line.is_empty() => {
+                return Err(io::ErrorKind::Interrupted.into());
+            }
+            key if key == keys.end_of_input => {}
+            key if key == keys.erase_character => while line.pop().is_some_and(continues_character) {},
+            key if key == keys.erase_word => {
+                let space = line.trim_ascii_end().iter().rposition(u8::is_ascii_whitespace);
+                line.truncate(space.map_or(0, |index| index + 1));
+            }
+            key if key == keys.erase_line => line.clear(),
+            other => line.push(other),
+        }
+    }
+}
+
+/// Returns true for a byte of UTF-8 that is not the first of its character.
+fn continues_character(byte: u8) -> bool {
+    byte & 0b1100_0000 == 0b1000_0000
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn typed(keys: &str) -> Result<String, io::ErrorKind> {
+        let usual = EditingKeys {
+            interrupt: 3,
+            end_of_input: 4,
+            erase_character: 0x7f,
+            erase_word: 0x17,
+            erase_line: 0x15,
+        };
+        read_line(keys.as_bytes(), usual).map_err(|error| error.kind())
+    }
+
+    #[test]
+    fn hidden_line_can_be_corrected() {
+        assert_eq!(typed("\x7fpaß€\x7f\x7fss\nnext").unwrap(), "pass");
+        assert_eq!(typed("wrong\x15right\n").unwrap(), "right");
+        assert_eq!(typed("one wrong \x17two\x04\n").unwrap(), "one two");
+    }
+
+    #[test]
+    fn interrupt_and_end_of_input_give_no_line() {
+        for keys in ["secret\x03\n", "\x04\n", "secret"] {
+            assert_eq!(typed(keys), Err(io::ErrorKind::Interrupted), "{keys:?}");
+        }
+    }
+}
