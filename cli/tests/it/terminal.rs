@@ -98,6 +98,38 @@ fn frequent_resizing_ends_with_the_correct_size() {
 }
 
 #[test]
+fn key_and_resize_that_arrive_together_are_both_handled() {
+    let cluster = cluster();
+    let terminal = Terminal::tui(&cluster, &[]);
+    // The two must meet within microseconds, so one try would prove little.
+    for round in 0..100_u16 {
+        let rows = 24 + round % 2;
+        let (key, text) = if round % 2 == 0 { ("5", "Partitions: 3") } else { ("4", "Topics: 1") };
+        terminal.resize(rows, 100);
+        terminal.write(key);
+        terminal.wait(text, |output| {
+            let screen = output.screen.screen().contents();
+            screen.contains(text)
+                && screen.lines().nth(usize::from(rows) - 1).is_some_and(|last| last.contains("q quit"))
+        });
+    }
+}
+
+#[test]
+fn key_after_a_long_paste_is_handled() {
+    let cluster = cluster();
+    let text = "x".repeat(3000);
+    // Some terminals do not mark the start and the end of a paste.
+    for paste in
+        [format!("\x1b[200~{text}\x1b[201~"), format!("\x1b[200~{}\x1b[201~", text.repeat(100)), text]
+    {
+        let mut terminal = Terminal::tui(&cluster, &[]);
+        terminal.write(&format!("4/{paste}\rq"));
+        assert!(terminal.end().success());
+    }
+}
+
+#[test]
 fn hidden_prompt_reads_all_of_a_long_password() {
     let cluster = super::acls::cluster_with(&[50, 51]);
     let arguments = ["-b", &cluster.bootstrap()[0], "user", "set", "ann", "--yes"];

@@ -87,6 +87,7 @@ pub enum ScreenSource {
 pub async fn run(options: AppOptions) -> io::Result<()> {
     let cluster = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
     let mut model = Model::new(Settings::default(), options.theme, cluster);
+    terminal::watch_size()?;
     model.size = terminal::size().unwrap_or((80, 24));
     let (session, contexts, store) = match options.show {
         ScreenSource::Live { access, contexts, store } => {

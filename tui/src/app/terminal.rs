@@ -85,6 +85,11 @@ pub(super) fn size() -> Option<(u16, u16)> {
     crossterm::terminal::size().ok().filter(|(columns, rows)| *columns > 0 && *rows > 0)
 }
 
+/// Makes [`read`] report every change of the size from now on. Otherwise, crossterm would only start at its first read.
+pub(super) fn watch_size() -> io::Result<()> {
+    crossterm::event::poll(Duration::ZERO).map(drop)
+}
+
 /// Installs a hook that restores the terminal before a panic message is printed, so that it is readable. It then ends
 /// the program, because without the panicked thread the screen would freeze.
 pub fn install_panic_hook() {
