@@ -190,12 +190,27 @@ impl UpError {
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Plan(error) => return error.hint().map(str::to_owned),
+            // Only Linux names the process, and only one of this user.
+            Self::Port(PortError::Taken { port, by: None }) => {
+                return Some(format!(
+                    "stop the process that `sudo lsof -i :{port}` shows, choose another first port with --port N, \
+                     or use free ports with --port 0"
+                ));
+            }
             Self::Port(PortError::Taken { .. }) => {
                 "stop that process, choose another first port with --port N, or use free ports with --port 0"
             }
             Self::Port(PortError::Refused { .. }) => "choose another first port with --port N",
+            Self::Port(PortError::NoSuchAddress(_)) if cfg!(target_os = "macos") => {
+                "use an address that `ifconfig` lists, or 0.0.0.0 for all of them"
+            }
             Self::Port(PortError::NoSuchAddress(_)) => {
                 "use an address that `ip address` lists, or 0.0.0.0 for all of them"
+            }
+            Self::RegistryPort(PortError::Taken { port, by: None }) => {
+                return Some(format!(
+                    "stop the process that `sudo lsof -i :{port}` shows, or choose another port with --schema-registry=PORT"
+                ));
             }
             Self::RegistryPort(_) => "choose another port with --schema-registry=PORT",
             Self::Registry { .. } => {
@@ -290,6 +305,15 @@ fn reason(error: &io::Error) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn hint_for_a_used_port_tells_how_to_find_an_unknown_holder() {
+        for error in [UpError::Port, UpError::RegistryPort] {
+            let hint = |by| error(PortError::Taken { port: 9092, by }).hint().expect("a hint");
+            assert!(hint(None).contains("`sudo lsof -i :9092`"));
+            assert!(!hint(Some("java (pid 7)".to_owned())).contains("lsof"));
+        }
+    }
 
     #[test]
     fn failed_node_gets_the_hint_for_a_full_disk_only_if_it_is_full() {

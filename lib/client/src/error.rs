@@ -4,6 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use kr_kafka::profile::OLDEST_SUPPORTED;
+use kr_os::errors::blocked_connection_hint;
 use kr_text::duration::show_duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, TopicId};
@@ -369,8 +370,23 @@ impl Error {
         }
     }
 
+    /// Returns the error of the system if the cause is a failed TCP connection.
+    pub fn connect_failure(&self) -> Option<&io::Error> {
+        match self {
+            Self::Connect { source, .. } => Some(source),
+            Self::TimedOut { source, .. }
+            | Self::NoBroker { source: Some(source), .. }
+            | Self::NotSent(source) => source.connect_failure(),
+            _ => None,
+        }
+    }
+
     /// Advice for the user.
     pub fn hint(&self) -> Option<&'static str> {
+        if let Some(hint) = self.connect_failure().and_then(blocked_connection_hint) {
+            return Some(hint);
+        }
+
         match self {
             Self::TimedOut { source, .. } if matches!(**source, Self::Connect { .. }) => {
                 Some(ADVERTISED_HINT)
@@ -465,6 +481,17 @@ mod tests {
             source: Box::new(source),
             is_unsent: false,
         }
+    }
+
+    #[test]
+    fn failed_connection_is_found_behind_other_errors() {
+        let address = Address { host: "b".to_owned(), port: 9092 };
+        let connect = Error::Connect { address, source: io::ErrorKind::HostUnreachable.into() };
+        let no_broker = |source| Error::NoBroker { addresses: "b:9092".to_owned(), source };
+
+        let error = timed_out(no_broker(Some(Box::new(connect))));
+        assert_eq!(error.connect_failure().map(io::Error::kind), Some(io::ErrorKind::HostUnreachable));
+        assert!(timed_out(no_broker(None)).connect_failure().is_none());
     }
 
     #[test]

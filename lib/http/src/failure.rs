@@ -49,9 +49,10 @@ pub(crate) fn without_response(service: Service, url: &ServiceUrl, error: HttpEr
     let server = format!("the {} {url}", service.name());
     let noun = service.noun();
     match error {
-        HttpError::Connect(reason) => {
+        HttpError::Connect { reason, hint } => {
+            let usual_hint = format!("check {}, and that the {noun} is running", service.url_property());
             Error::new(ErrorKind::Unreachable, format!("{server} is unreachable: {reason}"))
-                .with_hint(format!("check {}, and that the {noun} is running", service.url_property()))
+                .with_hint(hint.map_or(usual_hint, str::to_owned))
         }
         HttpError::Tls(error) => {
             let (kind, hint) = explain_tls(service, &error);

@@ -270,6 +270,9 @@ pub fn failed(error: ZooKeeperError) -> CliError {
         ZooKeeperError::Connect(_) if kind == Kind::Denied => {
             Some("client certificate: use --zk-tls-key, or --zk-config with zookeeper.ssl.keystore.*")
         }
+        ZooKeeperError::Connect(cause) => {
+            cause.connect_failure().and_then(kr_os::errors::blocked_connection_hint)
+        }
         ZooKeeperError::Lost { .. } => Some(
             "check that this is ZooKeeper's client port, and whether it requires TLS (--zk-tls-ca, --zk-config)",
         ),

@@ -26,8 +26,13 @@ const PROXY_RESPONSE_MAX_BYTES: usize = 16 << 10;
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
     /// There never was a connection.
-    #[error("cannot connect: {0}")]
-    Connect(String),
+    #[error("cannot connect: {reason}")]
+    Connect {
+        /// Description of the failure.
+        reason: String,
+        /// Advice if the system may have blocked the connection.
+        hint: Option<&'static str>,
+    },
     /// TLS failed.
     #[error(transparent)]
     Tls(SecurityError),
@@ -94,9 +99,12 @@ impl HttpConnection {
         proxy: Option<&'a Address>,
     ) -> BoxFuture<'a, Result<Self, HttpError>> {
         Box::pin(async move {
-            let failed = |error: io::Error| match proxy {
-                Some(proxy) => HttpError::Connect(format!("HTTP proxy {proxy}: {error}")),
-                None => HttpError::Connect(error.to_string()),
+            let failed = |error: io::Error| HttpError::Connect {
+                reason: match proxy {
+                    Some(proxy) => format!("HTTP proxy {proxy}: {error}"),
+                    None => error.to_string(),
+                },
+                hint: kr_os::errors::blocked_connection_hint(&error),
             };
             let mut stream = dial(proxy.unwrap_or(address), tunnel).await.map_err(failed)?.stream;
             if let Some(tls) = tls {
@@ -106,7 +114,7 @@ impl HttpConnection {
                 let handshake = tls.connect(stream, &address.host).map_err(HttpError::Tls)?;
                 stream =
                     Box::new(handshake.await.map_err(|error| match NotConnected::reason_in(&error) {
-                        Some(reason) => HttpError::Connect(reason),
+                        Some(reason) => HttpError::Connect { reason, hint: None },
                         None => HttpError::Tls(tls.explain(&error, true)),
                     })?);
             }
@@ -197,7 +205,7 @@ fn explain(error: &hyper::Error, tls: Option<&Tls>) -> HttpError {
         return if error.is_parse() { HttpError::NotHttp } else { HttpError::Interrupted(error.to_string()) };
     };
     match (NotConnected::reason_in(cause), tls) {
-        (Some(reason), _) => HttpError::Connect(reason),
+        (Some(reason), _) => HttpError::Connect { reason, hint: None },
         // With TLS 1.3, the server rejects a client certificate only after the handshake.
         (None, Some(tls)) => HttpError::Tls(tls.explain(cause, false)),
         (None, None) => HttpError::Interrupted(cause.to_string()),
