@@ -2,6 +2,11 @@
 
 use std::process::ExitCode;
 
+/// The allocator of musl is slow if several threads use it.
+#[cfg(target_env = "musl")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     kr_os::prepare_process();
     share_kerberos_config();

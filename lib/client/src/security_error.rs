@@ -246,10 +246,11 @@ impl KerberosFailure {
     fn hint(self) -> &'static str {
         match self {
             Self::NoLibrary if cfg!(target_feature = "crt-static") => {
-                "this kr is linked statically and cannot load libraries: use a released program"
+                "this static build of kr has no Kerberos: use the build for glibc, which is the .deb, the manylinux wheel, \
+                 or the tarball without \"musl\" in its name"
             }
             Self::NoLibrary => {
-                "install MIT Kerberos: libgssapi-krb5-2 on Debian and Ubuntu, krb5-libs on Red Hat"
+                "install MIT Kerberos: libgssapi-krb5-2 on Debian and Ubuntu, krb5-libs on Red Hat and Alpine"
             }
             Self::NoStores => {
                 "install MIT Kerberos (`brew install krb5` on macOS), or run kinit and use the default ticket cache"
