@@ -5,6 +5,7 @@
 //! every partition that can get a leader has one. It does not wait for what the injected faults make impossible.
 
 use kr_node::{ControllerStatus, NodeStatus, QuorumStatus};
+use kr_wire::ids::Offset;
 
 /// End of the reason why a quorum can never have a majority again.
 pub(crate) const LOST_DISKS: &str = "have lost their disks";
@@ -107,6 +108,11 @@ fn electable_voters(running: &[Seen], controllers: &[i32]) -> Result<Vec<Seen>, 
 /// Describes the missing condition, or returns `None` if the cluster is ready. `running` are the nodes that should
 /// respond.
 pub fn missing(running: &[Seen]) -> Option<String> {
+    missing_up_to(running, None)
+}
+
+/// Like [`missing`], but the nodes need not have applied the metadata records from the offset `end` on.
+pub(crate) fn missing_up_to(running: &[Seen], end: Option<Offset>) -> Option<String> {
     if running.is_empty() {
         return Some("no node is running".to_owned());
     }
@@ -126,6 +132,7 @@ pub fn missing(running: &[Seen]) -> Option<String> {
     let Some(committed) = controller.quorum.high_watermark else {
         return Some("the controller has not committed a record in its epoch".to_owned());
     };
+    let committed = end.map_or(committed, |end| end.min(committed));
 
     for (id, status) in &statuses {
         if status.quorum.epoch != controller.quorum.epoch {
@@ -142,6 +149,18 @@ pub fn missing(running: &[Seen]) -> Option<String> {
         }
     }
     None
+}
+
+/// Returns true if nothing is missing except metadata records that are on their way to the nodes.
+pub(crate) fn is_only_replicating(running: &[Seen]) -> bool {
+    let are_links_whole = running.iter().all(|seen| seen.cut_off.is_empty());
+    are_links_whole && missing_up_to(running, Some(Offset::ZERO)).is_none()
+}
+
+/// Returns the high watermark of the metadata log, if the active controller is among these nodes.
+pub(crate) fn committed(seen: &[Seen]) -> Option<Offset> {
+    let active = controller(seen)?;
+    seen.iter().find(|seen| seen.id == active)?.status.as_ref()?.quorum.high_watermark
 }
 
 /// Describes the elections that are still to come, or returns `None` if there are none. The metadata can still name a
@@ -185,7 +204,7 @@ pub fn controller(seen: &[Seen]) -> Option<i32> {
 #[cfg(test)]
 mod tests {
     use kr_node::{BrokerStatus, QuorumStatus, Roles};
-    use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset};
+    use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId};
 
     use super::*;
 
@@ -221,6 +240,33 @@ mod tests {
             broker: Some(broker),
         };
         Seen { id, status: Some(status), cut_off: Vec::new() }
+    }
+
+    #[test]
+    fn records_committed_after_the_start_of_a_check_are_not_required() {
+        let mut nodes = [node(1), node(2), node(3)];
+        let at_start = committed(&nodes);
+
+        nodes[0].status.as_mut().expect("it answered").quorum.high_watermark = Some(Offset(12));
+        assert!(missing(&nodes).is_some());
+        assert_eq!(missing_up_to(&nodes, at_start), None);
+
+        nodes[2].status.as_mut().expect("it answered").quorum.applied = Offset(9);
+        let reason = missing_up_to(&nodes, at_start);
+        assert_eq!(reason.as_deref(), Some("node 3 has applied 9 of 10 metadata records"));
+    }
+
+    #[test]
+    fn lagging_node_is_replicating_unless_it_is_cut_off_or_silent() {
+        let mut nodes = [node(1), node(2), node(3)];
+        nodes[2].status.as_mut().expect("it answered").quorum.applied = Offset(9);
+        assert!(is_only_replicating(&nodes));
+
+        nodes[2].cut_off = vec![1];
+        assert!(!is_only_replicating(&nodes));
+
+        nodes[2] = Seen { status: None, ..node(3) };
+        assert!(!is_only_replicating(&nodes));
     }
 
     fn changed(id: i32, change: impl FnOnce(&mut NodeStatus)) -> Option<String> {

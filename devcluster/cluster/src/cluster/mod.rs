@@ -164,8 +164,7 @@ impl Cluster {
                 }
             }
 
-            let pause = began.elapsed() / READY_POLL_DIVISOR;
-            tokio::time::sleep(pause.clamp(READY_POLL, READY_POLL_MAX)).await;
+            pause_between_checks(began).await;
         }
     }
 
@@ -188,18 +187,27 @@ impl Cluster {
     }
 
     /// Returns the status of the cluster and its nodes. If it seems not ready, asks again for up to `STATUS_SETTLE`.
+    ///
+    /// Followers always apply a record after the controller, which is no fault. They have as long to apply the records that
+    /// were committed at the start of this call as they have to respond.
     pub async fn status(&self) -> ClusterStatus {
         let began = Instant::now();
         let mut snapshots = self.snapshots().await;
         let mut seen = ask_all(&snapshots).await;
-        // Nodes are asked one after the other, so the first response may lack a record that the last one has committed.
-        while readiness::missing(&running(&snapshots, seen.clone())).is_some()
-            && began.elapsed() < STATUS_SETTLE
-        {
-            tokio::time::sleep(READY_POLL).await;
+        let committed = readiness::committed(&seen);
+
+        let reason = loop {
+            let running = running(&snapshots, seen.clone());
+            let reason = readiness::missing_up_to(&running, committed);
+            let limit = if readiness::is_only_replicating(&running) { STATUS_TIMEOUT } else { STATUS_SETTLE };
+            if reason.is_none() || began.elapsed() >= limit {
+                break reason;
+            }
+
+            pause_between_checks(began).await;
             snapshots = self.snapshots().await;
             seen = ask_all(&snapshots).await;
-        }
+        };
 
         let views = snapshots.iter().zip(&seen).map(|(snapshot, seen)| {
             let view = NodeView {
@@ -222,7 +230,7 @@ impl Cluster {
             status.offline_partitions = Some(cluster.offline);
             status.offline_examples.clone_from(&cluster.offline_examples);
         }
-        status.reason = readiness::missing(&running(&snapshots, seen));
+        status.reason = reason;
         status.state = if status.reason.is_none() { "ready" } else { "not ready" }.to_owned();
         status.profile = profile_name(state.profile).to_owned();
         status
@@ -377,6 +385,12 @@ pub(crate) async fn ask_all(snapshots: &[NodeSnapshot]) -> Vec<Seen> {
         seen.push(Seen { id: snapshot.node.id, status, cut_off: snapshot.cut_off.clone() });
     }
     seen
+}
+
+/// Pauses before the next readiness check of a wait that began at this time.
+async fn pause_between_checks(began: Instant) {
+    let pause = began.elapsed() / READY_POLL_DIVISOR;
+    tokio::time::sleep(pause.clamp(READY_POLL, READY_POLL_MAX)).await;
 }
 
 /// Returns the responses of the nodes that are running.
