@@ -190,29 +190,14 @@ impl UpError {
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Plan(error) => return error.hint().map(str::to_owned),
-            // Only Linux names the process, and only one of this user.
-            Self::Port(PortError::Taken { port, by: None }) => {
-                return Some(format!(
-                    "stop the process that `sudo lsof -i :{port}` shows, choose another first port with --port N, \
-                     or use free ports with --port 0"
-                ));
+            Self::Port(error) => {
+                return Some(
+                    error.hint("choose another first port with --port N, or use free ports with --port 0"),
+                );
             }
-            Self::Port(PortError::Taken { .. }) => {
-                "stop that process, choose another first port with --port N, or use free ports with --port 0"
+            Self::RegistryPort(error) => {
+                return Some(error.hint("choose another port with --schema-registry=PORT"));
             }
-            Self::Port(PortError::Refused { .. }) => "choose another first port with --port N",
-            Self::Port(PortError::NoSuchAddress(_)) if cfg!(target_os = "macos") => {
-                "use an address that `ifconfig` lists, or 0.0.0.0 for all of them"
-            }
-            Self::Port(PortError::NoSuchAddress(_)) => {
-                "use an address that `ip address` lists, or 0.0.0.0 for all of them"
-            }
-            Self::RegistryPort(PortError::Taken { port, by: None }) => {
-                return Some(format!(
-                    "stop the process that `sudo lsof -i :{port}` shows, or choose another port with --schema-registry=PORT"
-                ));
-            }
-            Self::RegistryPort(_) => "choose another port with --schema-registry=PORT",
             Self::Registry { .. } => {
                 "start the cluster with --no-schema-registry, and check the topic _schemas"
             }

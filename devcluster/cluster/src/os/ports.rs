@@ -41,6 +41,23 @@ pub enum PortError {
     },
 }
 
+impl PortError {
+    /// Returns advice. `other_port` tells how to select another port.
+    pub(crate) fn hint(&self, other_port: &str) -> String {
+        match self {
+            // Only Linux names the process, and only one of this user.
+            Self::Taken { port, by: None } => {
+                format!("{other_port}; `sudo lsof -i :{port}` shows which process has port {port}")
+            }
+            Self::Taken { .. } | Self::Refused { .. } => other_port.to_owned(),
+            Self::NoSuchAddress(_) => {
+                let command = if cfg!(target_os = "macos") { "ifconfig" } else { "ip address" };
+                format!("use an address that `{command}` lists, or 0.0.0.0 for all of them")
+            }
+        }
+    }
+}
+
 /// Treatment of bound sockets by an operating system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kernel {
