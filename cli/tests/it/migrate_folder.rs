@@ -4,7 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
-use kr_test_support::files::real_path;
+use kr_test_support::files::{real_path, replace_directory};
 use kr_test_support::sample::sample;
 use serde_json::{Value, json};
 
@@ -109,9 +109,13 @@ impl Team {
         let mut kr = Command::new(env!("CARGO_BIN_EXE_kr"));
         kr.env_clear().env("HOME", self.home.path()).current_dir(self.path(directory));
         let output = kr.arg("migrate").args(line.split(' ')).output().expect("kr can be started");
-        let text = |bytes| String::from_utf8(bytes).expect("the output is text");
         let code = output.status.code().and_then(|code| code.try_into().ok()).expect("kr has exited");
-        Ran { code, stdout: text(output.stdout), stderr: text(output.stderr) }
+        Ran { code, stdout: self.text(&output.stdout), stderr: self.text(&output.stderr) }
+    }
+
+    /// Returns output without the random name of the home directory, which could contain the id of a check.
+    fn text(&self, output: &[u8]) -> String {
+        replace_directory(str::from_utf8(output).expect("the output is text"), self.home.path(), "HOME")
     }
 
     fn is_out_of_date(&self) -> bool {
@@ -296,7 +300,7 @@ fn moved_folder_keeps_its_inputs_and_needs_new_scripts() {
     let ran = team.run("check moved");
     assert!(ran.code == 0 && ran.stderr.contains("out of date: plan.sh"), "{}", ran.page());
     assert_eq!(team.run("prepare moved").code, 0);
-    assert!(!team.read("moved/plan.sh").contains(&format!("{}/", team.path("m").display())));
+    assert!(!team.read("moved/plan.sh").contains(&format!("{}/m/", real_path(&team.path("")))));
 }
 
 #[test]
@@ -310,7 +314,7 @@ fn options_that_would_change_the_files_are_refused_beside_a_folder() {
 #[test]
 fn script_judges_the_cluster_with_its_folder() {
     let team = Team::prepared();
-    team.append("functions.sh", "kr() { echo \"$*\"; }\nzk() { :; }\n");
+    team.append("functions.sh", "kr() { echo \"$*\"; }\nzk() { :; }\nssh() { return 255; }\n");
     let mut shell = Command::new("sh");
     shell.arg(team.path("m/plan.sh")).arg("zookeeper").env("FUNCTIONS", team.path("functions.sh"));
     let calls =
