@@ -275,7 +275,7 @@ mod tests {
         assert_eq!(shallow.control_socket(), Path::new("/data/kr/clusters/dev/control.sock"));
         let deep = ClusterDir::of(&Path::new("/data").join("x".repeat(200)), "dev");
         let other = ClusterDir::of(&Path::new("/data").join("x".repeat(200)), "other");
-        assert!(deep.control_socket().as_os_str().len() < SOCKET_PATH_MAX);
+        assert!(deep.control_socket().as_os_str().len() < 104, "macOS allows no longer path");
         assert_ne!(deep.control_socket(), other.control_socket());
     }
 
