@@ -196,7 +196,7 @@ mod tests {
     async fn children_that_ignore_the_end_of_their_input_end_with_the_connection() {
         let stream = spawn("trap '' HUP TERM; sleep 600 & wait").unwrap();
         let CommandStream { input, mut output, _group: group, .. } = stream;
-        drop((input, watchdog));
+        drop((input, group));
         // The output ends when the last process that has inherited it is gone.
         let ended = timeout(Duration::from_secs(120), output.read(&mut [0])).await;
         assert_eq!(ended.unwrap().unwrap(), 0);
