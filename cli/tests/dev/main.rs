@@ -427,7 +427,7 @@ fn programs_of_the_user_keep_the_limit_of_open_files() {
     let run = with_low_limit("dev run -n 1 -- /bin/sh -c 'ulimit -S -n'");
     assert_eq!(text(&run.stdout), "200\n", "{run:?}");
 
-    let proxy = "--proxy-command 'echo limit $(ulimit -S -n) >&2; false'";
+    let proxy = "--proxy-command 'echo limit $(ulimit -S -n) for %h:%p >&2; false'";
     let failed = with_low_limit(&format!("topic list -b {} {proxy}", machine::CLOSED_ADDRESS));
     assert!(text(&failed.stderr).contains("limit 200"), "{failed:?}");
 }

@@ -134,13 +134,15 @@ fn hidden_prompt_reads_all_of_a_long_password() {
     let cluster = super::acls::cluster_with(&[50, 51]);
     let arguments = ["-b", &cluster.bootstrap()[0], "user", "set", "ann", "--yes"];
     let start = "p".repeat(5000);
-    for (repeated, is_accepted) in [("1", true), ("2", false)] {
+    for (repeated, is_different) in [("1", false), ("2", true)] {
         let mut terminal = Terminal::start(env!("CARGO_BIN_EXE_kr"), &arguments, &[]);
         terminal.wait_text("password of ann");
         terminal.write(&format!("{start}1\r"));
         terminal.wait_text("repeat the password");
         terminal.write(&format!("{start}{repeated}\r"));
-        assert_eq!(terminal.end().success(), is_accepted);
+
+        let is_refused = terminal.end().code() == Some(6);
+        assert_eq!(is_refused, is_different);
     }
 }
 

@@ -30,17 +30,18 @@ fn manual_names_only_packages_of_this_version() {
 #[test]
 fn versions_are_found_in_file_names_and_coordinates_but_not_in_prose() {
     let page =
-        "kr-kafka-0.7.0.pom, kr_0.6.0_amd64.deb, kr-kafka:0.5.0, kr-VERSION.tar.gz, kr 0.4.0, mkr-0.3.0
+        "kr-kafka-0.7.0.pom, kr_0.6.0_amd64.deb, kr-kafka==0.5.0, kr-kafka:8.0.0, kr-VERSION.tar.gz, kr 0.4.0, mkr-0.3.0
         <artifactId>junit</artifactId> <version>5.1.0</version>
         <artifactId>kr-kafka</artifactId>
         <version>0.2.0</version>";
     assert_eq!(package_versions(page), ["0.7.0", "0.6.0", "0.5.0", "0.2.0"]);
 }
 
-/// Returns the versions that follow the name of a package, in a file name, a tag or a dependency.
+/// Returns the versions that follow the name of a package, in a file name or a dependency. Tags of the image
+/// do not count, because `8.0.0` is a fixed alias.
 fn package_versions(page: &str) -> Vec<&str> {
     let name = r"\bkr(?:[-_]kafka)?(?:-image)?";
-    let separator = r"(?:[-_:@]|==|</artifactId>\s*<version>)";
+    let separator = r"(?:[-_@]|==|</artifactId>\s*<version>)";
     let package = Regex::new(&format!(r"{name}{separator}(\d+\.\d+\.\d+)")).unwrap();
     package.captures_iter(page).map(|found| found.extract::<1>().1[0]).collect()
 }
