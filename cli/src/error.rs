@@ -4,6 +4,7 @@
 //! unreachable or timeout, 5 not authenticated or not authorised, 6 refused by a safety rule, 130 interrupted.
 
 use std::io;
+use std::path::Path;
 use std::process::ExitCode;
 
 use kr_ops::error::{Kind, OpsError};
@@ -15,6 +16,16 @@ use crate::process::io::Io;
 
 /// Error of a command. Commands pass the errors of operations on unchanged, so both have the same type.
 pub type CliError = OpsError;
+
+/// Returns advice if this user is denied access to an existing file or directory of `kr`. The usual cause is `sudo`,
+/// which on macOS keeps the user's home directory.
+pub(crate) fn ownership_hint(path: &Path, error: &io::Error) -> Option<String> {
+    let is_denied = error.kind() == io::ErrorKind::PermissionDenied && path.exists();
+    let path = kr_text::shell::operand(&path.to_string_lossy());
+    is_denied.then(|| {
+        format!("if kr has run with sudo, take the files back with `sudo chown -R \"$USER\" {path}`")
+    })
+}
 
 /// The exit code of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -106,4 +117,18 @@ pub fn report(error: CliError, io: &mut Io) -> Exit {
         }
     }
     Exit::from(error.kind)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ownership_is_advised_only_for_a_denied_path_that_exists() {
+        let dir = tempfile::tempdir().unwrap();
+        let hint = |path: &Path, kind: io::ErrorKind| ownership_hint(path, &kind.into());
+        assert!(hint(dir.path(), io::ErrorKind::PermissionDenied).unwrap().contains("sudo chown -R"));
+        assert_eq!(hint(dir.path(), io::ErrorKind::StorageFull), None);
+        assert_eq!(hint(&dir.path().join("new"), io::ErrorKind::PermissionDenied), None);
+    }
 }

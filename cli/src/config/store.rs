@@ -18,7 +18,7 @@ use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
 use super::{Safety, secrets};
-use crate::error::CliError;
+use crate::error::{CliError, ownership_hint};
 use crate::process::environment::Environment;
 
 /// Value of `managed_by` for contexts of development clusters.
@@ -218,7 +218,8 @@ impl Store {
             Err(error) if matches!(error.kind(), NotFound | NotADirectory) && !must_exist => String::new(),
             Err(error) => {
                 let message = format!("cannot read the configuration {}", file.display());
-                let wrong = CliError::new(Kind::Config, message).caused_by(error);
+                let hints = Vec::from_iter(ownership_hint(file, &error));
+                let wrong = CliError { hints, ..CliError::new(Kind::Config, message).caused_by(error) };
                 let is_pair = must_exist && file.to_string_lossy().contains('=');
                 let hint = "--config selects the configuration file of kr, not a config of a topic";
                 return Err(if is_pair { wrong.hint(hint) } else { wrong });

@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use kr_devcluster::{
-    Cluster, ClusterDir, DeletedCluster, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, Up, UpError, is_valid_name,
-    up,
+    Cluster, ClusterDir, DeletedCluster, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, StateError, Up, UpError,
+    is_valid_name, up,
 };
 use kr_ops::error::Kind;
 use kr_os::file::{is_own_dir, is_writable, user_dir_in};
@@ -13,7 +13,7 @@ use kr_os::private_file::create_private_dir;
 
 use crate::config::forget_dev_context;
 use crate::context::Context;
-use crate::error::CliError;
+use crate::error::{CliError, ownership_hint};
 
 /// A new cluster that begins with the metadata of a file.
 pub struct ClusterFromMetadata {
@@ -93,9 +93,19 @@ pub fn up_error(error: UpError) -> CliError {
         UpError::NotReady { .. } | UpError::NoQuorum { .. } => Kind::Condition,
         _ => Kind::Failed,
     };
-    let hint = error.hint();
-    let error = CliError::new(kind, error.to_string());
-    hint.into_iter().fold(error, CliError::hint)
+    let ownership = match &error {
+        UpError::Disk { path, source, .. } => ownership_hint(path, source),
+        _ => None,
+    };
+    ownership.into_iter().chain(error.hint()).fold(CliError::new(kind, error.to_string()), CliError::hint)
+}
+
+/// Returns advice for a cluster whose state file cannot be read.
+pub fn state_hint(cluster_dir: &ClusterDir, error: &StateError) -> Option<String> {
+    match error {
+        StateError::Io(error) => ownership_hint(cluster_dir.dir(), error),
+        StateError::Damaged(_) | StateError::Newer(_) => None,
+    }
 }
 
 /// Returns the first name to try for a temporary cluster. The process id alone is not unique, because containers with a

@@ -9,7 +9,7 @@ use crate::commands::prelude::*;
 use crate::config::dev_login::DEFAULT_NAME;
 pub(super) use crate::config::dev_login::NAME_VARIABLE;
 use crate::config::{Config, ValueSource};
-use crate::context::dev_clusters::{cluster_directory, up_error};
+use crate::context::dev_clusters::{cluster_directory, state_hint, up_error};
 use kr_os::signal::Signals;
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
@@ -117,7 +117,10 @@ pub(super) fn existing(context: &Context, name: &str) -> Result<(ClusterDir, Sta
         Ok(None) => Err(CliError::failed(format!("there is no cluster \"{name}\""))
             .hint("list the clusters with `kr dev list`, or create it with `kr dev up`")),
         Err(error) => {
-            Err(CliError::failed(format!("cannot read the state of cluster \"{name}\"")).caused_by(error))
+            let hint = state_hint(&cluster_dir, &error);
+            let failed =
+                CliError::failed(format!("cannot read the state of cluster \"{name}\"")).caused_by(error);
+            Err(hint.into_iter().fold(failed, CliError::hint))
         }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use kr_devcluster::{ClusterDir, Remote};
 
 use crate::commands::prelude::*;
-use crate::context::dev_clusters::root;
+use crate::context::dev_clusters::{root, state_hint};
 
 declare!("dev list", selects: ConfigFile, needs: []);
 
@@ -103,7 +103,8 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
             Ok(None) => {}
             Err(error) => {
                 let message = format!("cannot read the cluster in {data_dir}: {error}");
-                report.failures.push(Failure::new("UNREADABLE", data_dir, message));
+                let hint = state_hint(&cluster_dir, &error);
+                report.failures.push(Failure { hint, ..Failure::new("UNREADABLE", data_dir, message) });
             }
         }
     }
