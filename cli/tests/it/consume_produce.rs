@@ -16,7 +16,7 @@ use kr_test_support::fake::{Reply, batch};
 use kr_wire::compression::Codec;
 use rustix::process::Signal;
 
-use super::process::{self, Started};
+use super::process::Started;
 use super::{FakeCluster, Setting, kr_on, kr_with};
 
 pub fn cluster() -> FakeCluster {
@@ -186,7 +186,7 @@ fn group_does_not_commit_records_that_could_not_be_written() {
         let cluster = cluster();
         let full_disk = std::fs::File::options().write(true).open("/dev/full").unwrap();
         let args = [&["consume", "t", "-g", "g", "--commit"], more].concat();
-        let status = process::command(&cluster, &args).stdout(full_disk).status().unwrap();
+        let status = super::process::command(&cluster, &args).stdout(full_disk).status().unwrap();
         assert_eq!(status.code(), Some(1), "{more:?}");
         // The group stays at its start, so that the next run gets the records even with `-o end`.
         assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], 0, "{more:?}");

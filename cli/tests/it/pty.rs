@@ -5,6 +5,7 @@
 
 use std::io::{Read, Write};
 use std::num::NonZeroU16;
+use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::ExitStatusExt;
 use std::process::{Child, ExitStatus};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
@@ -70,7 +71,8 @@ impl Output {
 /// Terminal that runs a program.
 pub struct Terminal {
     pty: Arc<Pty>,
-    pts: Pts,
+    /// Copy of the side that the program has.
+    pts: OwnedFd,
     before: Termios,
     pub output: Arc<(Mutex<Output>, Condvar)>,
     session_leader: Mutex<Child>,
@@ -98,8 +100,9 @@ impl Terminal {
             command.arg("env").args(environment.iter().map(|(name, value)| format!("{name}={value}")));
         let command = command.arg(program).args(args).env_clear().env("HOME", home.path());
         let command = command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
-        let mut command = command.env("TERM", "xterm-256color").current_dir(home.path());
-        let session_leader = Mutex::new(command.spawn_borrowed(&pts).expect("a shell starts"));
+        let command = command.env("TERM", "xterm-256color").current_dir(home.path());
+        let copy = pts.as_fd().try_clone_to_owned().unwrap();
+        let session_leader = Mutex::new(command.spawn(pts).expect("a shell starts"));
 
         let pty = Arc::new(pty);
         let screen = vt100::Parser::new(cells(30), cells(100), 0);
@@ -119,7 +122,7 @@ impl Terminal {
                 }
             }
         });
-        Self { pty, pts, before, output, session_leader, reports, home }
+        Self { pty, pts: copy, before, output, session_leader, reports, home }
     }
 
     pub fn wait(&self, what: &str, is_it: impl Fn(&Output) -> bool) {

@@ -201,7 +201,7 @@ fn pipe_is_rejected_with_alternatives() {
     let (pty, pts) = crate::pty::open();
     let home = tempfile::tempdir().unwrap();
     let command = Command::new(env!("CARGO_BIN_EXE_kr")).arg("tui").env_clear().env("HOME", home.path());
-    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn_borrowed(&pts).unwrap();
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn(pts).unwrap();
     let output = child.wait_with_output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!((output.status.code(), output.stdout.len()), (Some(2), 0));
