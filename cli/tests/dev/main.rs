@@ -398,7 +398,7 @@ fn low_limit_of_open_files_fails_with_one_line_and_a_hint() {
     assert_eq!(
         text(&output.stderr),
         "error: this process may open 100 files, but a cluster of 3 nodes needs 232\n\
-         hint: raise the limit with `ulimit -n 1024`\n"
+         hint: raise the hard limit: as root with `ulimit -n 1024`, or in Docker with --ulimit nofile=1024\n"
     );
 }
 

@@ -203,7 +203,10 @@ impl UpError {
             }
             Self::Running(refused) => return Some(hint_for_running(refused)),
             Self::OpenFiles(error) => {
-                return Some(format!("raise the limit with `ulimit -n {}`", error.needed.max(1024)));
+                let limit = error.needed.max(1024);
+                return Some(format!(
+                    "raise the hard limit: as root with `ulimit -n {limit}`, or in Docker with --ulimit nofile={limit}"
+                ));
             }
             Self::Disk { source, .. } => match source.kind() {
                 io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
