@@ -97,6 +97,13 @@ class Static(ProjectTest):
 
         self.assertEqual("orders", output.split()[-1])
 
+    def test_time_zone_is_known_without_tzdata(self):
+        produce = "echo x | TZ=Europe/Berlin kr produce orders -T '2026-07-01 12:00'"
+
+        output = self.type("kr dev up -d --topic orders >/dev/null", produce, "kr consume orders -f '%T\\n'")
+
+        self.assertIn("1782900000000\n", output, "this is 10:00 UTC")
+
     def test_tls_verifies_a_host_name(self):
         start = "kr dev up -d --secure scram --listen 127.0.0.2 --advertise kafka.test --topic orders"
         options = '--command-config "$KR_JAVA_CONFIG"'
