@@ -17,12 +17,12 @@ use crate::process::io::Io;
 /// Error of a command. Commands pass the errors of operations on unchanged, so both have the same type.
 pub type CliError = OpsError;
 
-/// Returns advice if this user is denied access to an existing file or directory of `kr`. The usual cause is `sudo`,
-/// which on macOS keeps the user's home directory.
+/// Returns advice if this user is denied access to an existing path below a directory of their own. The usual cause is
+/// `sudo`, which on macOS keeps the user's home directory. A path elsewhere may rightly belong to somebody else.
 pub(crate) fn ownership_hint(path: &Path, error: &io::Error) -> Option<String> {
     let is_denied = error.kind() == io::ErrorKind::PermissionDenied && path.exists();
-    let path = kr_text::shell::operand(&path.to_string_lossy());
-    is_denied.then(|| {
+    (is_denied && path.ancestors().skip(1).any(kr_os::file::is_own_dir)).then(|| {
+        let path = kr_text::shell::operand(&path.to_string_lossy());
         format!("if kr has run with sudo, take the files back with `sudo chown -R \"$USER\" {path}`")
     })
 }
@@ -124,11 +124,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ownership_is_advised_only_for_a_denied_path_that_exists() {
-        let dir = tempfile::tempdir().unwrap();
+    fn ownership_is_advised_only_for_a_denied_path_below_an_own_directory() {
+        let home = tempfile::tempdir().unwrap();
+        let data = home.path().join("data");
+        std::fs::create_dir(&data).unwrap();
+
         let hint = |path: &Path, kind: io::ErrorKind| ownership_hint(path, &kind.into());
-        assert!(hint(dir.path(), io::ErrorKind::PermissionDenied).unwrap().contains("sudo chown -R"));
-        assert_eq!(hint(dir.path(), io::ErrorKind::StorageFull), None);
-        assert_eq!(hint(&dir.path().join("new"), io::ErrorKind::PermissionDenied), None);
+        assert!(hint(&data, io::ErrorKind::PermissionDenied).unwrap().contains("sudo chown -R"));
+        assert_eq!(hint(&data, io::ErrorKind::StorageFull), None);
+        assert_eq!(hint(&data.join("new"), io::ErrorKind::PermissionDenied), None);
+        assert_eq!(hint(Path::new("/"), io::ErrorKind::PermissionDenied), None);
     }
 }
