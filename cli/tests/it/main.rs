@@ -216,3 +216,9 @@ fn kr_with(cluster: &FakeCluster, setting: Setting, args: &[&str]) -> Ran {
 fn kr_on(cluster: &FakeCluster, args: &[&str]) -> Ran {
     kr_with(cluster, Setting::clean(), args)
 }
+
+/// Returns true if a page has this word, such as the id of a finding. The random name of a temporary directory on the
+/// page may contain any short text, but is a longer word.
+fn has_word(page: &str, word: &str) -> bool {
+    page.split(|character: char| !character.is_alphanumeric()).any(|found| found == word)
+}

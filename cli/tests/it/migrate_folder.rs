@@ -8,7 +8,7 @@ use kr_test_support::files::{real_path, replace_directory};
 use kr_test_support::sample::sample;
 use serde_json::{Value, json};
 
-use super::Ran;
+use super::{Ran, has_word};
 
 const PREPARE: &str =
     "prepare m --properties brokers/* --zk-dump zk.json --voters 7@127.0.0.1:7,8@127.0.0.1:8,9@127.0.0.1:9";
@@ -418,7 +418,7 @@ fn shared_setting_takes_one_row_that_names_the_input_files() {
             name,
             &format!("[[waiver]]\nid = \"V09\"\nsubject = \"{subject}\"\nreason = \"accepted\"\n"),
         );
-        assert!(!team.run(&format!("check m --waivers {name}")).stdout.contains("V09"), "{name}");
+        assert!(!has_word(&team.run(&format!("check m --waivers {name}")).stdout, "V09"), "{name}");
     }
 }
 
@@ -429,7 +429,8 @@ fn kafka_2_gets_its_route_and_no_findings_about_generated_files() {
     let ran = team.run(&format!("{PREPARE} --release 2.8.2"));
     assert!(ran.code == 3 && ran.stdout.contains("every broker: authorizer.class.name="), "{}", ran.page());
     assert!(
-        ["V02", "V05", "S10", "B-controllers"].iter().all(|text| !ran.stdout.contains(text)),
+        ["V02", "V05", "S10"].iter().all(|id| !has_word(&ran.stdout, id))
+            && !ran.stdout.contains("B-controllers"),
         "{}",
         ran.page()
     );
@@ -465,9 +466,7 @@ fn missing_upgrade_is_one_blocker() {
     assert!(
         page.starts_with("NOT READY: 1 blocker")
             && page.contains("[V01]")
-            && !page.contains("V02")
-            && !page.contains("B21")
-            && !page.contains("V05"),
+            && ["V02", "B21", "V05"].iter().all(|id| !has_word(&page, id)),
         "{page}"
     );
 }

@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::{Ran, kr};
+use super::{Ran, has_word, kr};
 
 const VOTERS: &str = "--voters=3001@c1:9093,3002@c2:9093,3003@c3:9093";
 /// Kafka's own example names no host.
@@ -235,11 +235,11 @@ fn old_release_is_the_blocker_instead_of_the_generated_files() {
     let cluster = Offline::with("server.properties", &format!("{BROKER}inter.broker.protocol.version=3.7\n"));
     let item = cluster.prepare(&[VOTERS, "--release=3.7.0"]);
     assert_eq!(item["obstacle"], "upgrade");
-    assert!(!item["findings"].to_string().contains("B21"), "{item}");
+    assert!(!has_word(&item["findings"].to_string(), "B21"), "{item}");
 
     let page = cluster.run(&["check", "--release=3.7.0"]).stdout;
     assert!(
-        page.starts_with("NOT READY: 1 blocker") && page.contains("[V01]") && !page.contains("B21"),
+        page.starts_with("NOT READY: 1 blocker") && page.contains("[V01]") && !has_word(&page, "B21"),
         "{page}"
     );
 }

@@ -9,7 +9,7 @@ use regex::Regex;
 use serde_json::{Value, json};
 
 use super::acls::respond;
-use super::{Ran, Setting, kr, run_in};
+use super::{Ran, Setting, has_word, kr, run_in};
 
 /// Recorded files of a ZooKeeper server and metadata log of a controller, possibly from different migrations.
 pub(super) struct Recorded {
@@ -181,7 +181,11 @@ fn registered_broker_that_lists_no_broker_is_an_alarm() {
     let status = || kr(&["migrate", "status", "-b", address, "--zk-dump", dump.path().to_str().unwrap()]);
 
     let healthy = status();
-    assert!(healthy.stdout.contains("A zookeeper") && !healthy.stdout.contains("M14"), "{}", healthy.page());
+    assert!(
+        healthy.stdout.contains("A zookeeper") && !has_word(&healthy.stdout, "M14"),
+        "{}",
+        healthy.page()
+    );
 
     cluster.script(|seen, _| match seen.header.api_key {
         3 => Some(respond(seen, MetadataResponse::default().into())),
