@@ -109,7 +109,18 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     if selects_nothing {
         return show_nothing(&matches, &mut context).unwrap_or_else(|error| context.report_error(&error));
     }
+    warn_of_unknown_zone(&mut context);
     carry_out(cli.command, &matches, context)
+}
+
+/// Warns if `TZ` is set to something that is no time zone here. Times would otherwise be read as UTC in silence.
+fn warn_of_unknown_zone(context: &mut Context) {
+    if let Some(name) = context.environment.var("TZ")
+        && zone::current().is_unknown()
+    {
+        let warning = format!("warning: TZ={name} is not a time zone on this machine, so times are in UTC");
+        context.warn(&warning);
+    }
 }
 
 /// Returns true if `-c`, `--config` or `--brokers` has a value that fits its meaning in another tool: a number, or a config.

@@ -45,7 +45,7 @@ fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<Str
         // A cluster that rejects a login is running.
         _ if error.is_failed_login() => None,
         Some(context) if context.value.is_dev => Some(format!(
-            "if the cluster is stopped, start it with `kr dev up --name {}`",
+            "if the cluster is stopped, start it with `kr dev up --name {0}`; `kr dev status --name {0}` shows its nodes",
             context.value.cluster()
         )),
         None if source.is_default() => {

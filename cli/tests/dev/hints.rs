@@ -100,3 +100,28 @@ fn arguments_complete_their_kind_of_name_as_the_login_sees_it() {
         assert_eq!(eventual_completions(&user, "kr consume o", &variables), visible);
     }
 }
+
+#[test]
+fn stopped_cluster_is_not_blamed_on_a_firewall() {
+    let user = user_with_other_context("-n 1");
+    user.done(&words("dev down --name test"));
+    for line in ["context doctor test", "topic list -c test --timeout 1s"] {
+        let (_, stderr) = user.fails(&words(line));
+        assert!(stderr.contains("`kr dev status --name test`") && !stderr.contains("firewall"), "{stderr}");
+    }
+    assert!(user.fails(&words("context doctor prod")).1.contains("firewall"));
+}
+
+#[test]
+fn only_an_unknown_time_zone_gets_a_warning() {
+    let user = User::new();
+    let warns = |zone, line| {
+        let output = user.command(&words(line)).env("TZ", zone).output().unwrap();
+        text(&output.stderr).contains("is not a time zone")
+    };
+    assert!(warns("Europe/Berln", "context list"));
+    assert!(!warns("Europe/Berln", "context list --utc"));
+    for zone in ["EST5", "UTC", ""] {
+        assert!(!warns(zone, "context list"), "{zone}");
+    }
+}

@@ -102,7 +102,7 @@ fn stopped_dev_cluster_has_a_hint_how_to_start_it() {
     [stderr]
     error: cannot reach a broker at ADDRESS: cannot connect to ADDRESS: REFUSED
     hint: the address was set by context "two" in HOME/.config/kr/config.toml
-    hint: if the cluster is stopped, start it with `kr dev up --name two`
+    hint: if the cluster is stopped, start it with `kr dev up --name two`; `kr dev status --name two` shows its nodes
     hint: if the broker is still starting, add --timeout 2m, or first run `kr wait --for brokers=1`
     "#);
 }

@@ -182,11 +182,12 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let advice = advice(&rows, &advertised, reached_bootstrap.as_ref(), &options, context);
+    let dev_hint = dev_cluster_hint(&rows, context).filter(|_| advice.is_empty());
     rows.extend(registry_rows(context).await);
     rows.extend(worker_rows(context).await);
 
     let has_findings = rows.iter().any(|row| !row.findings.is_empty());
-    let hints = distinct_hints(&rows, advice);
+    let hints = dev_hint.map_or_else(|| distinct_hints(&rows, advice), |hint| vec![hint]);
     let exit = context.show(&Report::of(rows))?;
     for hint in hints {
         context.warn(&format!("hint: {hint}"));
@@ -338,6 +339,13 @@ fn advice(
         _ => None,
     };
     tunnel_advice::suggest(&brokers, bootstrap, &options.tunnel, editable_context)
+}
+
+/// Returns the advice for a dev cluster with a broker that cannot be reached. It is down, and not behind a firewall.
+fn dev_cluster_hint(rows: &[Broker], context: &Context) -> Option<String> {
+    let chosen = &context.config.context.as_ref()?.value;
+    (chosen.is_dev && rows.iter().any(is_unreachable))
+        .then(|| format!("`kr dev status --name {}` shows which nodes run", chosen.cluster()))
 }
 
 /// Returns true if the name of a broker cannot be resolved or its port cannot be reached.
