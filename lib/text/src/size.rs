@@ -47,6 +47,14 @@ fn factor(unit: &str) -> Option<u64> {
     Some(base.pow(u32::try_from(power).ok()?))
 }
 
+/// Formats a size as one word that [`parse_bytes`] reads as the same number.
+pub fn exact_bytes(bytes: u64) -> String {
+    let decimal = [("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1_000)];
+    let unit = decimal.iter().chain(&UNITS).filter(|(_, factor)| bytes > 0 && bytes.is_multiple_of(*factor));
+    let (name, factor) = unit.max_by_key(|(_, factor)| *factor).unwrap_or(&("B", 1));
+    format!("{}{name}", bytes / factor)
+}
+
 /// Formats a size with three digits and a binary unit.
 pub fn human_bytes(bytes: u64) -> String {
     let unit = UNITS[1..].iter().find(|(_, factor)| bytes >= *factor);
@@ -62,6 +70,13 @@ pub fn human_bytes(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn exact_size_is_read_back() {
+        for text in ["0B", "1025B", "100KiB", "50MB", "50MiB", "1500kB"] {
+            assert_eq!(exact_bytes(parse_bytes(text).unwrap()), text);
+        }
+    }
 
     #[test]
     fn amounts_are_read_in_every_usual_form() {
