@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use kr_client::options::secret::{HIDDEN, Secret, masked_setting, redact, secrets_of_setting};
 use kr_maps::CollectMap;
@@ -67,6 +68,11 @@ impl Config {
     /// Returns all keys with their masked values.
     pub fn masked(&self) -> BTreeMap<String, String> {
         self.values.keys().filter_map(|key| Some((key.clone(), self.get(key)?))).collect_map()
+    }
+
+    /// Returns a number that changes with any value, also a secret one. It is only comparable within one process.
+    pub fn fingerprint(&self) -> u64 {
+        BuildHasherDefault::<DefaultHasher>::default().hash_one(&self.values)
     }
 
     /// Returns the keys whose values are or contain secrets.
