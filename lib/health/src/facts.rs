@@ -19,6 +19,7 @@ use crate::history::History;
 use crate::nodes::{NodeFacts, Settings};
 use crate::partition::{self, BrokerState, MinIsr, PartitionFinding, ReplicaFacts, Replication};
 use crate::quorum::FaultTolerance;
+use crate::throttle_needs::StandingThrottles;
 use crate::transaction::BlockingTransaction;
 
 /// Configs of a broker with the rates of its replication throttles.
@@ -69,6 +70,8 @@ pub struct Facts {
     pub unread_groups: Vec<Arc<str>>,
     /// Groups that the context declares by name, and that are known not to exist.
     pub missing_groups: Vec<Arc<str>>,
+    /// Throttles that this machine has saved as standing.
+    pub standing_throttles: StandingThrottles,
     /// Transactions that hang or may hang.
     pub transactions: Fact<Vec<BlockingTransaction>>,
     /// Connectors of the workers that the context names.
@@ -100,6 +103,7 @@ impl Facts {
             history: Fact::unread(),
             unread_groups: Vec::new(),
             missing_groups: Vec::new(),
+            standing_throttles: StandingThrottles::default(),
             profile: ClusterProfile::default(),
             now_ms: 0,
         }
@@ -217,6 +221,7 @@ impl Facts {
             quorum: self.quorum.clone(),
             under_way,
             eligible: self.eligible.clone(),
+            standing_throttles: self.standing_throttles.clone(),
             transactions,
             history,
             now_ms: self.now_ms,

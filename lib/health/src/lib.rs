@@ -31,6 +31,7 @@ mod stop;
 mod symptoms;
 mod target;
 mod throttle_history;
+mod throttle_needs;
 mod throttle_shortfall;
 mod transaction;
 
@@ -62,5 +63,6 @@ pub use remedy::{Proposal, Remedy};
 pub use stop::StopEffect;
 pub use target::Target;
 pub use throttle_history::{ReplicaBytes, ThrottleHistory};
+pub use throttle_needs::{ALL_REPLICAS, StandingThrottles, ThrottleKey, ThrottleNeeds};
 pub use throttle_shortfall::ThrottleShortfall;
 pub use transaction::BlockingTransaction;

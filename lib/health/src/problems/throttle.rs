@@ -27,9 +27,10 @@ pub(crate) fn find(facts: &Facts, links: &Links<'_>) -> Option<Explained> {
     None
 }
 
-/// Advises to remove the throttle only if no reassignment needs it.
+/// Advises to remove the throttle only if it is stale.
 fn advice(facts: &Facts) -> &'static str {
     match facts.under_way.if_complete() {
+        _ if !facts.standing_throttles.0.is_empty() => "raise the throttle; see `kr throttle list`",
         Some(moving) if moving.is_empty() => "raise the throttle, or remove it: `kr throttle clear --stale`",
         _ => "raise the throttle, which a reassignment may need; see `kr throttle list`",
     }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use kr_client::admin::ConfigTarget;
 use kr_kafka::finding::Severity;
+use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_text::count::counted;
 
 use super::check::{Check, Rule, Symptom};
@@ -12,7 +14,7 @@ use crate::data::Data;
 use crate::facts::Facts;
 use crate::is_rebalancing;
 use crate::target::Target;
-use kr_kafka::throttle_keys::{RATES, REPLICAS};
+use crate::throttle_needs::ThrottleNeeds;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
@@ -83,23 +85,25 @@ pub const CHECKS: &[Check] = &[
 
 fn stale_throttles(facts: &Facts) -> Vec<Symptom> {
     let Some(under_way) = facts.under_way.if_complete() else { return Vec::new() };
-    let moving: BTreeSet<&str> = under_way.keys().map(|name| &*name.topic).collect();
+    let needs = ThrottleNeeds::new(under_way, |topic| {
+        let settings = facts.topic_configs.get(topic)?;
+        Some(REPLICAS.iter().filter_map(|key| Some(settings.get(*key)?.value.as_str())).collect())
+    });
+
+    let topics = facts.topic_configs.iter().map(|(name, settings)| {
+        (Target::Topic(name.clone()), ConfigTarget::Topic(name.clone()), REPLICAS, settings)
+    });
+    let brokers = facts.nodes.configs.iter();
+    let brokers =
+        brokers.map(|(id, settings)| (Target::Broker(*id), ConfigTarget::Broker(*id), RATES, settings));
+
     let mut symptoms = Vec::new();
-    for (name, settings) in facts.topic_configs.iter().filter(|(name, _)| !moving.contains(name.as_str())) {
-        for key in REPLICAS {
-            let set = settings.get(key).filter(|setting| setting.is_own && !setting.value.is_empty());
-            symptoms.extend(
-                set.map(|set| Symptom::about(Target::Topic(name.clone()), format!("{key}={}", set.value))),
-            );
-        }
-    }
-    if under_way.is_empty() {
-        for (id, settings) in &facts.nodes.configs {
-            for key in RATES {
-                let set = settings.get(key).filter(|setting| setting.is_own);
-                symptoms.extend(
-                    set.map(|set| Symptom::about(Target::Broker(*id), format!("{key}={}", set.value))),
-                );
+    for (subject, resource, keys, settings) in topics.chain(brokers) {
+        for key in keys {
+            if let Some(set) = settings.get(key).filter(|setting| setting.is_own)
+                && needs.is_stale(&(resource.clone(), key.to_owned()), &set.value, &facts.standing_throttles)
+            {
+                symptoms.push(Symptom::about(subject.clone(), format!("{key}={}", set.value)));
             }
         }
     }
