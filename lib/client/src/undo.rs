@@ -45,6 +45,9 @@ pub enum UndoData {
     Assignment {
         /// Replicas by partition.
         partitions: Vec<ReplicasBefore>,
+        /// Throttle of the moves in bytes per second, which the undo uses too.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        throttle: Option<u64>,
     },
     /// Remove ACLs that were added, and add those that were removed.
     Acls {
@@ -291,9 +294,9 @@ impl UndoData {
                 resources.extend(more);
                 Self::Configs { resources }
             }
-            (Self::Assignment { mut partitions }, Self::Assignment { partitions: more }) => {
+            (Self::Assignment { mut partitions, .. }, Self::Assignment { partitions: more, throttle }) => {
                 partitions.extend(more);
-                Self::Assignment { partitions }
+                Self::Assignment { partitions, throttle }
             }
             (
                 before @ (Self::GroupOffsets { .. } | Self::OffsetsOfGroups { .. }),
@@ -306,6 +309,27 @@ impl UndoData {
             // All parts of a change are of the same kind.
             (_, later) => later,
         }
+    }
+
+    /// Returns the parts of a change. One without parts is its only part.
+    pub fn parts(&self) -> &[Self] {
+        if let Self::Parts { parts } = self { parts } else { std::slice::from_ref(self) }
+    }
+
+    /// Replaces the throttle of the moves. Returns false if the change has moved no replica.
+    pub fn set_throttle(&mut self, rate: Option<u64>) -> bool {
+        let parts = match self {
+            Self::Parts { parts } => parts,
+            only_part => std::slice::from_mut(only_part),
+        };
+        let mut has_moves = false;
+        for part in parts {
+            if let Self::Assignment { throttle, .. } = part {
+                *throttle = rate;
+                has_moves = true;
+            }
+        }
+        has_moves
     }
 
     /// Describes the effect of an undo, as the start of a sentence.
@@ -327,10 +351,7 @@ impl UndoData {
 
     /// Returns true if the change deleted records that an undo does not restore.
     pub fn leaves_records_lost(&self) -> bool {
-        match self {
-            Self::Parts { parts } => parts.iter().any(Self::leaves_records_lost),
-            other => matches!(other, Self::CreateTopics { .. }),
-        }
+        self.parts().iter().any(|part| matches!(part, Self::CreateTopics { .. }))
     }
 
     /// Returns true if there is nothing to undo.
@@ -341,7 +362,7 @@ impl UndoData {
             Self::CreateTopics { topics } => topics.is_empty(),
             Self::GroupOffsets { offsets, .. } => offsets.is_empty(),
             Self::OffsetsOfGroups { groups } => groups.values().all(Vec::is_empty),
-            Self::Assignment { partitions } => partitions.is_empty(),
+            Self::Assignment { partitions, .. } => partitions.is_empty(),
             Self::Acls { added, removed } => added.is_empty() && removed.is_empty(),
             Self::Quotas { quotas } => quotas.is_empty(),
             Self::DeleteCredentials { credentials } => credentials.is_empty(),
@@ -373,7 +394,7 @@ mod tests {
         assert_eq!(groups.into_keys().collect::<Vec<_>>(), ["a", "b", "c"]);
         let moved =
             |partition| ReplicasBefore { topic: "t".to_owned(), partition, before: vec![1], after: vec![2] };
-        let wave = |partition| UndoData::Assignment { partitions: vec![moved(partition)] };
-        assert_eq!(wave(0).and(wave(1)), UndoData::Assignment { partitions: vec![moved(0), moved(1)] });
+        let wave = |partitions| UndoData::Assignment { partitions, throttle: Some(7) };
+        assert_eq!(wave(vec![moved(0)]).and(wave(vec![moved(1)])), wave(vec![moved(0), moved(1)]));
     }
 }
