@@ -2,7 +2,7 @@
 //!
 //! A remedy becomes advice only if it has a plan, changes something, and gets neither a warning nor a refusal.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 use kr_client::cluster_view::{Partition, Topic};
@@ -96,7 +96,7 @@ fn plan(facts: &Facts, remedy: &Remedy) -> Option<Plan> {
             let mut stalled = facts.under_way.if_complete()?.clone();
             let is_out_of_service = |id: &_| facts.in_service().all(|broker| broker.id != *id);
             stalled.retain(|_, moving| moving.awaited(facts.profile).iter().any(is_out_of_service));
-            vec![Change::CancelMoves(stalled)]
+            vec![Change::CancelMoves(stalled, BTreeMap::new())]
         }
         Remedy::SetMinIsr { topic, min_isr } => {
             let edit = ConfigEdit { name: MIN_ISR.to_owned(), op: ConfigOp::Set(min_isr.to_string()) };

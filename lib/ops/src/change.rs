@@ -20,6 +20,7 @@ use kr_wire::ids::{DirectoryId, NodeId, TopicId};
 use crate::acl::right::Right;
 use crate::config::key_change::{KeyChange, TargetName};
 use crate::passwords::PasswordSource;
+use crate::reassign::earlier_runs::EarlierPart;
 use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan::{Move, RequestedReplicas};
 use crate::topic::usage::TopicUsage;
@@ -82,8 +83,8 @@ pub enum Change {
     SetConfigs(Vec<KeyChange>, TargetName),
     /// Moves replicas between brokers.
     MoveReplicas(ReplicaMoves),
-    /// Cancels reassignments, and deletes their new replicas.
-    CancelMoves(BTreeMap<TopicPartition, Reassignment>),
+    /// Cancels reassignments, and deletes their new replicas. The second map has the original orders that are known.
+    CancelMoves(BTreeMap<TopicPartition, Reassignment>, BTreeMap<TopicPartition, Vec<NodeId>>),
     /// Moves replicas between the log directories of their brokers.
     MoveDirectories(Vec<DirectoryMove>),
     /// Elects leaders.
@@ -186,6 +187,8 @@ pub struct ReplicaMoves {
     pub grown: BTreeMap<String, (i32, usize)>,
     /// Partitions whose preferred leaders are elected after the moves. A failed election is only a warning.
     pub elections: BTreeSet<TopicPartition>,
+    /// Part of the plan that earlier runs have begun.
+    pub earlier: EarlierPart,
 }
 
 impl ReplicaMoves {
@@ -464,7 +467,7 @@ impl Change {
                 names.collect()
             }
             Self::MoveReplicas(step) => step.partitions().into_iter().map(|name| &*name.topic).collect(),
-            Self::CancelMoves(under_way) => under_way.keys().map(|name| &*name.topic).collect(),
+            Self::CancelMoves(under_way, _) => under_way.keys().map(|name| &*name.topic).collect(),
             Self::MoveDirectories(moves) => moves.iter().map(|one| &*one.partition.topic).collect(),
             Self::ElectLeaders(_, partitions) => partitions.iter().map(|name| &*name.topic).collect(),
             Self::CreateGroups(groups) | Self::SetOffsets(groups) => {

@@ -23,6 +23,10 @@ pub enum Event {
     ProgressEnded,
     /// Undo data of everything that was sent or is about to be sent. The undo must accept parts that were never made.
     Intent(UndoData),
+    /// Undo data of all parts that are about to be sent. It counts only if the process is killed.
+    Planned(UndoData),
+    /// Undo data of a part whose request is about to be sent. It counts only if the outcome of that request stays unknown.
+    PartStarted(UndoData),
     /// Undo data of a completed part of the change.
     PartCompleted(UndoData),
 }

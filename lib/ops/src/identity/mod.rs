@@ -4,19 +4,25 @@
 //! that no longer exists passes, because its request can harm nothing.
 
 mod read;
+mod replicas;
 
 use std::collections::BTreeMap;
 
 use kr_client::Client;
-use kr_client::admin::{QuotaValues, ScramCredential, TopicPartition};
+use kr_client::admin::{QuotaValues, Reassignment, ScramCredential, TopicPartition};
 use kr_maps::CollectMap;
 use kr_text::count::counted;
-use kr_wire::ids::{Offset, TopicId};
+use kr_text::list::comma_separated;
+use kr_wire::ids::{NodeId, Offset, TopicId};
 
 pub use self::read::Servers;
 use crate::change::Change;
 use crate::error::{Kind, OpsError};
+use crate::reassign::plan::Move;
 use crate::target::Target;
+
+/// Action that a difference prevents in the middle of a change.
+pub(crate) const REMAINING: &str = "send the remaining changes";
 
 /// Evidence that distinguishes an object from another one with its name.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,9 +33,13 @@ enum Identity {
     Partitions(usize),
     /// Any number of records. Only the first one matters, because a topic that is in use gets more all the time.
     SomeRecords,
+    /// Replicas that a partition has, or is moving to. One that is already as a change wants it counts as absent.
+    Replicas(Vec<NodeId>),
     Offsets(BTreeMap<TopicPartition, Offset>),
-    /// Values that are set on a resource or a connector. A secret has none.
+    /// Values that are set on a resource. A secret has none.
     Configs(BTreeMap<String, Option<String>>),
+    /// Fingerprint of the config of a connector.
+    Connector(u64),
     Credentials(Vec<ScramCredential>),
     Quotas(QuotaValues),
     RunningBroker,
@@ -72,7 +82,21 @@ impl Identities {
         }
     }
 
-    /// Returns these identities with those of all other targets, for a question that is about to be asked.
+    /// Adds the replicas from which the moves and cancellations were planned.
+    pub(crate) fn add_replicas(
+        &mut self,
+        changes: &[Change],
+        under_way: &BTreeMap<TopicPartition, Reassignment>,
+    ) {
+        self.0.extend(replicas::planned(changes, under_way));
+    }
+
+    /// Describes the targets that could not be read, and that are therefore not compared.
+    pub fn unread(&self, changes: &[Change]) -> Vec<String> {
+        read::targets(changes).iter().filter(|target| !self.0.contains_key(target)).map(describe).collect()
+    }
+
+    /// Returns these identities with those of all other targets, before a question or a wait.
     pub async fn completed(&self, servers: &Servers, changes: &[Change]) -> Self {
         let mut all = servers.identities(changes).await;
         all.extend(self.0.clone());
@@ -88,20 +112,27 @@ impl Identities {
 
         let targets = read::targets(changes);
         let differences = self.differences(targets.iter(), &now);
-        stop_at(differences, &format!("did not {action}"))
+        stop_at(differences, action)
     }
 
-    /// Like [`Identities::check`], for the topics of one step. Earlier steps may have changed the other objects.
-    pub(crate) async fn check_topics(&self, client: &Client, names: &[&str]) -> Result<(), OpsError> {
+    /// Like [`Identities::check`], for the topics and the moves of one step or wave. Earlier steps may have changed the
+    /// other objects.
+    pub(crate) async fn check_step(
+        &self,
+        client: &Client,
+        names: &[&str],
+        moves: &[Move],
+    ) -> Result<(), OpsError> {
         let names: Vec<&str> = self.topic_ids(names.iter().copied()).into_keys().collect();
-        if names.is_empty() {
-            return Ok(());
+        let mut now = replicas::of_moves(client, &Vec::from_iter(moves)).await;
+        if !names.is_empty() {
+            client.catch_up_to_change(&[]).await;
+            now.extend(read::topics(client, &names).await);
         }
 
-        client.catch_up_to_change(&[]).await;
-        let now = read::topics(client, &names).await;
-        let targets: Vec<Target> = names.iter().map(|name| Target::Topic((*name).to_owned())).collect();
-        stop_at(self.differences(targets.iter(), &now), "did not send the remaining changes")
+        let mut targets: Vec<Target> = names.iter().map(|name| Target::Topic((*name).to_owned())).collect();
+        targets.extend(moves.iter().map(|change| Target::Partition(change.partition.clone())));
+        stop_at(self.differences(targets.iter(), &now), REMAINING)
     }
 
     /// Returns the reviewed ids of those topics that have one.
@@ -125,6 +156,9 @@ impl Identities {
                 (Identity::SomeRecords, _) => return None,
                 (_, None) => "cannot be read again",
                 (_, Some(found)) if found == reviewed || *found == Identity::Absent => return None,
+                (_, Some(Identity::Replicas(now))) => {
+                    &format!("was given the replicas {} after the review", comma_separated(now))
+                }
                 (_, Some(Identity::SomeRecords)) => "is no longer empty",
                 (_, Some(Identity::RunningBroker)) => "has started after the review",
                 (Identity::Absent, _) if matches!(target, Target::Offset(..) | Target::Configs(_)) => {
@@ -151,17 +185,21 @@ fn describe(target: &Target) -> String {
         Target::Node(id) => format!("broker {id}"),
         Target::Connector(name) => format!("connector \"{name}\""),
         Target::Named(subject) => format!("subject \"{subject}\""),
-        Target::Partition(_) | Target::Replica(..) | Target::Acl(_) | Target::Transaction(..) => {
-            "a target".to_owned()
-        }
+        Target::Partition(name) => name.to_string(),
+        Target::Replica(..) | Target::Acl(_) | Target::Transaction(..) => "a target".to_owned(),
     }
 }
 
-fn stop_at(differences: Vec<String>, consequence: &str) -> Result<(), OpsError> {
+fn stop_at(differences: Vec<String>, action: &str) -> Result<(), OpsError> {
     let Some((first, others)) = differences.split_first() else { return Ok(()) };
-    let mut message = format!("{consequence}: {first}");
+    let mut message = format!("did not {action}: {first}");
     if !others.is_empty() {
         message.push_str(&format!(" (and {})", counted(others.len(), "more difference")));
     }
-    Err(OpsError::new(Kind::Refused, message).hint("run the command again to review the current state"))
+    let hint = if action == REMAINING {
+        "the earlier changes stay, see `kr journal`; before you run the command again, review it with --dry-run"
+    } else {
+        "run the command again to review the current state"
+    };
+    Err(OpsError::new(Kind::Refused, message).hint(hint))
 }

@@ -1,6 +1,6 @@
 //! Reads the identities of the targets of changes.
 //!
-//! A failed read leaves its targets out. That is safe, because the comparison stops at a target that was known before.
+//! A failed read leaves its targets out. The comparison stops at one that was known before, and skips one that never was.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,13 +10,13 @@ use kr_connect::Connect;
 use kr_maps::CollectMap;
 use kr_registry::{Deleted, Registry, Version};
 
-use super::Identity;
+use super::{Identity, replicas};
 use crate::change::Change;
 use crate::target::Target;
 use crate::topic::lookup::is_unknown;
 use crate::topic::measure::{Ends, all_partitions};
 
-type Found = BTreeMap<Target, Identity>;
+pub(super) type Found = BTreeMap<Target, Identity>;
 
 /// Servers that changes are sent to.
 pub struct Servers {
@@ -62,6 +62,12 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
                 let changing = edits.iter().filter(|edit| !edit.is_idle());
                 targets.extend(changing.map(|edit| Target::Configs(edit.target.clone())));
             }
+            Change::MoveReplicas(step) => {
+                targets.extend(step.moves.iter().map(|one| Target::Partition(one.partition.clone())))
+            }
+            Change::CancelMoves(under_way, _) => {
+                targets.extend(under_way.keys().cloned().map(Target::Partition))
+            }
             Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
                 for group in groups {
                     let partitions = group.offsets.iter().map(|edit| edit.partition.clone());
@@ -105,6 +111,7 @@ async fn of_brokers(client: &Client, changes: &[Change], targets: &BTreeSet<Targ
 
     let mut found: Found = [topics, configs, offsets, users, quotas].into_iter().flatten().collect_map();
     found.extend(records(client, targets, &found).await);
+    found.extend(replicas::of_changes(client, changes).await);
     for target in targets {
         // The request for the topics has also updated the list of the running brokers.
         if let Target::Node(id) = target {
@@ -251,8 +258,7 @@ async fn quotas(client: &Client, targets: &BTreeSet<Target>) -> Found {
 
 async fn connector(connect: &Connect, name: &str) -> Option<Identity> {
     let Some(connector) = connect.find(name).await.ok()? else { return Some(Identity::Absent) };
-    let values = connector.config.masked().into_iter().map(|(key, value)| (key, Some(value)));
-    Some(Identity::Configs(values.collect_map()))
+    Some(Identity::Connector(connector.config.fingerprint()))
 }
 
 /// Reads the versions of `SUBJECT`, or the one of `SUBJECT@NUMBER`.

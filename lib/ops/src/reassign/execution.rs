@@ -1,7 +1,6 @@
 //! Options for running a plan. [`crate::send`] runs it.
 
 use std::path::PathBuf;
-use std::pin::Pin;
 use std::time::Duration;
 
 /// Execution options of a plan.
@@ -46,13 +45,11 @@ impl Default for ExecutionOptions {
     }
 }
 
-/// Files and signals of the process that runs a plan.
+/// Files and safety rules of the process that runs a plan.
 #[derive(Clone, Debug)]
 pub struct ExecutionEnvironment {
     /// File that keeps the previous throttles until they are restored.
     pub throttle_file: Option<PathBuf>,
     /// False if the safety rules allow no change of configs that the user has not confirmed.
     pub may_restore_throttles: bool,
-    /// Function whose future completes when the user interrupts the wait.
-    pub interrupted: fn() -> Pin<Box<dyn Future<Output = ()>>>,
 }

@@ -130,7 +130,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::DeleteTopics(topics) => topics::delete(topics, state, review),
         Change::SetConfigs(changes, name) => configs::set(changes, *name, state, review),
         Change::MoveReplicas(moves) => moves::start(moves, state, review),
-        Change::CancelMoves(under_way) => moves::cancel(under_way, state, review),
+        Change::CancelMoves(under_way, origins) => moves::cancel(under_way, origins, state, review),
         Change::MoveDirectories(moves) => moves::between_directories(moves),
         Change::ElectLeaders(election, partitions) => elections::elect(*election, partitions, state, review),
         Change::AddAcls(acls) => acls::add(acls, &mut state.access, review),

@@ -17,8 +17,10 @@ use super::state::State;
 use super::verdict::{Review, Risk, Step, Warning};
 use super::{elections, judge, predict};
 use crate::change::{DirectoryMove, ReplicaMoves};
+use crate::cluster::disks::locate;
 use crate::reassign::cost::CostSummary;
-use crate::reassign::plan::{CORDON_HINT, Move, cost};
+use crate::reassign::earlier_runs::has_same_brokers;
+use crate::reassign::plan::{CORDON_HINT, Move, cost_of_copies};
 use crate::reassign::requested::directories;
 
 /// Size of a partition that a new replica copies with one request (`replica.fetch.max.bytes`).
@@ -146,7 +148,7 @@ fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, state: &State
         let now = comma_separated(from);
         let shrinks = to.len() < from.len();
         let text = match &planned.planned_from {
-            Some(then) if then.len() == from.len() && then.iter().all(|id| from.contains(id)) => continue,
+            Some(then) if has_same_brokers(then, from) => continue,
             Some(then) => format!(
                 "the plan is out of date: {name} was on {}, and is now on {now}",
                 comma_separated(then)
@@ -181,7 +183,7 @@ pub fn warn_of_stalled(state: &State, review: &mut Review) {
     review.warn_by_topic(state.own_moves.keys().filter_map(stalled).collect());
 }
 
-fn warn(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State, review: &mut Review) {
+fn warn(ReplicaMoves { moves, how, earlier, .. }: &ReplicaMoves, state: &State, review: &mut Review) {
     let count = |is: &dyn Fn(&Move) -> bool| {
         Some(moves.iter().filter(|change| is(change)).count())
             .filter(|count| *count > 0)
@@ -194,6 +196,7 @@ fn warn(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State, review: &
     review.warn(
         replaced.map(|partitions| format!("{partitions} already being reassigned: see `kr reassign status`")),
     );
+    review.warn(unknown_order("an undo of this run", earlier.unknown_orders));
     if how.throttle.is_none() {
         warn_of_speed(moves, state, review);
     }
@@ -205,16 +208,17 @@ fn warn(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State, review: &
 fn warn_of_speed(moves: &[Move], state: &State, review: &mut Review) {
     let (throttled, free): (Vec<Move>, Vec<Move>) =
         moves.iter().cloned().partition(|change| existing_throttle(change, state).is_some());
-    if CostSummary::from(&cost(&free)).is_known_to_be_large() {
+    if remaining_cost(&free, state).is_known_to_be_large() {
         review.warn([Warning::advice(
-            "replicas are copied without a throttle, which can slow down clients".to_owned(),
+            "replicas are copied without a throttle, which can slow down clients; --throttle limits the rate"
+                .to_owned(),
         )]);
     }
 
     let Some(rate) = throttled.iter().filter_map(|change| existing_throttle(change, state)).max() else {
         return;
     };
-    let time = match CostSummary::from(&cost(&throttled)).seconds_at(rate) {
+    let time = match remaining_cost(&throttled, state).seconds_at(rate) {
         Some(0) => return,
         Some(seconds) => {
             format!(", so copying takes at least {}", show_seconds(Duration::from_secs(seconds)))
@@ -226,6 +230,20 @@ fn warn_of_speed(moves: &[Move], state: &State, review: &mut Review) {
         counted(throttled.len(), "move"),
         human_bytes(rate)
     ))]);
+}
+
+/// Returns the data that is left to copy. A running move has copied a part, and reads from the present leader.
+fn remaining_cost(moves: &[Move], state: &State) -> CostSummary {
+    CostSummary::from(&cost_of_copies(moves, |change, receiver| {
+        let name = &change.partition;
+        if predict::reassignment(&state.facts, name).is_none() {
+            return (change.from.first().copied(), change.bytes);
+        }
+        let dirs = state.disks.as_ref().and_then(|disks| disks.brokers.get(&receiver));
+        let copied = dirs.and_then(|dirs| locate(dirs, name)).map_or(0, |(_, bytes)| bytes);
+        let leader = predict::partition(&state.facts, name).and_then(|partition| partition.leader);
+        (leader, change.bytes.map(|bytes| bytes.saturating_sub(copied)))
+    }))
 }
 
 /// Returns the rate that already limits the new replicas of a move.
@@ -251,7 +269,7 @@ fn loses_copies(change: &Move, state: &State) -> bool {
 
 /// Describes the cost of the moves, their changes to replicas and preferred leaders, and the throttle.
 fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec<String> {
-    let costs = CostSummary::from(&cost(moves));
+    let costs = remaining_cost(moves, state);
     let mut effects = vec![costs.line()];
     effects.extend(costs.lines());
 
@@ -284,6 +302,7 @@ fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec
             effects.extend(
                 costs
                     .seconds_at(*rate)
+                    .filter(|seconds| *seconds > 0)
                     .map(Duration::from_secs)
                     .map(|time| format!("takes at least {} at that rate", show_seconds(time))),
             );
@@ -298,13 +317,17 @@ fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec
 
 pub fn cancel(
     under_way: &BTreeMap<TopicPartition, Reassignment>,
+    origins: &BTreeMap<TopicPartition, Vec<NodeId>>,
     state: &mut State,
     review: &mut Review,
 ) -> Step {
     judge::warn_of_unknown(under_way.keys().map(|name| &*name.topic), &state.facts, review);
     let mut orphans = Vec::new();
     for name in under_way.keys() {
-        predict::update(&mut state.facts, name, |placement, _| placement.cancel());
+        predict::update(&mut state.facts, name, |placement, facts| {
+            placement.cancel();
+            origins.get(name).into_iter().for_each(|origin| placement.reassign(origin, facts));
+        });
         if predict::partition(&state.facts, name).is_some_and(|partition| partition.isr.is_empty()) {
             orphans.push(format!(
                 "{name} is in sync only on its new replicas: acknowledged records may be lost"
@@ -315,6 +338,10 @@ pub fn cancel(
     review.warn_by_topic(
         under_way.iter().filter_map(|(name, moving)| extra_replicas(name, moving, state)).collect(),
     );
+
+    let unordered =
+        under_way.iter().filter(|(name, moving)| moving.origin().len() > 1 && !origins.contains_key(name));
+    review.warn(unknown_order("the cancellation", unordered.count()));
 
     let effect = |(name, moving): (&TopicPartition, &Reassignment)| {
         format!("{name}: drops {}", comma_separated(&moving.adding))
@@ -329,6 +356,17 @@ pub fn cancel(
             Risk::Lossy,
         )
     }
+}
+
+/// Warns that `way_back` may change preferred leaders. Kafka lists the replicas in the order of the running move.
+fn unknown_order(way_back: &str, partitions: usize) -> Option<Warning> {
+    (partitions > 0).then(|| {
+        Warning::advice(format!(
+            "{way_back} may give {} another preferred leader than before: only the journal of the first run and a plan \
+             file of kr have the original order of the replicas",
+            counted(partitions, "partition")
+        ))
+    })
 }
 
 /// Warns if a cancellation keeps an unfinished replica of an earlier move, which a KRaft controller counts as an original one.

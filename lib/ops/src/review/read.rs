@@ -63,6 +63,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     let only_moves = changes.iter().all(|change| matches!(change, Change::MoveReplicas(_)));
     let keys = only_moves.then_some(KEYS_OF_MOVES);
     let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, keys).await? };
+    identities.add_replicas(changes, &state.facts.under_way);
     read_offline_partitions(client, &mut state).await;
     if changes.iter().any(can_change_leaders) {
         read_unreachable(client, &mut state.facts).await;
@@ -156,7 +157,7 @@ fn touched(changes: &[Change]) -> Touched<'_> {
         match change {
             Change::AddPartitions(_)
             | Change::MoveReplicas(_)
-            | Change::CancelMoves(_)
+            | Change::CancelMoves(..)
             | Change::ElectLeaders(..) => touched.names.extend(change.topics()),
             Change::UnregisterBroker(_) => touched.is_all = true,
             Change::SetConfigs(edits, _) => {

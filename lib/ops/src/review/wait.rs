@@ -19,7 +19,6 @@ use super::verdict::{Review, Warning};
 use crate::change::Change;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
-use crate::observer::Observer;
 use crate::topic::measure::all_partitions;
 
 /// Pause between two checks.
@@ -93,31 +92,26 @@ pub(super) fn expect(change: &Change, state: &mut State, review: &mut Review) {
     }
 }
 
-/// Waits until a step can be sent. Returns true if that took a wait.
-pub async fn until_ready(
-    client: &Client,
-    change: &Change,
-    observer: &mut dyn Observer,
-) -> Result<bool, OpsError> {
+/// Returns the number of partitions whose moves a step must still wait for.
+pub async fn count_awaited(client: &Client, change: &Change) -> Result<usize, OpsError> {
     let may_wait = match change {
         Change::SetConfigs(changes, _) => changes.iter().any(|change| raised_min_isr(change).is_some()),
         Change::AddPartitions(increases) => increases.iter().any(|increase| increase.follows_moves),
         _ => false,
     };
     if !may_wait {
-        return Ok(false);
+        return Ok(0);
     }
-    let mut has_waited = false;
+    let state = read::partitions(client, std::slice::from_ref(change), Some(&[MIN_ISR])).await?;
+    Ok(awaited(change, &state.facts).len())
+}
+
+/// Waits until a step can be sent.
+pub async fn until_ready(client: &Client, change: &Change) -> Result<(), OpsError> {
     loop {
-        let state = read::partitions(client, std::slice::from_ref(change), Some(&[MIN_ISR])).await?;
-        let count = awaited(change, &state.facts).len();
-        if count == 0 {
-            return Ok(has_waited);
-        }
-        if !std::mem::replace(&mut has_waited, true) {
-            let partitions = counted(count, "partition");
-            observer.note(format!("waiting for the new replicas of {partitions}; see `kr reassign status`"));
-        }
         tokio::time::sleep(POLL_INTERVAL).await;
+        if count_awaited(client, change).await? == 0 {
+            return Ok(());
+        }
     }
 }

@@ -25,7 +25,7 @@ pub async fn validate(client: &Client, intent: &Intent) -> Result<Sent, OpsError
                 let denials = denied::topics(client, &names, AclOperation::Delete, "delete records of").await;
                 sent.record(denials, Target::Topic);
             }
-            Change::CancelMoves(under_way) => {
+            Change::CancelMoves(under_way, _) => {
                 sent.record(cancellation::predict_failures(client, under_way).await?, Target::Partition)
             }
             Change::CreateGroups(groups) | Change::SetOffsets(groups) => {

@@ -19,7 +19,7 @@ pub fn has_effect(change: &Change, sent: &Sent) -> bool {
         Change::DeleteTopics(topics) => topics.iter().any(|(topic, _)| has_topic(&topic.name)),
         Change::SetConfigs(changes, _) => changed_configs(changes, sent).next().is_some(),
         Change::MoveReplicas(step) => !step.moves.is_empty() || !step.requested.is_empty(),
-        Change::CancelMoves(moves) => {
+        Change::CancelMoves(moves, _) => {
             moves.keys().any(|name| sent.may_be_made(&Target::Partition(name.clone())))
         }
         Change::ElectLeaders(_, names) => {
@@ -92,7 +92,7 @@ impl PendingChanges {
                 self.expected.whole_log |= !self.configs.is_empty();
             }
             Change::MoveReplicas(_)
-            | Change::CancelMoves(_)
+            | Change::CancelMoves(..)
             | Change::ElectLeaders(..)
             | Change::AddAcls(_)
             | Change::RemoveAcls(_)

@@ -4,10 +4,11 @@
 //! After a step with a failure, the later ones are not sent: an ACL is never removed unless the one that replaces it was
 //! added. Copies of records and changes of a schema registry have their own senders.
 //!
-//! After a wait or an earlier step, it stops at a topic that is no longer the reviewed one ([`crate::identity`]).
+//! After a wait or an earlier step, it stops at a target that is no longer the reviewed one ([`crate::identity`]).
 //!
 //! A conflict with another run is settled by reading again, and the sender returns when the brokers show the changes.
 
+mod checks;
 mod conflicts;
 mod dry_run;
 mod effect;
@@ -22,20 +23,22 @@ mod undo;
 use kr_client::undo::{TopicBefore, UndoData};
 use kr_client::{Client, Route};
 
+use self::checks::BeforeWait;
 pub use self::dry_run::validate;
 use self::effect::PendingChanges;
 pub use self::sent::Sent;
+pub use self::throttles::finish_earlier_runs;
 use crate::change::{Change, Source};
 use crate::error::OpsError;
 use crate::observer::{Event, Observer};
 use crate::passwords::Passwords;
 use crate::reassign::execution::ExecutionEnvironment;
-use crate::review::{Reviewed, Risk, wait};
+use crate::review::Reviewed;
 pub use crate::target::Target;
 
 /// Everything that steps need from the process that sends them.
 pub struct SendOptions {
-    /// Files and signals for reassignments.
+    /// Files and safety rules for reassignments.
     pub moves: ExecutionEnvironment,
     /// Passwords that were resolved after the confirmation.
     pub passwords: Passwords,
@@ -61,13 +64,15 @@ pub async fn send(
     let mut pending = PendingChanges::default();
     let mut has_moved = false;
     effect::connect_before(client, &intent.changes).await;
-    for change in &intent.changes {
+    let mut before_wait = None;
+    for (index, change) in intent.changes.iter().enumerate() {
         has_moved |= matches!(change, Change::MoveReplicas(_));
         if is_plan && has_moved {
             wait_for_current_metadata(client).await;
         }
-        let has_waited = wait::until_ready(client, change, observer).await? || sent.steps > 0;
-        if let Err(error) = Box::pin(check_topics(client, reviewed, change, has_waited)).await {
+        if let Err(error) =
+            Box::pin(checks::before_step(client, reviewed, index, before_wait.take(), observer)).await
+        {
             if sent.has_effect {
                 undo.record(observer);
             }
@@ -82,6 +87,10 @@ pub async fn send(
             observer.notify(Event::Intent(UndoData::Parts { parts }));
         }
 
+        let remaining = &intent.changes[index + 1..];
+        if !remaining.is_empty() && matches!(change, Change::MoveReplicas(step) if !step.how.only_starts) {
+            before_wait = Some(BeforeWait::read(client, reviewed, remaining).await);
+        }
         Box::pin(throttles::send_step(client, change, reviewed, options, &mut sent, observer)).await?;
         // The undo is derived again, now without the objects that have failed.
         undo.parts = undo.with_step(change, &sent, &deleted);
@@ -108,26 +117,6 @@ pub async fn send(
         sent.undo = undo.to_data();
     }
     Ok(sent)
-}
-
-/// Fails if a topic of a step is not the reviewed one.
-async fn check_topics(
-    client: &Client,
-    reviewed: &Reviewed,
-    change: &Change,
-    has_waited: bool,
-) -> Result<(), OpsError> {
-    let names = Vec::from_iter(change.topics());
-    if has_waited {
-        reviewed.identities().check_topics(client, &names).await?;
-    }
-
-    // Deletions and trims carry their ids. A config that deletes records is compared where it is sent.
-    if matches!(change, Change::SetConfigs(..)) && reviewed.review().risk == Risk::Lossy {
-        let ids = reviewed.identities().topic_ids(names.into_iter());
-        client.check_topic_ids(Route::Controller, &ids).await?;
-    }
-    Ok(())
 }
 
 /// Undo of the steps that were sent so far.
@@ -181,7 +170,9 @@ struct Journaled<'a> {
 
 impl Observer for Journaled<'_> {
     fn notify(&mut self, event: Event) {
-        if !self.is_plan || !matches!(event, Event::PartCompleted(_)) {
+        if !self.is_plan
+            || !matches!(event, Event::Planned(_) | Event::PartStarted(_) | Event::PartCompleted(_))
+        {
             self.observer.notify(event);
         }
     }

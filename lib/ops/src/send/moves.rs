@@ -15,10 +15,9 @@ use tokio::time::Instant;
 
 use super::undo;
 use crate::change::ReplicaMoves;
-use crate::error::{Kind, OpsError};
+use crate::error::OpsError;
 use crate::identity::Identities;
 use crate::observer::{Event, Observer, StepProgress};
-use crate::reassign::execution::ExecutionEnvironment;
 use crate::reassign::plan::{Move, RequestedReplicas};
 use crate::reassign::progress::{self, MoveProgress};
 use crate::reassign::throttle::Throttler;
@@ -35,10 +34,8 @@ pub(crate) struct PlanExecution<'a> {
     pub client: &'a Client,
     /// Moves to execute.
     pub step: &'a ReplicaMoves,
-    /// Topics that were reviewed.
+    /// Topics and replicas that were reviewed.
     pub identities: &'a Identities,
-    /// Files and signals of the caller.
-    pub environment: &'a ExecutionEnvironment,
 }
 
 impl PlanExecution<'_> {
@@ -53,20 +50,26 @@ impl PlanExecution<'_> {
         let size =
             self.step.how.wave.and_then(|size| usize::try_from(size).ok()).unwrap_or(self.step.moves.len());
         let mut waves = self.step.moves.chunks(size.max(1));
+        let earlier = undo::of_earlier_runs(self.step);
+        observer
+            .notify(Event::Planned(earlier.clone().and(undo::of_moves(self.step, self.step.moves.iter()))));
+        observer.notify(Event::PartCompleted(earlier));
+
         while let Some(wave) = waves.next() {
             if self.step.how.pauses_on_urp {
                 self.wait_for_health(observer).await?;
             }
+            let lock = Box::pin(throttler.throttle(wave, observer)).await?;
             let is_first_wave = report.items.is_empty() && report.failures.is_empty();
-            if self.step.how.pauses_on_urp || !is_first_wave {
+            if !is_first_wave || self.step.how.pauses_on_urp || self.step.how.is_throttled() {
                 let names: Vec<&str> = wave.iter().map(|change| &*change.partition.topic).collect();
-                self.identities.check_topics(self.client, &names).await?;
+                Box::pin(self.identities.check_step(self.client, &names, wave)).await?;
             }
 
-            let lock = Box::pin(throttler.throttle(wave, observer)).await?;
+            observer.notify(Event::PartStarted(undo::of_moves(self.step, wave.iter())));
             let started = self.start(wave, report).await?;
             drop(lock);
-            observer.notify(Event::PartCompleted(undo::of_moves(started.iter().copied())));
+            observer.notify(Event::PartCompleted(undo::of_moves(self.step, started.iter().copied())));
             if self.step.how.only_starts {
                 report.items.extend(started.into_iter().cloned());
                 continue;
@@ -187,7 +190,7 @@ impl PlanExecution<'_> {
             let throttled = self.step.moves.iter().map(|change| &change.partition);
             if self.step.how.throttle.is_some() && alarm.check(self.client, throttled).await.is_some() {
                 alarm.warn(observer);
-                self.pause().await?;
+                self.pause().await;
                 continue;
             }
 
@@ -203,7 +206,7 @@ impl PlanExecution<'_> {
             }
             let done = total.saturating_sub(left);
             observer.notify(Event::Progress(StepProgress { label: "moving replicas", done, total, state }));
-            self.pause().await?;
+            self.pause().await;
         }
     }
 
@@ -254,7 +257,7 @@ impl PlanExecution<'_> {
             let label = "moving replicas between log directories";
             let done = in_progress.iter().fold(0, add_bytes);
             observer.notify(Event::Progress(StepProgress { label, done, total: 0, state }));
-            self.pause().await?;
+            self.pause().await;
         }
     }
 
@@ -280,17 +283,12 @@ impl PlanExecution<'_> {
                 observer.note(format!("paused: {count} other partitions are under-replicated"));
                 reported = count;
             }
-            self.pause().await?;
+            self.pause().await;
         }
     }
 
-    async fn pause(&self) -> Result<(), OpsError> {
-        tokio::select! {
-            () = tokio::time::sleep(self.step.how.interval) => Ok(()),
-            () = (self.environment.interrupted)() => Err(OpsError::new(Kind::Interrupted, "interrupted")
-                .hint("the cluster continues with running reassignments; see `kr reassign status`")
-                .hint("run the same command again to wait for them, or cancel them with `kr reassign cancel FILE`")),
-        }
+    async fn pause(&self) {
+        tokio::time::sleep(self.step.how.interval).await;
     }
 
     /// Returns the replicas of a wave's partitions. Waits for the expected ones up to a time limit, because brokers
@@ -311,7 +309,7 @@ impl PlanExecution<'_> {
             if is_done || Instant::now() >= deadline {
                 return Ok(seen);
             }
-            self.pause().await?;
+            self.pause().await;
         }
     }
 

@@ -4,10 +4,12 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
-use kr_client::admin::{CredentialChange, NewPartitions, QuotaEdits, QuotaEntity, TrimTarget};
+use kr_client::admin::{
+    CredentialChange, NewPartitions, QuotaEdits, QuotaEntity, Reassignment, TopicPartition, TrimTarget,
+};
 use kr_client::{Client, Error};
 use kr_maps::CollectMap;
-use kr_wire::ids::Offset;
+use kr_wire::ids::{NodeId, Offset};
 
 use super::moves::PlanExecution;
 use super::{SendOptions, Sent, Target, offsets, planned_leaders};
@@ -15,11 +17,13 @@ use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves
 use crate::config::edit::by_target;
 use crate::credentials::new_credential;
 use crate::error::OpsError;
-use crate::observer::Observer;
+use crate::observer::{Observer, warn_each};
+use crate::reassign::plan::Move;
 use crate::reassign::plan_cluster::describe_cluster;
+use crate::reassign::planned_leaders::{needed_elections, not_elected};
 use crate::reassign::requested::to_factors;
 use crate::reassign::throttle::Throttler;
-use crate::report::Report;
+use crate::report::{Failure, Report, failures};
 
 /// Sends one step, and adds the answers.
 pub async fn send(
@@ -40,10 +44,7 @@ pub async fn send(
             let topics: Vec<_> = topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect();
             sent.record(client.delete_topics(&topics).await?, Target::Topic);
         }
-        Change::CancelMoves(under_way) => {
-            let wanted = under_way.keys().map(|name| (name.clone(), None)).collect_map();
-            sent.record(client.alter_reassignments(&wanted).await?, Target::Partition);
-        }
+        Change::CancelMoves(under_way, origins) => cancel(client, under_way, origins, sent, observer).await?,
         Change::MoveDirectories(moves) => move_directories(client, moves, sent).await,
         Change::ElectLeaders(_, partitions) if partitions.is_empty() => {}
         Change::ElectLeaders(election, partitions) => sent.record(
@@ -206,7 +207,16 @@ pub(super) async fn move_replicas(
     observer: &mut dyn Observer,
 ) -> Result<(), OpsError> {
     let mut report = Report::default();
+    let needed = |moves: &[Move]| {
+        needed_elections(execution.client, moves.iter().map(|one| (&one.partition, &one.to)))
+    };
+    let needed_before = needed(&execution.step.moves);
     execution.carry_out(throttler, &mut report, observer).await?;
+
+    let unforeseen = &needed(&report.items) - &(&needed_before | &execution.step.elections);
+    if !unforeseen.is_empty() && !execution.step.how.only_starts {
+        observer.warn(not_elected(&unforeseen, "the leader has changed during the run"));
+    }
 
     let done: BTreeSet<_> = report.items.iter().map(|one| &one.partition).collect();
     let left = execution.step.moves.iter().filter(|one| !done.contains(&one.partition));
@@ -223,6 +233,33 @@ pub(super) async fn move_replicas(
     let mut elections: Vec<_> = execution.step.elections.iter().cloned().collect();
     elections.retain(|name| sent.is_made(&Target::Partition(name.clone())));
     planned_leaders::elect(execution.client, &elections, observer).await;
+    Ok(())
+}
+
+/// Cancels moves, and restores the order of their replicas.
+async fn cancel(
+    client: &Client,
+    under_way: &BTreeMap<TopicPartition, Reassignment>,
+    origins: &BTreeMap<TopicPartition, Vec<NodeId>>,
+    sent: &mut Sent,
+    observer: &mut dyn Observer,
+) -> Result<(), OpsError> {
+    let cancellations = under_way.keys().map(|name| (name.clone(), None)).collect_map();
+    sent.record(client.alter_reassignments(&cancellations).await?, Target::Partition);
+
+    // A move that has finished in the meantime is left out, because this request would copy it back.
+    let reordered = origins.iter().filter(|(name, origin)| {
+        sent.is_made(&Target::Partition((*name).clone())) && under_way[*name].origin() != **origin
+    });
+    let orders = reordered.map(|(name, origin)| (name.clone(), Some(origin.clone()))).collect_map();
+    if !orders.is_empty() {
+        let failures = failures(client.alter_reassignments(&orders).await?).into_iter();
+        let warnings = failures.map(|failure| {
+            let Failure { target, message, .. } = failure;
+            format!("{target} may have another preferred leader than before its move: {message}")
+        });
+        warn_each(observer, warnings);
+    }
     Ok(())
 }
 

@@ -1,5 +1,7 @@
 //! Keeps the throttles and their saved values in step with the changes that are sent.
 
+use std::collections::BTreeSet;
+
 use kr_client::Client;
 use kr_client::safety::Operation;
 use kr_kafka::throttle_keys::KEYS;
@@ -7,8 +9,8 @@ use kr_text::causes::with_causes;
 
 use super::moves::PlanExecution;
 use super::{SendOptions, Sent, Target, requests};
-use crate::change::Change;
-use crate::error::{Kind, OpsError};
+use crate::change::{Change, ReplicaMoves};
+use crate::error::OpsError;
 use crate::observer::Observer;
 use crate::reassign::execution::ExecutionEnvironment;
 use crate::reassign::throttle::{self, ThrottleStore, Throttler};
@@ -28,27 +30,30 @@ pub(super) async fn send_step(
     match change {
         Change::MoveReplicas(step) => {
             let is_throttled = step.how.is_throttled() && !step.moves.is_empty();
-            let mut store =
-                ThrottleStore::open(environment.throttle_file.as_deref().filter(|_| is_throttled))?;
-            let execution = PlanExecution { client, step, identities: reviewed.identities(), environment };
+            let mut store = match open_for_plan(client, step, environment).await {
+                Ok(store) => store,
+                Err(error) if is_throttled => return Err(error),
+                Err(error) => {
+                    observer.warn(with_causes(&error));
+                    ThrottleStore::default()
+                }
+            };
+            let execution = PlanExecution { client, step, identities: reviewed.identities() };
             let result =
                 requests::move_replicas(execution, Throttler::new(client, step, &mut store), sent, observer)
                     .await;
 
-            let is_interrupted = result.as_ref().is_err_and(|error| error.kind == Kind::Interrupted);
-            if !restores || is_interrupted {
-                return result;
-            }
-            if is_throttled {
-                restore(client, &mut store, observer).await;
-            } else {
-                restore_for_earlier_runs(client, change, environment, observer).await;
+            if restores {
+                // The user has agreed to the end of a throttle together with its start.
+                let is_allowed = is_throttled || environment.may_restore_throttles;
+                restore(client, &mut store, &change.topics(), is_allowed, observer).await;
             }
             result
         }
-        Change::CancelMoves(_) if restores => {
+        Change::CancelMoves(..) if restores => {
             requests::send(client, change, options, sent, observer).await?;
-            restore_for_earlier_runs(client, change, environment, observer).await;
+            finish_earlier_runs(client, &ReplicaMoves::default(), &change.topics(), environment, observer)
+                .await;
             Ok(())
         }
         Change::SetConfigs(changes, _)
@@ -73,26 +78,51 @@ pub(super) async fn send_step(
     }
 }
 
-/// Restores the throttles that other runs have left, after a step that has set none itself.
-async fn restore_for_earlier_runs(
+/// Ends the throttles that earlier runs have left, for a command that moves nothing. `plan` has no remaining move.
+pub async fn finish_earlier_runs(
     client: &Client,
-    change: &Change,
+    plan: &ReplicaMoves,
+    topics: &BTreeSet<&str>,
     environment: &ExecutionEnvironment,
     observer: &mut dyn Observer,
 ) {
-    match ThrottleStore::open(environment.throttle_file.as_deref()) {
-        Ok(store) if !store.has_changes_to_restore(&change.topics()) => {}
-        Ok(mut store) if environment.may_restore_throttles => restore(client, &mut store, observer).await,
-        Ok(_) => observer
-            .warn("an earlier run has left throttles; end them with `kr throttle clear --stale`".to_owned()),
+    match open_for_plan(client, plan, environment).await {
+        Ok(mut store) => {
+            restore(client, &mut store, topics, environment.may_restore_throttles, observer).await
+        }
         Err(error) => observer.warn(with_causes(&error)),
     }
 }
 
-async fn restore(client: &Client, store: &mut ThrottleStore, observer: &mut dyn Observer) {
-    // The user has agreed to the end of these throttles together with their start.
-    for operation in [Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG] {
-        client.options().guard.consent(operation);
+/// Reads the saved throttles, and adds those that a run of this plan has set elsewhere.
+async fn open_for_plan(
+    client: &Client,
+    plan: &ReplicaMoves,
+    environment: &ExecutionEnvironment,
+) -> Result<ThrottleStore, OpsError> {
+    let mut store = ThrottleStore::open(environment.throttle_file.as_deref())?;
+    Box::pin(throttle::adopt(client, plan, &mut store)).await?;
+    Ok(store)
+}
+
+/// Restores the throttles that no move needs, or only warns of them unless that `is_allowed`.
+async fn restore(
+    client: &Client,
+    store: &mut ThrottleStore,
+    topics: &BTreeSet<&str>,
+    is_allowed: bool,
+    observer: &mut dyn Observer,
+) {
+    match store.reload() {
+        Err(error) => observer.warn(with_causes(&error)),
+        Ok(()) if !store.has_changes_to_restore(topics) => {}
+        Ok(()) if is_allowed => {
+            for operation in [Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG] {
+                client.options().guard.consent(operation);
+            }
+            Box::pin(throttle::restore(client, store, observer)).await;
+        }
+        Ok(()) => observer
+            .warn("an earlier run has left throttles; end them with `kr throttle clear --stale`".to_owned()),
     }
-    Box::pin(throttle::restore(client, store, observer)).await;
 }

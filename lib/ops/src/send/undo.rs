@@ -12,7 +12,7 @@ use kr_kafka::secrets::HIDDEN;
 use kr_maps::CollectMap;
 
 use super::{Sent, Target};
-use crate::change::{Change, DeletedGroup, GroupOffsets, NewCredential};
+use crate::change::{Change, DeletedGroup, GroupOffsets, NewCredential, ReplicaMoves};
 use crate::config::key_change::KeyChange;
 use crate::reassign::ids;
 use crate::reassign::plan::Move;
@@ -59,7 +59,8 @@ pub fn of(
         }
         Change::SetConfigs(changes, _) => return Some(of_configs(changes, is_changed)),
         Change::MoveReplicas(step) => {
-            of_moves(step.moves.iter().filter(|one| is_changed(&Target::Partition(one.partition.clone()))))
+            let made = step.moves.iter().filter(|one| is_changed(&Target::Partition(one.partition.clone())));
+            of_earlier_runs(step).and(of_moves(step, made))
         }
         // The undo of the moves before it elects the previous leaders.
         Change::ElectLeaders(Election::Preferred, _) => return Some(Vec::new()),
@@ -130,15 +131,25 @@ fn of_configs(changes: &[KeyChange], is_changed: IsChanged<'_>) -> Vec<UndoData>
     [configs].into_iter().chain(lost(secrets)).collect()
 }
 
-/// Returns the data to restore the previous replicas.
-pub fn of_moves<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
+/// Returns the data to restore the replicas that earlier runs of a plan have begun to move.
+pub fn of_earlier_runs(step: &ReplicaMoves) -> UndoData {
+    assignment(step, step.earlier.moves.values())
+}
+
+/// Returns the data to restore the replicas of those moves of a plan that no earlier run has begun.
+pub fn of_moves<'a>(step: &ReplicaMoves, moves: impl Iterator<Item = &'a Move>) -> UndoData {
+    assignment(step, moves.filter(|change| !step.earlier.moves.contains_key(&change.partition)))
+}
+
+fn assignment<'a>(step: &ReplicaMoves, moves: impl Iterator<Item = &'a Move>) -> UndoData {
     let partition = |change: &Move| ReplicasBefore {
         topic: change.partition.topic.to_string(),
         partition: change.partition.partition.0,
         before: ids(&change.from),
         after: ids(&change.to),
     };
-    UndoData::Assignment { partitions: moves.into_iter().map(partition).collect() }
+    let throttle = step.how.throttle.or(step.earlier.throttle);
+    UndoData::Assignment { partitions: moves.map(partition).collect(), throttle }
 }
 
 /// Returns the data to restore the offsets of a group. The journal has no form for the start offsets of share groups.

@@ -1,11 +1,10 @@
 //! Finds a change in the journal, and checks that it can be undone on this cluster.
 
-use std::collections::BTreeSet;
-
 use kr_client::journal::{JournalEntry, Outcome};
 use kr_client::undo::UndoData;
 use kr_text::shell;
 
+use super::intent::ACTION_PREFIX;
 use super::value::RestoredValue;
 use crate::error::{Kind, OpsError};
 
@@ -22,14 +21,14 @@ pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEn
     if id == "last" {
         // Repeating the command undoes earlier changes. An undo itself can only be undone by its id. An irreversible
         // change is not skipped, because otherwise an older change would be undone unexpectedly.
-        let ways_back: BTreeSet<String> =
-            entries.iter().filter_map(|entry| entry.undone_by.clone()).collect();
         let has_no_effect = |entry: &JournalEntry| {
             let outcome = entry.ended.as_ref().map(|ended| ended.outcome);
             matches!(outcome, Some(Outcome::Failed | Outcome::Unchanged))
         };
         let found = entries.into_iter().rev().find(|entry| {
-            entry.undone_by.is_none() && !ways_back.contains(&entry.id) && !has_no_effect(entry)
+            entry.undone_by.is_none()
+                && !entry.begun.action.starts_with(ACTION_PREFIX)
+                && !has_no_effect(entry)
         });
         return found.ok_or_else(|| OpsError::failed("no change can be undone"));
     }

@@ -13,24 +13,29 @@ use kr_text::local_time::show_rfc3339;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::offsets::topic_partition;
-use super::undo_plan::{UndoPlan, name, new_topic, nodes, offsets_of};
+use super::undo_plan::{UndoPlan, new_topic, offsets_of};
 use crate::change::{
     Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, ReplicaMoves, Source,
 };
 use crate::error::OpsError;
 use crate::observer::Observer;
+use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::planned_leaders::{needed_elections, not_elected};
 use crate::reassign::requested::{self, remaining_moves};
+use crate::reassign::{nodes, partition_of};
 use crate::topic::connectors::Workers;
 use crate::topic::usage::existing_with_usage;
+
+/// Start of the action of an undo, by which the journal tells it from other changes.
+pub(super) const ACTION_PREFIX: &str = "undo \"";
 
 fn intent(entry: &JournalEntry, changes: Vec<Change>) -> Intent {
     Intent {
         changes,
         source: Source::Computed,
         undoes: Some(entry.id.clone()),
-        action: Some(format!("undo \"{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at))),
+        action: Some(format!("{ACTION_PREFIX}{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at))),
         targets: Some(entry.begun.targets.clone()),
         ..Intent::default()
     }
@@ -92,8 +97,8 @@ pub async fn of_parts(
             UndoData::CreateTopics { topics } => {
                 changes.push(Change::CreateTopics(topics.iter().map(new_topic).collect()))
             }
-            UndoData::Assignment { partitions } => {
-                changes.push(moves_back(client, entry, partitions, observer).await?)
+            UndoData::Assignment { partitions, throttle } => {
+                changes.push(moves_back(client, partitions, *throttle, observer).await?)
             }
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
                 changes.push(offsets(entry, undo, plan))
@@ -154,31 +159,30 @@ fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
     }
 }
 
-/// Returns the moves to the previous replicas. If the change elected leaders, the previous ones are elected too.
+/// Returns the moves to the previous replicas, with the elections of the previous preferred leaders.
 async fn moves_back(
     client: &Client,
-    entry: &JournalEntry,
     partitions: &[ReplicasBefore],
+    throttle: Option<u64>,
     observer: &mut dyn Observer,
 ) -> Result<Change, OpsError> {
-    let previous = |partition: &ReplicasBefore| (name(partition), nodes(&partition.before).into());
+    let previous = |partition: &ReplicasBefore| (partition_of(partition), nodes(&partition.before).into());
     let wanted = partitions.iter().map(previous).collect_map();
     let plan_cluster = describe_cluster(client, observer).await?;
     requested::check(&wanted, &plan_cluster)?;
     let under_way = client.list_reassignments(None).await?;
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
-    let has_elected = entry.begun.operations.iter().any(|name| name == Operation::PARTITION_ELECT.name());
-    if !has_elected {
-        return Ok(moves.into());
-    }
+    let how = ExecutionOptions::with(throttle);
+    let planned = moves.iter().map(|change| (&change.partition, &change.to));
 
-    // An undo does not wait for copies, so it can only elect the replicas that are in sync now.
-    let needed = needed_elections(client, moves.iter().map(|change| (&change.partition, &change.to)));
+    // Without a throttle, an undo does not wait for copies. So it can only elect the replicas that are in sync now.
+    let needed = needed_elections(client, planned);
     let (elections, postponed): (BTreeSet<_>, BTreeSet<_>) = needed.into_iter().partition(|name| {
-        wanted[name].replicas.first().is_some_and(|first| plan_cluster.partitions[name].isr.contains(first))
+        let isr = &plan_cluster.partitions[name].isr;
+        !how.only_starts || wanted[name].replicas.first().is_some_and(|first| isr.contains(first))
     });
     if !postponed.is_empty() {
         observer.warn(not_elected(&postponed, "it is not in sync yet"));
     }
-    Ok(Change::MoveReplicas(ReplicaMoves { moves, elections, ..ReplicaMoves::default() }))
+    Ok(Change::MoveReplicas(ReplicaMoves { moves, how, elections, ..ReplicaMoves::default() }))
 }

@@ -3,20 +3,22 @@
 use std::collections::BTreeMap;
 
 use kr_client::Client;
-use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
+use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec};
 use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::ids::NodeId;
 
 use super::offsets::{self, OffsetsByGroup};
 use super::value::RestoredValue;
 use crate::config::edit;
 use crate::config::key_change::{KeyChange, restoring, target};
 use crate::error::{Kind, OpsError};
+use crate::reassign::earlier_runs::has_same_brokers;
+use crate::reassign::{nodes, partition_of};
 use crate::send::Target;
 use crate::topic::lookup::{existing_topics, is_unknown};
 use crate::topic::measure;
@@ -50,7 +52,7 @@ impl UndoPlan {
             UndoData::Configs { resources } => configs(client, resources, &mut changes).await?,
             UndoData::DeleteTopics { topics, written } => created(client, topics, written).await?,
             UndoData::CreateTopics { topics } => deleted(client, topics).await?,
-            UndoData::Assignment { partitions } => replicas(client, partitions).await?,
+            UndoData::Assignment { partitions, .. } => replicas(client, partitions).await?,
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
                 offsets::compare(client, &offsets_of(undo)).await?
             }
@@ -178,16 +180,6 @@ pub fn new_topic(topic: &TopicBefore) -> NewTopic {
     topic_creation::new_topic(&topic.name, &shape)
 }
 
-/// Converts the ids of brokers.
-pub fn nodes(ids: &[i32]) -> Vec<NodeId> {
-    ids.iter().copied().map(NodeId).collect()
-}
-
-/// Returns the partition of recorded replicas.
-pub fn name(partition: &ReplicasBefore) -> TopicPartition {
-    TopicPartition::new(partition.topic.as_str(), PartitionId(partition.partition))
-}
-
 async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<RestoredValue>, OpsError> {
     let mut names: Vec<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
     names.sort_unstable();
@@ -196,20 +188,42 @@ async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<
     let under_way = client.list_reassignments(None).await?;
     let mut steps = Vec::new();
     for partition in partitions {
-        let name = name(partition);
+        let name = partition_of(partition);
         let topic = topics.get(&partition.topic);
         let Some(now) = topic.and_then(|topic| topic.partition(name.partition)) else {
             return Err(OpsError::new(Kind::Failed, format!("{name} no longer exists")));
         };
         let target = under_way.get(&name).map(kr_client::admin::Reassignment::target);
-        let replicas: Vec<i32> = target.as_ref().unwrap_or(&now.replicas).iter().map(|node| node.0).collect();
+        let replicas = target.as_ref().unwrap_or(&now.replicas);
         steps.push(RestoredValue {
-            is_as_left: replicas == partition.after,
-            now: comma_separated(&replicas),
+            is_as_left: is_as_moved(replicas, &nodes(&partition.before), &nodes(&partition.after)),
+            now: comma_separated(replicas),
             then: comma_separated(&partition.before),
             target: name.to_string(),
             object: Target::Partition(name),
         });
     }
     Ok(steps)
+}
+
+/// Returns true if only a move explains these replicas: it was made, has not started, or was cancelled. A cancellation
+/// leaves those first that the move would have kept, in their new order.
+fn is_as_moved(now: &[NodeId], before: &[NodeId], after: &[NodeId]) -> bool {
+    let kept: Vec<NodeId> = after.iter().copied().filter(|id| before.contains(id)).collect();
+    now == after
+        || now == before
+        || has_same_brokers(now, before) && !kept.is_empty() && now.starts_with(&kept)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_states_of_a_move_are_as_it_left_them() {
+        let is_as_left = |now: &[i32]| is_as_moved(&nodes(now), &nodes(&[3, 1, 4]), &nodes(&[1, 4, 2]));
+
+        assert!(is_as_left(&[1, 4, 2]) && is_as_left(&[3, 1, 4]) && is_as_left(&[1, 4, 3]));
+        assert!(!is_as_left(&[4, 1, 3]) && !is_as_left(&[2, 1, 4]) && !is_as_left(&[1, 4, 3, 5]));
+    }
 }

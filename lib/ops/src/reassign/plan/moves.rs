@@ -59,15 +59,23 @@ pub struct Cost {
 
 /// Returns the amount of data that these moves copy.
 pub fn cost(moves: &[Move]) -> Cost {
+    cost_of_copies(moves, |change, _| (change.from.first().copied(), change.bytes))
+}
+
+/// Like [`cost`]. `copy` returns the source and the size of the copy to a broker.
+pub(crate) fn cost_of_copies(
+    moves: &[Move],
+    copy: impl Fn(&Move, NodeId) -> (Option<NodeId>, Option<u64>),
+) -> Cost {
     let mut cost = Cost { bytes: Some(0), ..Cost::default() };
     for change in moves {
         for node in change.adding() {
+            let (source, bytes) = copy(change, node);
             cost.replicas += 1;
-            cost.bytes = cost.bytes.zip(change.bytes).map(|(sum, bytes)| sum.saturating_add(bytes));
-            let bytes = change.bytes.unwrap_or(0);
-            *cost.incoming.entry(node).or_default() += bytes;
-            if let Some(source) = change.from.first() {
-                *cost.outgoing.entry(*source).or_default() += bytes;
+            cost.bytes = cost.bytes.zip(bytes).map(|(sum, bytes)| sum.saturating_add(bytes));
+            *cost.incoming.entry(node).or_default() += bytes.unwrap_or(0);
+            if let Some(source) = source {
+                *cost.outgoing.entry(source).or_default() += bytes.unwrap_or(0);
             }
         }
     }

@@ -3,17 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{CONFIG_VALUE_BYTES_MAX, ConfigTarget, list_items};
+use kr_health::{ALL_REPLICAS, ThrottleKey};
 use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES, REPLICAS};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use crate::reassign::plan::Move;
-
-/// List of throttled replicas that includes all replicas of a topic.
-pub(super) const ALL_REPLICAS: &str = "*";
-
-/// One throttle config of a broker or topic.
-pub(super) type ThrottleKey = (ConfigTarget, String);
 
 /// Throttle configs to set.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -74,8 +69,8 @@ pub fn limits(moves: &[Move], rate: u64) -> Limits {
 
 /// Adds replicas to a list. If the result is too long for a config, all replicas of the topic are throttled.
 pub(super) fn add_to_list(list: &str, added: &str) -> String {
-    let known: BTreeSet<&str> = list_items(list).collect();
-    let new = list_items(added).filter(|entry| !known.contains(entry));
+    let mut known: BTreeSet<&str> = list_items(list).collect();
+    let new = list_items(added).filter(|entry| known.insert(entry));
     let joined = list_items(list).chain(new).collect::<Vec<_>>().join(",");
 
     if known.contains(ALL_REPLICAS) || joined.len() > CONFIG_VALUE_BYTES_MAX {
@@ -114,7 +109,7 @@ mod tests {
 
     #[test]
     fn throttle_extends_existing_lists_and_keeps_a_star() {
-        assert_eq!(add_to_list("", "0:1,0:2"), "0:1,0:2");
+        assert_eq!(add_to_list("", "0:1,0:2,0:1"), "0:1,0:2");
         assert_eq!(add_to_list("*", "0:1"), "*");
         assert_eq!(add_to_list("7:1,0:1", "0:1,0:2"), "7:1,0:1,0:2");
     }

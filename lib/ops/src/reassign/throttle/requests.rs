@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigResult, ConfigTarget, ExpectedMetadata};
+use kr_client::admin::{
+    ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigTarget, ExpectedMetadata, TopicPartition,
+};
 use kr_client::{Client, Error, ErrorClass, ErrorCode};
+use kr_health::ThrottleKey;
 use kr_kafka::throttle_keys::KEYS;
 use kr_text::duration::show_duration;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::limits::ThrottleKey;
 use super::saved::items;
 use crate::config::edit::{Edits, by_target};
 use crate::error::Kind;
@@ -39,19 +41,28 @@ impl PresentValues {
 
 /// Reads the throttles of these resources. A topic that was deleted has none.
 pub(super) async fn read(client: &Client, targets: BTreeSet<ConfigTarget>) -> PresentValues {
-    let detail = ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() };
     let mut present = PresentValues::default();
     for part in Vec::from_iter(targets).chunk_by(are_topics) {
-        let request = client.without_gaps(client.describe_all_configs(part, detail));
+        let request = client.without_gaps(client.describe_all_configs(part, detail()));
         for (target, entries) in successes(client, part, request, &mut present.unread).await {
-            for entry in entries {
-                if entry.source == target.own_source() && KEYS.contains(&entry.name.as_str()) {
-                    present.values.insert((target.clone(), entry.name), entry.value.unwrap_or_default());
-                }
-            }
+            present.values.extend(own_throttles(&target, entries));
         }
     }
     present
+}
+
+/// Returns the selection of the throttle configs in a request.
+pub(super) fn detail() -> ConfigDetail {
+    ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() }
+}
+
+/// Returns the throttles that are set on a resource itself. The defaults of all brokers are a resource of their own.
+pub(super) fn own_throttles(
+    target: &ConfigTarget,
+    mut entries: Vec<ConfigEntry>,
+) -> impl Iterator<Item = (ThrottleKey, String)> {
+    entries.retain(|entry| entry.source == target.own_source() && KEYS.contains(&entry.name.as_str()));
+    entries.into_iter().map(|entry| ((target.clone(), entry.name), entry.value.unwrap_or_default()))
 }
 
 /// Sets configs, and waits until they are in force. Returns the resources for which that has failed.
@@ -124,6 +135,11 @@ pub(super) fn edits(values: &NewValues) -> Edits {
 /// Returns the resources of these configs.
 pub(super) fn targets<'a>(keys: impl Iterator<Item = &'a ThrottleKey>) -> BTreeSet<ConfigTarget> {
     keys.map(|(target, _)| target.clone()).collect()
+}
+
+/// Returns the topics of these partitions.
+pub(super) fn topics<'a>(partitions: impl Iterator<Item = &'a TopicPartition>) -> BTreeSet<ConfigTarget> {
+    partitions.map(|name| ConfigTarget::Topic(name.topic.to_string())).collect()
 }
 
 /// Returns true for a broker that the cluster does not list.

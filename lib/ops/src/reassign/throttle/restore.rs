@@ -4,30 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::ConfigTarget;
+use kr_health::{StandingThrottles, ThrottleKey};
 use kr_text::causes::with_causes;
+use kr_text::size::human_bytes;
 
-use super::limits::ThrottleKey;
-use super::needs::Needs;
+use super::active::{find_throttles, read_needs};
 use super::requests::{self, NewValues};
-use super::saved::{ClearedThrottle, SavedValue};
+use super::saved::ClearedThrottle;
 use super::store::ThrottleStore;
 use crate::config::edit::Edits;
 use crate::config::key_change::KeyChange;
 use crate::error::{Kind, OpsError};
 use crate::observer::{Event, Observer, warn_each};
-use crate::reassign::active_throttles::find_throttles;
 use crate::report::Failure;
-
-/// Unneeded throttles to remove besides those that `kr` has set on this machine.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Leftovers {
-    /// No others.
-    None,
-    /// Those of these brokers and topics.
-    Among(BTreeSet<ConfigTarget>),
-    /// Those of the whole cluster.
-    All,
-}
 
 /// Changes that end the unneeded throttles, with the throttles that stay.
 #[derive(Debug, Default)]
@@ -46,69 +35,60 @@ pub struct Restoration {
 }
 
 impl Restoration {
-    /// Compares the saved throttles with the cluster and its running moves.
-    pub async fn read(
+    /// Finds the changes that end all stale throttles, or those of the resources `among` and those that `kr` has set.
+    pub async fn of_stale(
         client: &Client,
         store: &ThrottleStore,
-        leftovers: &Leftovers,
+        among: Option<&BTreeSet<ConfigTarget>>,
     ) -> Result<Self, OpsError> {
-        let mut restoration = Self::default();
-        if store.changed().next().is_some() {
-            restoration.add_saved(client, store).await?;
-        }
-        if *leftovers != Leftovers::None {
-            restoration.add_leftovers(client, store, leftovers).await?;
+        let mut restoration = Self::of_saved(client, store).await?;
+        let standing = store.standing();
+        let (found, mut failures) = find_throttles(client, among, &standing).await?;
+        failures.retain(|new| restoration.failures.iter().all(|known| known.target != new.target));
+        restoration.failures.extend(failures);
+
+        for throttle in found {
+            let key = (throttle.target, throttle.key);
+            if throttle.is_stale {
+                let lasting = lasting_value(store, &standing, &key, &throttle.value);
+                restoration.values.insert(key, lasting);
+            } else if standing.0.get(&key) == Some(&throttle.value) {
+                restoration.standing.insert(key.0);
+            }
         }
         Ok(restoration)
     }
 
-    async fn add_saved(&mut self, client: &Client, store: &ThrottleStore) -> Result<(), OpsError> {
+    /// Finds the changes that end the unneeded throttles which `kr` has set on this machine.
+    async fn of_saved(client: &Client, store: &ThrottleStore) -> Result<Self, OpsError> {
+        let mut restoration = Self::default();
+        if store.changed().next().is_none() {
+            return Ok(restoration);
+        }
+
         requests::wait_for_brokers(client).await;
         let changed = store.changed().map(|(key, _)| key);
         let (down, keys): (Vec<_>, Vec<_>) =
             changed.partition(|(target, _)| requests::is_down(client, target));
         let present = requests::read(client, requests::targets(keys.iter().copied())).await;
-        let needs = Needs::read(client, &keys).await?;
+        let needs = read_needs(client, keys.iter().copied()).await?;
 
         for key in keys.into_iter().filter(|(target, _)| !present.unread.contains_key(target)) {
             let now = present.get(key);
             if now.is_some() && needs.contains(key) {
-                self.needed.insert(key.0.clone());
+                restoration.needed.insert(key.0.clone());
                 continue;
             }
 
             let restored = store.values[key].without_own(now);
             if restored.as_deref() != now {
-                self.values.insert(key.clone(), restored.clone());
+                restoration.values.insert(key.clone(), restored.clone());
             }
-            self.unneeded.insert(key.clone(), restored);
+            restoration.unneeded.insert(key.clone(), restored);
         }
-        self.down = requests::targets(down.into_iter());
-        self.failures.extend(present.unread.into_values());
-        Ok(())
-    }
-
-    async fn add_leftovers(
-        &mut self,
-        client: &Client,
-        store: &ThrottleStore,
-        leftovers: &Leftovers,
-    ) -> Result<(), OpsError> {
-        let among = if let Leftovers::Among(targets) = leftovers { Some(targets) } else { None };
-        let (found, mut failures) = find_throttles(client, among).await?;
-        failures.retain(|new| self.failures.iter().all(|known| known.target != new.target));
-        self.failures.extend(failures);
-
-        for throttle in found.into_iter().filter(|throttle| throttle.is_stale) {
-            let key = (throttle.target, throttle.key);
-            let standing = store.values.get(&key).and_then(SavedValue::standing);
-            if standing == Some(&throttle.value) {
-                self.standing.insert(key.0);
-            } else {
-                self.values.insert(key, standing.map(str::to_owned));
-            }
-        }
-        Ok(())
+        restoration.down = requests::targets(down.into_iter());
+        restoration.failures.extend(present.unread.into_values());
+        Ok(restoration)
     }
 
     /// Returns the edits of the configs.
@@ -138,6 +118,21 @@ impl Restoration {
     }
 }
 
+/// Returns what replaces a stale value. An earlier value comes back only in place of one that `kr` has written over it.
+fn lasting_value(
+    store: &ThrottleStore,
+    standing: &StandingThrottles,
+    key: &ThrottleKey,
+    value: &str,
+) -> Option<String> {
+    let foreign = store.values.get(key)?.without_own(Some(value))?;
+    if standing.0.get(key) == Some(&foreign) {
+        return Some(foreign);
+    }
+    let kept = standing.part_of(key, &foreign).join(",");
+    (!kept.is_empty()).then_some(kept)
+}
+
 /// Restores the unneeded throttles of `kr`. A failure is only a warning, because a later command can try again.
 pub(crate) async fn restore(client: &Client, store: &mut ThrottleStore, observer: &mut dyn Observer) {
     let reasons = match try_restore(client, store, observer).await {
@@ -157,7 +152,7 @@ async fn try_restore(
     observer: &mut dyn Observer,
 ) -> Result<Vec<Failure>, OpsError> {
     let _lock = store.lock().await?;
-    let mut restoration = Restoration::read(client, store, &Leftovers::None).await?;
+    let mut restoration = Restoration::of_saved(client, store).await?;
     let failed: BTreeMap<_, _> = requests::write(client, &restoration.values).await;
     restoration.unneeded.retain(|(target, _), _| !failed.contains_key(target));
 
@@ -166,32 +161,45 @@ async fn try_restore(
         observer.note(note);
     }
     restoration.explain(observer);
-    let foreign = restoration
-        .unneeded
-        .iter()
-        .filter(|(key, value)| value.is_some() && value.as_deref() != store.values[*key].standing());
-    let foreign = requests::targets(foreign.map(|(key, _)| key));
-    if !foreign.is_empty() {
-        observer.warn(format!(
-            "someone else has set the throttle of {}, so it stays; `kr throttle clear --stale` ends it",
-            names(&foreign)
-        ));
-    }
+    warn_of_foreign(store, &restoration.unneeded, observer);
 
     forget(store, &restoration.unneeded)?;
     Ok(restoration.failures.into_iter().chain(failed.into_values()).collect())
 }
 
+/// Names the unneeded throttles that stay, because `kr` has not set them on this machine.
+fn warn_of_foreign(store: &ThrottleStore, unneeded: &NewValues, observer: &mut dyn Observer) {
+    let shown =
+        |value: &str| value.parse().map_or(value.to_owned(), |rate| format!("{}/s", human_bytes(rate)));
+    let mut kept = BTreeSet::new();
+    for (key, value) in unneeded {
+        let standing = store.values[key].standing();
+        if let Some(value) = value.as_deref().filter(|value| !value.is_empty() && standing != Some(value)) {
+            let before = standing.map(|value| format!(" instead of {}", shown(value))).unwrap_or_default();
+            kept.insert(format!("{} keeps {}{before}", key.0, shown(value)));
+        }
+    }
+
+    if !kept.is_empty() {
+        observer.warn(format!("a throttle remains that was set elsewhere or by hand: {}", names(&kept)));
+        let hint = "`kr throttle clear --stale` removes it; on the machine of an earlier run, that restores the earlier rates";
+        observer.notify(Event::Hint(hint.to_owned()));
+    }
+}
+
 /// Describes the written values: a resource either has an earlier throttle again, or its throttle has ended.
 fn outcome_notes(store: &ThrottleStore, written: &NewValues) -> Vec<String> {
     let mut restored = BTreeSet::new();
+    let mut ended = BTreeSet::new();
     for (key, value) in written {
         let is_throttled = value.as_ref().is_some_and(|value| !value.is_empty());
-        if is_throttled && *value == store.values[key].original {
+        if !is_throttled {
+            ended.insert(key.0.clone());
+        } else if value.as_deref() == store.values[key].standing() {
             restored.insert(key.0.clone());
         }
     }
-    let ended = &requests::targets(written.keys()) - &restored;
+    let ended = &ended - &restored;
 
     let mut notes = Vec::new();
     if !ended.is_empty() {
@@ -207,7 +215,7 @@ fn outcome_notes(store: &ThrottleStore, written: &NewValues) -> Vec<String> {
 pub(crate) async fn check_still_unneeded(client: &Client, changes: &[KeyChange]) -> Result<(), OpsError> {
     let keys: Vec<ThrottleKey> =
         changes.iter().map(|change| (change.target.clone(), change.key.clone())).collect();
-    let needs = Needs::read(client, &Vec::from_iter(&keys)).await?;
+    let needs = read_needs(client, keys.iter()).await?;
     let Some((target, _)) = keys.iter().find(|key| needs.contains(key)) else { return Ok(()) };
 
     let message = format!("changed no throttle: a move may now need that of {target}");
@@ -257,7 +265,7 @@ fn forget(store: &mut ThrottleStore, values: &NewValues) -> Result<(), OpsError>
 }
 
 /// Names a few resources, and counts the others.
-fn names(targets: &BTreeSet<ConfigTarget>) -> String {
+fn names(targets: &BTreeSet<impl ToString>) -> String {
     const NAMED_MAX: usize = 4;
 
     let named = targets.iter().take(NAMED_MAX).map(ToString::to_string).collect::<Vec<_>>().join(", ");
@@ -273,6 +281,7 @@ mod tests {
     use kr_kafka::throttle_keys::RATES;
     use kr_wire::ids::NodeId;
 
+    use super::super::saved::SavedValue;
     use super::*;
 
     fn rate_of(broker: i32) -> ThrottleKey {
@@ -312,6 +321,15 @@ mod tests {
     fn rate_set_by_hand_after_a_clear_stands_until_it_is_undone() {
         assert_eq!(saved_after(&[("70", false), ("7", false)]).standing(), Some("7"));
         assert_eq!(saved_after(&[("70", false), ("7", false), ("70", true)]).standing(), Some("70"));
+    }
+
+    #[test]
+    fn standing_rate_returns_only_in_place_of_the_rate_of_the_move() {
+        let store = store_of_move();
+        let lasting = |broker, value| lasting_value(&store, &store.standing(), &rate_of(broker), value);
+
+        assert_eq!(lasting(1, "7").as_deref(), Some("70"));
+        assert_eq!([lasting(1, "50"), lasting(2, "7"), lasting(3, "7")], [None, None, None]);
     }
 
     #[test]

@@ -1,11 +1,14 @@
 //! Tells the part of a throttle config that `kr` has set from the part that was there before.
+//!
+//! A saved value is in one of two states. While `written` has entries, a move of `kr` may still have its throttle in the
+//! cluster, and `original` is restored when that is no longer needed. Afterwards, `original` only marks the value as a
+//! standing one, and is never written to the cluster again.
 
 use std::collections::BTreeSet;
 
 use kr_client::admin::list_items;
+use kr_health::ALL_REPLICAS;
 use serde::{Deserialize, Serialize};
-
-use super::limits::ALL_REPLICAS;
 
 /// Earlier value of one throttle config, and the changes that `kr` has made to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

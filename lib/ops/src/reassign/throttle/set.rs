@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Client, ErrorClass, ErrorCode};
+use kr_health::{ThrottleKey, ThrottleNeeds};
 use kr_kafka::throttle_keys::RATES;
 use kr_os::lock::UpdateLock;
 use kr_text::size::human_bytes;
 use tokio::time::timeout;
 
-use super::limits::{Limits, ThrottleKey, add_to_list, limits};
-use super::needs::Needs;
+use super::active::needs_of;
+use super::limits::{Limits, add_to_list, limits};
 use super::requests::{self, NewValues, PresentValues};
 use super::store::ThrottleStore;
 use crate::change::ReplicaMoves;
@@ -92,7 +93,7 @@ impl<'a> Throttler<'a> {
 
         let present = requests::read(self.client, requests::targets(wanted.keys())).await;
         stop_at_failure(&present.unread, is_first)?;
-        let needs = Needs::from_moves(self.client, &under_way).await;
+        let needs = needs_of(self.client, &under_way).await;
         let values = self.new_values(&wanted, &present, &needs, observer);
 
         // The earlier values are saved first, so that they survive the end of this process.
@@ -118,12 +119,11 @@ impl<'a> Throttler<'a> {
     }
 
     fn limits(&self, moves: &[Move], under_way: &BTreeMap<TopicPartition, Reassignment>) -> Limits {
-        // A move that replaces a running one copies from the original replicas.
-        let from_origin = |change: &Move| match under_way.get(&change.partition) {
-            Some(moving) => Move { from: moving.origin(), ..change.clone() },
-            None => change.clone(),
-        };
-        let copies: Vec<Move> = moves.iter().map(from_origin).collect();
+        // A move that replaces a running one copies from the original replicas, or from the new ones if that ends first.
+        let mut copies = moves.to_vec();
+        copies.extend(moves.iter().filter_map(|change| {
+            Some(Move { from: under_way.get(&change.partition)?.origin(), ..change.clone() })
+        }));
         let mut limits = self.step.how.throttle.map(|rate| limits(&copies, rate)).unwrap_or_default();
 
         if let Some(rate) = self.step.how.directory_throttle {
@@ -138,7 +138,7 @@ impl<'a> Throttler<'a> {
         &self,
         wanted: &BTreeMap<ThrottleKey, String>,
         present: &PresentValues,
-        needs: &Needs,
+        needs: &ThrottleNeeds,
         observer: &mut dyn Observer,
     ) -> NewValues {
         let own = self.step.moves.iter().map(|change| &change.partition).collect();
@@ -182,7 +182,7 @@ impl<'a> Throttler<'a> {
     }
 
     /// Saves the other throttles that are set before this plan, so that its clean-up does not take them for leftovers.
-    async fn remember_standing_throttles(&mut self, needs: &Needs) {
+    async fn remember_standing_throttles(&mut self, needs: &ThrottleNeeds) {
         // The plan does not depend on other topics and brokers, so those that cannot be read are skipped.
         let topics = self.client.visible_topics().await.unwrap_or_default();
         let topics: BTreeSet<_> = topics.into_iter().map(|topic| ConfigTarget::Topic(topic.name)).collect();

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 
 use kr_client::admin::ConfigTarget;
 use kr_client::undo::ConfigsBefore;
+use kr_health::{StandingThrottles, ThrottleKey};
 use kr_os::lock::UpdateLock;
 use kr_os::private_file::write_private;
 use serde::{Deserialize, Serialize};
 
-use super::limits::ThrottleKey;
 use super::saved::SavedValue;
 use crate::config::key_change::target;
 use crate::error::OpsError;
@@ -56,9 +56,17 @@ impl ThrottleStore {
     }
 
     /// Returns true if a command that moves these topics has throttles to restore.
-    pub fn has_changes_to_restore(&self, topics: &BTreeSet<&str>) -> bool {
+    pub(crate) fn has_changes_to_restore(&self, topics: &BTreeSet<&str>) -> bool {
         let is_moved = |(target, _): &ThrottleKey| matches!(target, ConfigTarget::Topic(name) if topics.contains(name.as_str()));
         self.changed().next().is_some() && (!self.may_be_outdated || self.values.keys().any(is_moved))
+    }
+
+    /// Returns the throttles that were set before a throttled run began.
+    pub fn standing(&self) -> StandingThrottles {
+        let values = self.values.iter();
+        StandingThrottles(
+            values.filter_map(|(key, saved)| Some((key.clone(), saved.standing()?.to_owned()))).collect(),
+        )
     }
 
     /// Returns the configs that may still have values of `kr`.
@@ -74,8 +82,16 @@ impl ThrottleStore {
         let lock = UpdateLock::for_dir(directory).await;
         let lock = lock.map_err(|error| OpsError::failed("cannot change throttles").caused_by(error))?;
 
-        *self = Self::open(self.file.as_deref())?;
+        self.reload()?;
         Ok(Some(lock))
+    }
+
+    /// Reads the file again, if there is one.
+    pub(crate) fn reload(&mut self) -> Result<(), OpsError> {
+        if self.file.is_some() {
+            *self = Self::open(self.file.as_deref())?;
+        }
+        Ok(())
     }
 
     /// Writes the changed and the standing values. The caller holds the lock.

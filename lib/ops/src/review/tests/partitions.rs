@@ -163,7 +163,7 @@ fn writes_stop_by_a_cancellation_a_default_or_a_removed_broker() {
     predict::update(&mut growing.facts, &partition(), |at, _| at.partition.isr.push(NodeId(3)));
     let reassignment = predict::reassignment(&growing.facts, &partition()).unwrap().clone();
     for (state, change) in [
-        (growing, Change::CancelMoves([(partition(), reassignment)].into())),
+        (growing, Change::CancelMoves([(partition(), reassignment)].into(), [].into())),
         (cluster(&[1, 2], &[1], 1), set(ConfigTarget::BrokerDefault, MIN_ISR, "1", "2")),
         (cluster(&[1, 2], &[1, 2], 2), Change::UnregisterBroker(NodeId(2))),
     ] {
@@ -500,8 +500,9 @@ fn existing_throttle_is_named_if_it_covers_a_move() {
 fn cancellation_of_a_stalled_move_does_not_warn_of_its_throttle() {
     let mut state = moving(cluster(&[1, 2], &[1, 2], 1), &[1, 9]);
     state.facts.topic_configs.get_mut("t").unwrap().insert(REPLICAS[1].to_owned(), own_setting("0:9"));
+    let origins = [(partition(), vec![NodeId(1), NodeId(2)])].into();
 
-    let review = of(&state, [Change::CancelMoves((*state.facts.under_way).clone())]);
+    let review = of(&state, [Change::CancelMoves((*state.facts.under_way).clone(), origins)]);
 
     assert!(warnings(&review).is_empty(), "{:?}", warnings(&review));
 }
@@ -512,7 +513,8 @@ fn cancellation_warns_of_the_replica_that_a_replaced_move_has_left() {
     let twice = moving(once.clone(), &[1, 4]);
 
     for (state, warns) in [(once, false), (twice, true)] {
-        let text = warnings(&of(&state, [Change::CancelMoves((*state.facts.under_way).clone())])).concat();
+        let text = warnings(&of(&state, [Change::CancelMoves((*state.facts.under_way).clone(), [].into())]))
+            .concat();
         assert_eq!(text.contains("`kr topic set-rf t 2`"), warns, "{text}");
     }
 }
