@@ -81,3 +81,18 @@ fn restore_replace_and_delete_need_a_confirmation() {
     assert_eq!(user.done(&words("dev snapshot list -o name")), "");
     assert_eq!(user.consume("orders").len(), 6);
 }
+
+#[test]
+fn snapshot_of_another_cluster_replaces_only_a_named_one() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 --nodes 1 --name other"));
+    user.done(&words("dev snapshot save base --name other"));
+    user.done(&words("dev up -d --port 0 --nodes 1 --topic orders:1:1"));
+    user.done(&words("context use dev"));
+    user.produce("orders", 0..3);
+
+    assert_eq!(user.fails(&words("dev snapshot restore base --yes")).0, 2);
+    assert_eq!(user.consume("orders").len(), 3);
+
+    user.done(&words("dev snapshot restore base --yes --name dev"));
+}

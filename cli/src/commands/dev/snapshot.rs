@@ -253,7 +253,12 @@ async fn restore(
     let cluster_dir = proof.cluster_dir();
     let name = cluster_dir.name();
     // A damaged snapshot must be found before the cluster is replaced.
-    snapshots.open(&args.snapshot).and_then(|snapshot| snapshot.verify()).map_err(interchange_error)?;
+    let snapshot = snapshots.open(&args.snapshot).map_err(interchange_error)?;
+    snapshot.verify().map_err(interchange_error)?;
+    // Without a name, the user may mean the cluster from which the snapshot was saved.
+    let naming = args.name.naming(context)?.with_candidates([snapshot.state.name.clone()]);
+    DeletionProof::from_naming(cluster_dir, &naming).map_err(up_error)?;
+    drop(snapshot);
 
     let running = match cluster_dir.state() {
         Ok(Some(state)) if cluster_dir.is_running() => Some(state),
