@@ -7796,7 +7796,7 @@ module completions {
 
   # List replication throttles
   export extern "kr throttle list" [
-    --stale                   # Only show throttles that no reassignment uses
+    --stale                   # Only show the throttles that `kr throttle clear --stale` ends
     --output(-o): string@"nu-complete kr throttle list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7829,7 +7829,7 @@ module completions {
 
   # Remove replication throttles
   export extern "kr throttle clear" [
-    --stale                   # Only remove throttles that no reassignment uses, and restore the earlier values
+    --stale                   # Only remove throttles that no reassignment uses, and keep or restore those from before a run
     --all                     # Remove all throttles, even those that a reassignment uses
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -11108,6 +11108,8 @@ module completions {
   export extern "kr undo" [
     --unsafe                  # Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
+    --throttle: string        # Move replicas back at this rate per broker, such as 50MiB/s [default: the throttle of the change]
+    --no-throttle             # Move replicas back at full speed, and do not wait for them
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr undo output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -11209,6 +11211,8 @@ module completions {
   export extern "kr undo apply" [
     --unsafe                  # Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
+    --throttle: string        # Move replicas back at this rate per broker, such as 50MiB/s [default: the throttle of the change]
+    --no-throttle             # Move replicas back at full speed, and do not wait for them
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr undo apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT

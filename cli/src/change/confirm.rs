@@ -23,6 +23,28 @@ pub struct Question<'a> {
     pub without_person: &'static str,
 }
 
+/// Returns the context or the address of the selected cluster, unless there is no other that the user could have meant.
+pub(super) fn place(context: &Context) -> Option<String> {
+    let config = &context.config;
+    let has_others = config.store.contexts.keys().any(|name| Some(name.as_str()) != config.context_name());
+    has_others.then(|| match config.context_name() {
+        Some(name) => format!("in context \"{name}\""),
+        None => format!("at {}", config.bootstrap.value.join(",")),
+    })
+}
+
+/// Adds the [`place`] of a change to its refusal.
+pub fn with_place(mut error: CliError, context: &Context) -> CliError {
+    let is_named = context
+        .config
+        .context_name()
+        .is_some_and(|name| error.message.contains(&format!("context \"{name}\"")));
+    if let Some(place) = place(context).filter(|_| error.kind == Kind::Refused && !is_named) {
+        error.message = format!("{place}: {}", error.message);
+    }
+    error
+}
+
 /// Describes the context and the server that a change is sent to. `service` has the name and the URLs of a service.
 pub(super) fn destination(cluster_id: Option<&str>, service: Option<&str>, context: &Context) -> String {
     let target = match (context.config.context_name(), service) {
@@ -56,7 +78,7 @@ pub(super) fn confirm_for(
     question: &Question<'_>,
 ) -> Result<(), CliError> {
     let refused = |why: &str| CliError::new(Kind::Refused, format!("did not {}: {why}", question.action));
-    if !context.io.is_interactive() {
+    if !context.io.can_ask() {
         return Err(refused("confirmation required, but there is no terminal").hint(question.without_person));
     }
 

@@ -56,7 +56,10 @@ const EFFECTS_MAX: usize = 15;
 pub async fn review(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
     let reviewed = verdict(context, intent).await?;
     reviewed.review().warnings.iter().for_each(|warnings| print_warnings(context, warnings));
-    reviewed.check().inspect_err(|_| context.review = Some(document(reviewed.review())))?;
+    if let Err(refusal) = reviewed.check() {
+        context.review = Some(document(reviewed.review()));
+        return Err(confirm::with_place(refusal, context));
+    }
     throttles::warn_if_ignored(context, reviewed.intent()).await?;
     Ok(reviewed)
 }
@@ -107,7 +110,8 @@ fn print_verdict(context: &mut Context, review: &Review) {
         review.effects.iter().enumerate().filter(is_shown).map(|(_, text)| text).collect();
 
     let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
-    context.note(&format!("would {}{needs}:", review.action));
+    let place = confirm::place(context).map(|place| format!(" {place}")).unwrap_or_default();
+    context.note(&format!("would {}{place}{needs}:", review.action));
     let hidden = EFFECTS_MAX..effects.len().saturating_sub(EFFECTS_MAX);
     for (index, effect) in effects.iter().enumerate() {
         if !hidden.contains(&index) {
@@ -184,6 +188,9 @@ fn start<'a>(
         let review = reviewed.review();
         let client = context.client().await?;
         if review.targets.is_empty() && review.effects.is_empty() {
+            if let Some(place) = confirm::place(context) {
+                context.note(&format!("{place}: nothing to change"));
+            }
             return Ok(Sent::default());
         }
 
@@ -202,6 +209,12 @@ async fn send_confirmed(
 ) -> Result<Sent, CliError> {
     let sent = async {
         let passwords = passwords::resolve_deferred(reviewed.intent(), &read::caller(client), context)?;
+        let has_moves =
+            reviewed.intent().changes.iter().any(|change| matches!(change, Change::MoveReplicas(_)));
+        if has_moves && context.interruption_hints.is_empty() {
+            context.interruption_hints =
+                reassignment::interruption_hints("run the same command again to finish");
+        }
         let options = SendOptions { moves: reassignment::environment(client, context), passwords };
         kr_ops::send::send(client, reviewed, &options, context).await
     };
@@ -293,7 +306,12 @@ fn record_result(
     failed: &mut [Failure],
 ) -> Result<(), CliError> {
     if let Some(mut entry) = context.open_change.take() {
-        let end = change_end(&sent, reported, failed, entry.so_far.take());
+        let undo = if sent.as_ref().is_err_and(is_unknown) {
+            entry.take_possible_undo()
+        } else {
+            entry.so_far.take()
+        };
+        let end = change_end(&sent, reported, failed, undo);
         let is_complete = matches!(end.outcome, Outcome::Done | Outcome::Unchanged);
         let undone = if is_complete { undone } else { None };
         entry.close(context, end, undone);

@@ -9,7 +9,7 @@ use kr_ops::identity::Servers;
 use kr_ops::review::{Review, Reviewed, Risk};
 use kr_registry::Registry;
 
-use super::confirm::{Question, confirm_for, destination};
+use super::confirm::{Question, confirm_for, destination, place, with_place};
 use super::print_verdict;
 use crate::args::ChangeArgs;
 use crate::context::Context;
@@ -24,6 +24,14 @@ pub(super) struct PermittedChange {
 /// Checks a change against the options, the context and the user's answer, and then lets the guards of the servers pass its
 /// operations. A dry run prints the verdict, checks the user's rights, and returns `None`.
 pub(super) async fn check_and_confirm(
+    context: &mut Context,
+    reviewed: &Reviewed,
+    change: &ChangeArgs,
+) -> Result<Option<PermittedChange>, CliError> {
+    permit(context, reviewed, change).await.map_err(|error| with_place(error, context))
+}
+
+async fn permit(
     context: &mut Context,
     reviewed: &Reviewed,
     change: &ChangeArgs,
@@ -45,10 +53,15 @@ pub(super) async fn check_and_confirm(
     // The terminal UI shows a dry run in place of the question.
     let changes = &reviewed.intent().changes;
     let is_asked = !change.dry_run && needs_answer(context, review, change)?;
-    let is_shown = context.preview.is_some() || is_asked && context.io.is_interactive();
+    let is_shown = context.preview.is_some() || is_asked && context.io.can_ask();
     let shown = context.preview.clone().unwrap_or_default();
     if is_shown && shown.get().is_none() {
         let identities = Box::pin(reviewed.identities().completed(&servers, changes)).await;
+        if let Some(unread) = identities.unread(changes).first() {
+            context.note(&format!(
+                "note: cannot read {unread}, so a change of it before your answer goes unnoticed"
+            ));
+        }
         shown.get_or_init(|| identities);
     }
 
@@ -65,6 +78,8 @@ pub(super) async fn check_and_confirm(
     context.print_incomplete();
     if is_asked {
         ask(context, review, cluster_id.as_deref(), service_name(&servers).as_deref())?;
+    } else if let Some(place) = place(context) {
+        context.note(&format!("{place}: {}", review.action));
     }
     if let Some(shown) = shown.get() {
         Box::pin(shown.check(&servers, changes, &review.action)).await?;
@@ -141,7 +156,7 @@ fn check_limits(context: &Context, review: &Review, cluster_id: Option<&str>) ->
 fn needs_answer(context: &Context, review: &Review, change: &ChangeArgs) -> Result<bool, CliError> {
     let is_protected = context.config.safety.protects(&review.operations);
     // The name of a protected target must be typed, and `--yes` in a script does not replace that.
-    if is_protected && !context.io.is_interactive() {
+    if is_protected && !context.io.can_ask() {
         let message = format!(
             "did not {}: the context protects this operation, and --yes does not override that",
             review.action

@@ -6,16 +6,17 @@ use kr_client::Client;
 use kr_client::safety::Operation;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::error::Kind;
+use kr_ops::reassign::earlier_runs::EarlierRuns;
 use kr_ops::reassign::execution::ExecutionEnvironment;
 use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanError, PlanRequest, Strategy};
 use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
 use kr_text::list::comma_separated;
 use kr_text::shell::option;
 
-use super::throttles;
+use super::{journal, throttles};
 use crate::context::Context;
+use crate::context::cluster_identity::cluster_identity;
 use crate::error::CliError;
-use crate::process::signals;
 
 /// `--by`
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -36,12 +37,23 @@ impl From<BalanceArg> for BalanceMeasure {
     }
 }
 
-/// Returns an environment that stops waiting at Ctrl-C, and stores the previous throttles next to the journal.
+/// Returns the hints for a command that is interrupted while it may have started moves. `next_step` says how to go on.
+pub fn interruption_hints(next_step: &str) -> Vec<String> {
+    let state = "the moves that have started continue, and keep their throttle; see `kr reassign status`";
+    vec![state.to_owned(), next_step.to_owned()]
+}
+
+/// Returns the moves of the cluster in the journal. If that cannot be read, the review warns of what is unknown.
+pub fn earlier_runs(client: &Client, context: &Context) -> EarlierRuns {
+    let entries = journal::entries(context).unwrap_or_default();
+    EarlierRuns::from_journal(&entries, cluster_identity(client, &context.environment).as_deref())
+}
+
+/// Returns an environment that stores the previous throttles next to the journal.
 pub fn environment(client: &Client, context: &Context) -> ExecutionEnvironment {
     ExecutionEnvironment {
         throttle_file: throttles::store_file(context, client),
-        may_restore_throttles: throttles::may_restore(context),
-        interrupted: || Box::pin(signals::interrupted()),
+        may_restore_throttles: throttles::may_restore(context, client),
     }
 }
 
@@ -80,7 +92,7 @@ fn why_not_to_elect(step: &ReplicaMoves, context: &Context) -> Option<&'static s
         Some("this command does not wait for the moves")
     } else if safety.read_only && step.moves.is_empty() {
         Some("the context is read-only")
-    } else if safety.protects(&[Operation::PARTITION_ELECT]) && !context.io.is_interactive() {
+    } else if safety.protects(&[Operation::PARTITION_ELECT]) && !context.io.can_ask() {
         Some("the context allows elections only at a terminal")
     } else if exceeds_limit(step.partitions().len()) && !exceeds_limit(step.moves.len()) {
         Some("that would exceed max_blast of the context")

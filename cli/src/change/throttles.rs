@@ -6,15 +6,15 @@ use std::path::PathBuf;
 use kr_client::Client;
 use kr_client::admin::ConfigTarget;
 use kr_client::safety::Operation;
+use kr_health::StandingThrottles;
 use kr_ops::change::{Change, Intent};
 use kr_ops::cluster::quotas::dev_cluster_enforces;
-use kr_ops::config::edit::add_expected_effects;
 use kr_ops::config::key_change::KeyChange;
-use kr_ops::reassign::throttle::{Leftovers, Restoration, ThrottleStore};
-use kr_ops::report::{Failure, Report};
-use kr_ops::send::Target;
-use kr_text::count::counted;
+use kr_ops::reassign::throttle::{Restoration, ThrottleStore, find_throttles};
+use kr_ops::report::Report;
+use kr_text::causes::with_causes;
 
+use super::resource_configs::edit::change_configs;
 use crate::args::ChangeArgs;
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
@@ -28,10 +28,20 @@ pub(super) fn store_file(context: &Context, client: &Client) -> Option<PathBuf> 
     Some(context.environment.state_dir()?.join("throttles").join(format!("{name}.json")))
 }
 
+/// Returns the throttles that this machine has saved as standing. A damaged file only causes a warning.
+pub fn standing(context: &mut Context, client: &Client) -> StandingThrottles {
+    let store = ThrottleStore::open(store_file(context, client).as_deref());
+    store
+        .inspect_err(|error| context.warn(&format!("warning: {}", with_causes(error))))
+        .unwrap_or_default()
+        .standing()
+}
+
 /// Returns true if the context lets a command restore the throttles of earlier runs in passing.
-pub(super) fn may_restore(context: &Context) -> bool {
+pub(super) fn may_restore(context: &Context, client: &Client) -> bool {
     let safety = &context.config.safety;
-    !safety.read_only && !safety.protects(&[Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG])
+    let is_expected = safety.unexpected_cluster(client.view().cluster_id.as_deref()).is_none();
+    is_expected && !safety.read_only && !safety.protects(&[Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG])
 }
 
 /// Warns if a dev cluster will ignore the throttle of a move.
@@ -45,57 +55,32 @@ pub(super) async fn warn_if_ignored(context: &mut Context, intent: &Intent) -> R
     Ok(())
 }
 
-/// Restores the earlier values of the unneeded throttles, and removes these `leftovers`. Returns the changed configs.
+/// Ends all stale throttles, or those of the resources `among` and those that `kr` has set. Returns the changed configs.
 pub async fn clear_stale(
     context: &mut Context,
-    leftovers: Leftovers,
+    among: Option<&BTreeSet<ConfigTarget>>,
     change: &ChangeArgs,
 ) -> Result<Report<KeyChange>, CliError> {
     let client = context.client().await?;
     let store = ThrottleStore::open(store_file(context, &client).as_deref())?;
-    let restoration = Box::pin(Restoration::read(&client, &store, &leftovers)).await?;
+    let restoration = Box::pin(Restoration::of_stale(&client, &store, among)).await?;
     restoration.explain(context);
 
-    let edits = restoration.edits();
-    let mut report = Report { failures: restoration.failures, ..Report::default() };
-    add_expected_effects(&client, edits, ConfigTarget::to_string, &mut report, context).await?;
-    let step = Change::SetConfigs(report.items.clone(), ConfigTarget::to_string);
-    let reviewed = super::review(context, Intent { clears_stale_throttles: true, ..step.into() }).await?;
-    super::send(context, &reviewed, change, &mut report, |report, sent| {
-        report.items.retain(|item| sent.is_made(&Target::Configs(item.target.clone())))
-    })
-    .await?;
-    Ok(report)
+    let intent = Intent { clears_stale_throttles: true, ..Intent::default() };
+    change_configs(
+        restoration.edits(),
+        restoration.failures,
+        ConfigTarget::to_string,
+        intent,
+        change,
+        context,
+    )
+    .await
 }
 
-/// Restores the throttles of earlier runs, for a command that has found no move of these topics to start or cancel.
-pub async fn restore_earlier(
-    context: &mut Context,
-    topics: &BTreeSet<&str>,
-    change: &ChangeArgs,
-) -> Result<Vec<Failure>, CliError> {
-    let client = context.client().await?;
-    if !ThrottleStore::open(store_file(context, &client).as_deref())?.has_changes_to_restore(topics) {
-        return Ok(Vec::new());
-    }
-    if !may_restore(context) {
-        context.warn("warning: an earlier run has left throttles; end them with `kr throttle clear --stale`");
-        return Ok(Vec::new());
-    }
-
-    let report = clear_stale(context, Leftovers::None, change).await?;
-    if !report.items.is_empty() && !change.dry_run {
-        context.note(&format!(
-            "restored {} that an earlier run had set",
-            counted(report.items.len(), "throttle config")
-        ));
-    }
-    Ok(report.failures)
-}
-
-/// Returns true if `kr throttle clear --stale` is known to have something to do. This only decides about a hint.
-pub async fn has_leftovers(context: &Context, client: &Client) -> bool {
-    let Ok(store) = ThrottleStore::open(store_file(context, client).as_deref()) else { return false };
-    let restoration = client.without_gaps(Box::pin(Restoration::read(client, &store, &Leftovers::All))).await;
-    restoration.is_ok_and(|restoration| !restoration.edits().is_empty())
+/// Returns true if a throttle is known to be stale. This only decides about a hint.
+pub async fn has_stale(context: &mut Context, client: &Client) -> bool {
+    let standing = standing(context, client);
+    let found = client.without_gaps(Box::pin(find_throttles(client, None, &standing))).await;
+    found.is_ok_and(|(found, _)| found.iter().any(|throttle| throttle.is_stale))
 }

@@ -64,6 +64,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let mut wanted = Wanted { expectations, connect: context.connect()?, ..Wanted::causes() };
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
     let mut reading = Reading::of(&client, &wanted).await?;
+    reading.facts.standing_throttles = change::throttles::standing(context, &client);
     if let Some(id) = &reading.facts.connect.other_cluster {
         context.warn(&format!(
             "warning: the Connect workers belong to Kafka cluster {id}, which is not the selected one"

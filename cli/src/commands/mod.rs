@@ -477,7 +477,7 @@ async fn run_until_interrupted(command: Command, context: &mut Context) -> Resul
         }
     };
     record_interruption(context, &broken_off);
-    Err(broken_off)
+    Err(context.interruption_hints.drain(..).fold(broken_off, CliError::hint))
 }
 
 /// Completes shortly after the deadline. By then every request has failed with its own error, unless the command is

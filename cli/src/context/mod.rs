@@ -81,6 +81,8 @@ pub struct Context {
     pub(crate) deadline: Deadline,
     /// Change in progress.
     pub(crate) open_change: Option<JournalEntry>,
+    /// Hints about what goes on if the command is interrupted now.
+    pub(crate) interruption_hints: Vec<String>,
     /// Objects that the dry run of a dialog has shown, if the terminal UI runs the command.
     pub(crate) preview: Option<Arc<OnceLock<Identities>>>,
     /// Cluster that a verb of `kr dev` acts on.
@@ -146,6 +148,7 @@ impl Context {
             has_shown: false,
             deadline: Deadline::default(),
             open_change: None,
+            interruption_hints: Vec::new(),
             preview: None,
             dev_cluster: OnceLock::new(),
             migration_folder: None,

@@ -18,9 +18,16 @@ pub struct JournalEntry {
     risk: Risk,
     /// Undo data of the completed parts.
     pub so_far: Option<UndoData>,
+    /// Undo data of the part whose request has no answer yet.
+    pub(super) in_flight: Option<UndoData>,
 }
 
 impl JournalEntry {
+    /// Takes the undo data of all parts that may have been made.
+    pub fn take_possible_undo(&mut self) -> Option<UndoData> {
+        self.so_far.take().into_iter().chain(self.in_flight.take()).reduce(UndoData::and)
+    }
+
     /// Writes the end of a change. If it was risky or did not finish, a hint after the result says how to undo it.
     pub fn close(self, context: &mut Context, mut ended: ChangeEnd, undone: Option<&str>) {
         let Self { journal, id, risk, .. } = self;
@@ -35,7 +42,7 @@ impl JournalEntry {
         });
         match (noted, restores) {
             (Err(error), _) => cannot_write(context, &journal, &error),
-            (Ok(()), Some(restores)) if needs_hint && context.io.is_interactive() => {
+            (Ok(()), Some(restores)) if needs_hint && context.io.can_ask() => {
                 context.undo_hints.push(format!("hint: {restores} with `kr undo {id}`"));
             }
             (Ok(()), _) => {}
@@ -62,7 +69,7 @@ pub fn open_journal_entry(
         targets: review.targets.clone(),
     };
     match journal.begin(begun) {
-        Ok(id) => Some(JournalEntry { journal, id, risk: review.risk, so_far: None }),
+        Ok(id) => Some(JournalEntry { journal, id, risk: review.risk, so_far: None, in_flight: None }),
         Err(error) => {
             cannot_write(context, &journal, &error);
             None
@@ -72,28 +79,29 @@ pub fn open_journal_entry(
 
 /// Records the undo data of a completed part. It is kept if a later part fails or is interrupted.
 pub fn record_completed_part(context: &mut Context, undo: UndoData) {
-    if !undo.is_empty()
-        && let Some(entry) = &mut context.open_change
-    {
-        entry.so_far = Some(match entry.so_far.take() {
-            Some(before) => before.and(undo),
-            None => undo,
-        });
-    }
+    let Some(entry) = &mut context.open_change else { return };
+    entry.in_flight = Some(undo).filter(|undo| !undo.is_empty());
+    entry.so_far = entry.take_possible_undo();
 }
 
-/// Writes to the journal how to undo everything that was sent or is about to be sent. This remains if the process is
-/// killed, so the undo must accept parts that were never made.
-pub fn record_intent(context: &mut Context, undo: UndoData) {
-    let Some(mut entry) = context.open_change.take() else { return };
+/// Writes to the journal how to undo everything that is about to be sent. This remains if the process is killed, so the
+/// undo must accept parts that were never made.
+pub fn record_plan(context: &mut Context, undo: UndoData) {
+    let Some(entry) = context.open_change.take() else { return };
     let at = Timestamp::now().to_string();
-    let provisional =
-        ChangeEnd { at, outcome: Outcome::Unknown, failures: Vec::new(), undo: Some(undo.clone()) };
+    let provisional = ChangeEnd { at, outcome: Outcome::Unknown, failures: Vec::new(), undo: Some(undo) };
     if let Err(error) = entry.journal.end(&entry.id, provisional) {
         cannot_write(context, &entry.journal, &error);
     }
-    entry.so_far = Some(undo);
     context.open_change = Some(entry);
+}
+
+/// Like [`record_plan`], and also keeps the data for an interruption or a failure.
+pub fn record_intent(context: &mut Context, undo: UndoData) {
+    record_plan(context, undo.clone());
+    if let Some(entry) = &mut context.open_change {
+        entry.so_far = Some(undo);
+    }
 }
 
 /// Records in the journal that a change was interrupted, with the undo data of its completed parts.
@@ -101,7 +109,7 @@ pub fn record_interruption(context: &mut Context, why: &CliError) {
     let Some(mut entry) = context.open_change.take() else { return };
     let at = Timestamp::now().to_string();
     let failures = vec![with_causes(why)];
-    let ended = ChangeEnd { at, outcome: Outcome::Unknown, failures, undo: entry.so_far.take() };
+    let ended = ChangeEnd { at, outcome: Outcome::Unknown, failures, undo: entry.take_possible_undo() };
     entry.close(context, ended, None);
 }
 

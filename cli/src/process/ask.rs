@@ -5,7 +5,7 @@ use std::io;
 use dialoguer::console::{Key, Term};
 use dialoguer::theme::{ColorfulTheme, SimpleTheme, Theme};
 use dialoguer::{Editor, Input};
-use kr_os::terminal::read_hidden_line;
+use kr_os::terminal::{is_in_foreground, read_hidden_line};
 
 /// Source of answers to questions.
 pub trait AnswerSource: Send {
@@ -18,6 +18,11 @@ pub trait AnswerSource: Send {
     /// Asks the user to type a name as confirmation. Returns true if the answer matches.
     fn confirm_name(&mut self, name: &str) -> io::Result<bool> {
         Ok(self.line(&format!("type {name} to continue"))?.trim() == name)
+    }
+
+    /// Returns true if the user can answer although standard input is a pipe or a file.
+    fn has_own_input(&self) -> bool {
+        false
     }
 
     /// Learns from a dry run whether the change loses nothing.
@@ -46,6 +51,10 @@ impl Terminal {
 }
 
 impl AnswerSource for Terminal {
+    fn has_own_input(&self) -> bool {
+        is_in_foreground()
+    }
+
     fn agree(&mut self, question: &str) -> io::Result<bool> {
         /// Ctrl-D ends the input, which counts as no.
         const END: char = '\u{4}';

@@ -80,7 +80,13 @@ impl Io {
         if self.stdout_is_terminal { (self.measure)() } else { None }
     }
 
-    /// Returns true if a user can be asked: both stdin and stderr are terminals.
+    /// Returns true if a user can answer a question that is required, even at the end of a pipe. A script that runs at a
+    /// terminal looks the same, so optional questions use [`Io::is_interactive`].
+    pub fn can_ask(&self) -> bool {
+        self.stderr_is_terminal && (self.stdin_is_terminal || self.ask.has_own_input())
+    }
+
+    /// Returns true if a user has typed the command: both stdin and stderr are terminals.
     pub fn is_interactive(&self) -> bool {
         self.stdin_is_terminal && self.stderr_is_terminal
     }

@@ -54,6 +54,7 @@ mod throttle_cleanup;
 mod throttled_move;
 mod trace;
 mod waiting;
+mod way_back;
 
 use std::ffi::OsString;
 use std::io::{BufRead, BufReader, Write};

@@ -3,7 +3,8 @@
 use std::process::{Child, Stdio};
 use std::time::Duration;
 
-use super::{User, within, words};
+use super::way_back::elsewhere;
+use super::{User, text, within, words};
 
 const STANDING_RATE: &str = "broker config set 1 leader.replication.throttled.rate=70000000";
 
@@ -99,6 +100,56 @@ fn run_keeps_the_rates_for_a_move_whose_configs_it_cannot_read() {
     user.done(&words("dev fault remove 3"));
     let left = throttles(&user);
     assert!(left.contains("2,follower.replication.throttled.rate") && !left.contains("mine"), "{left}");
+}
+
+#[test]
+fn list_clear_and_doctor_agree_on_stale_throttles() {
+    let user = cluster();
+    let verdicts = || {
+        let lines = ["throttle list --stale", "throttle clear --stale --dry-run", "doctor --only A02 -v"];
+        lines.map(|line| text(&user.kr(&words(line)).stdout).contains("throttled.rate"))
+    };
+    user.done(&words(STANDING_RATE));
+    assert_eq!(verdicts(), [true; 3], "no run has seen it yet");
+
+    leave_running(&user, "mine");
+    assert_eq!(verdicts(), [false; 3], "a move needs it");
+
+    user.done(&words("reassign cancel --all --yes"));
+    assert_eq!(verdicts(), [false; 3], "it is a standing one");
+}
+
+#[test]
+fn clearing_does_not_bring_back_a_standing_throttle_that_was_removed() {
+    let user = cluster();
+    let before = throttles(&user);
+    user.done(&words(STANDING_RATE));
+    leave_running(&user, "mine");
+    user.done(&words("reassign cancel --all --yes"));
+
+    let leftover = "broker config set 1 leader.replication.throttled.rate=50000000";
+    assert!(elsewhere(&user, &words(leftover)).status.success());
+    user.done(&words("throttle clear --stale"));
+
+    assert_eq!(throttles(&user), before);
+}
+
+#[test]
+fn run_on_another_machine_removes_its_entries_and_names_the_rates() {
+    let user = cluster();
+    user.done(&words(STANDING_RATE));
+    let before = throttles(&user);
+    leave_running(&user, "mine");
+    user.done(&words("dev fault remove 1"));
+    user.done(&words("wait --for reassign=done"));
+
+    let output = elsewhere(&user, &["reassign", "run", &plan(&user, "mine"), "--throttle", "1M", "--yes"]);
+
+    let stderr = text(&output.stderr);
+    assert!(output.status.success() && stderr.contains("broker 1 keeps 976 KiB/s"), "{stderr}");
+    assert!(!throttles(&user).contains("mine"));
+    user.done(&words("throttle clear --stale"));
+    assert_eq!(throttles(&user), before);
 }
 
 #[test]

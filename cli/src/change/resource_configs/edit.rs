@@ -1,7 +1,7 @@
 //! Changes configs: shows the old and new value of each, asks for confirmation, and prints the result.
 
 use kr_client::admin::ConfigTarget;
-use kr_ops::change::Change;
+use kr_ops::change::{Change, Intent};
 use kr_ops::config::edit::{self, Edits};
 use kr_ops::config::entity::name_of;
 use kr_ops::config::key_change::{KeyChange, TargetName};
@@ -34,15 +34,17 @@ pub async fn run<R: ConfigChangeRow>(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let Report { items, failures, applied } =
-        change_configs(edits, failures, R::name_of, change, context).await?;
+        change_configs(edits, failures, R::name_of, Intent::default(), change, context).await?;
     let items = items.iter().map(R::of).collect();
     context.show(&Report { items, failures, applied })
 }
 
-async fn change_configs(
+/// Changes configs as the only step of `intent`, and returns them with the earlier and the new failures.
+pub(in crate::change) async fn change_configs(
     edits: Edits,
     failures: Vec<Failure>,
     name: TargetName,
+    intent: Intent,
     change: &ChangeArgs,
     context: &mut Context,
 ) -> Result<Report<KeyChange>, CliError> {
@@ -54,7 +56,9 @@ async fn change_configs(
         report.items.iter().filter_map(|row| row.own_after.as_deref()).any(has_further_pair);
 
     let changing = report.items.iter().filter(|change| !change.is_idle()).cloned().collect();
-    let reviewed = change::review(context, Change::SetConfigs(changing, name).into()).await?;
+    let reviewed =
+        change::review(context, Intent { changes: vec![Change::SetConfigs(changing, name)], ..intent })
+            .await?;
     let sent = change::send(context, &reviewed, change, &mut report, |report, sent| {
         report.items.retain(|row| sent.is_made(&Target::Configs(row.target.clone())))
     })

@@ -22,7 +22,8 @@ use kr_ops::observer::warn_each;
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use kr_ops::send::validate;
 use kr_ops::topic::connectors::Workers;
-use kr_text::size::parse_bytes;
+use kr_text::shell::operand;
+use kr_text::size::{exact_bytes, parse_bytes};
 
 use crate::change::Reviewed;
 use crate::commands::prelude::*;
@@ -178,6 +179,9 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     // A missing right should stop the plan before its first step.
     client.check_operations(&reviewed.review().operations).await?;
 
+    if planned.throttle.is_some() {
+        warn_of_earlier_moves(&client, &planned, context).await;
+    }
     let exit = carry_out(args, &planned, &reviewed, &all_batches, context).await?;
     if let Some(path) = &args.plan_out {
         let cluster_id = cluster_identity(&client, &context.environment);
@@ -188,6 +192,26 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         plan_file::write(path, &saved, context)?;
     }
     Ok(exit)
+}
+
+/// Warns that the throttle does not apply to moves which are running already. They count as done in the comparison.
+async fn warn_of_earlier_moves(client: &Client, planned: &Planned, context: &mut Context) {
+    // Without the right to list moves, this user cannot have started any.
+    let under_way = client.without_gaps(client.list_reassignments(None)).await.unwrap_or_default();
+    let declared = planned.loaded.manifest.topics.as_ref();
+    let mut moving = under_way.iter().filter(|(name, moving)| {
+        declared.is_some_and(|topics| topics.contains_key(&*name.topic))
+            && moving.adding.len() > moving.removing.len()
+    });
+    if let Some((name, moving)) = moving.next() {
+        context.warn(&format!(
+            "warning: {name} is still being copied, and --throttle does not apply to moves of an earlier run; to \
+             throttle and finish them, run `kr topic set-rf {} {} --throttle {}/s`",
+            operand(&name.topic),
+            moving.target().len(),
+            exact_bytes(planned.throttle.unwrap_or_default())
+        ));
+    }
 }
 
 async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, CliError> {

@@ -73,6 +73,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         Reading::of(&client, &Wanted { data, all_configs: true, expectations, topics: None, connect })
             .await?;
     forget_expected_denials(&client, context);
+    reading.facts.standing_throttles = change::throttles::standing(context, &client);
     // A check that the user has named must have all its data.
     if args.only.is_empty() && reading.limit_to_own_topics(&client).await {
         leave_denials_to_diagnosis(context);

@@ -1,12 +1,13 @@
-//! `kr reassign cancel`: cancels reassignments in progress. New replicas are deleted, old ones remain.
+//! `kr reassign cancel`: cancels reassignments in progress. New replicas are deleted, old ones remain in their order.
 
 use std::collections::BTreeSet;
 
 use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Reassignment, TopicPartition};
+use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::ids;
-use kr_ops::send::Target;
+use kr_ops::send::{Target, finish_earlier_runs};
 use kr_text::list::comma_separated;
 
 use super::files;
@@ -69,13 +70,17 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         under_way.retain(|_, moving| moving.awaited(profile).iter().any(|id| !live.contains(id)));
     }
 
+    let plan = chosen.unwrap_or_default();
+    let earlier_runs = change::reassignment::earlier_runs(&client, context);
+    let origins = earlier_runs.origins(&under_way, &plan);
     let row = |(name, moving): (&TopicPartition, &Reassignment)| CancelledMoveRow {
         topic: name.topic.to_string(),
         partition: name.partition.0,
         dropped: ids(&moving.adding),
-        kept: ids(&moving.origin()),
+        kept: ids(origins.get(name).unwrap_or(&moving.origin())),
     };
-    let reviewed = change::review(context, Change::CancelMoves(under_way.clone()).into()).await?;
+    let reviewed =
+        change::review(context, Change::CancelMoves(under_way.clone(), origins.clone()).into()).await?;
     let mut report = Report::default();
     let mut finished = BTreeSet::new();
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
@@ -92,11 +97,21 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     for name in under_way.keys().filter(|name| finished.contains(&Target::Partition((*name).clone()))) {
         context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
     }
+    if args.change.dry_run {
+        return context.show(&report);
+    }
+
     if under_way.is_empty() {
-        let topics = chosen.iter().flatten().map(|(name, _)| &*name.topic).collect();
-        report.failures.extend(change::throttles::restore_earlier(context, &topics, &args.change).await?);
-    } else if !args.change.dry_run && change::throttles::has_leftovers(context, &client).await {
+        let topics = plan.keys().map(|name| &*name.topic).collect();
+        let environment = change::reassignment::environment(&client, context);
+        finish_earlier_runs(&client, &ReplicaMoves::default(), &topics, &environment, context).await;
+    } else if change::throttles::has_stale(context, &client).await {
         context.note("replication is still throttled; see `kr throttle list`, and end that with `kr throttle clear --stale`");
     }
-    context.show(&report)
+    let exit = context.show(&report)?;
+    if let Some(id) = earlier_runs.larger_run(&under_way) {
+        context
+            .note(&format!("the other moves of that run stay; to take back all of them, run `kr undo {id}`"));
+    }
+    Ok(exit)
 }

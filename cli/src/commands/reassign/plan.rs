@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use kr_ops::reassign::plan::{Caveat, Plan, PlanCluster, PlanRequest, Strategy, write_file};
 use kr_ops::reassign::plan_cluster;
 use kr_text::shell::operand;
-use kr_text::size::parse_bytes;
+use kr_text::size::{exact_bytes, parse_bytes};
 
 use super::files;
 use super::plan_view::PlanView;
@@ -211,7 +211,11 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     note_caveats(&caveats, context);
     if !moves.is_empty() {
         match &options.out {
-            Some(path) => context.note(&format!("execute it with `kr reassign run {}`", operand(path))),
+            Some(path) => {
+                let throttle = options.throttle.map(|rate| format!(" --throttle {}/s", exact_bytes(rate)));
+                let arguments = operand(path) + &throttle.unwrap_or_default();
+                context.note(&format!("execute it with `kr reassign run {arguments}`"));
+            }
             None => context.note("save it with --out FILE"),
         }
     }

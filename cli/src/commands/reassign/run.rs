@@ -12,10 +12,11 @@ use kr_ops::reassign::plan::Move;
 use kr_ops::reassign::planned_leaders::not_elected;
 use kr_ops::reassign::requested::{check, check_directories, done_before, left_behind, remaining_moves};
 use kr_ops::reassign::{ids, plan_cluster};
-use kr_ops::send::Target;
+use kr_ops::send::{Target, finish_earlier_runs};
 use kr_text::count::counted;
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
+use kr_text::shell::operand;
 use kr_text::size::parse_bytes;
 
 use super::files;
@@ -114,6 +115,13 @@ impl ReassignmentRow {
 /// Runs `kr reassign run`.
 pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError> {
     let wanted = files::read_plan(&args.file, context)?;
+    if !args.change.dry_run {
+        // An earlier run may have started moves.
+        let file = if args.file == "-" { "FILE".to_owned() } else { operand(&args.file) };
+        context.interruption_hints = change::reassignment::interruption_hints(&format!(
+            "run the same command again to finish, or stop the moves with `kr reassign cancel {file}`"
+        ));
+    }
     let client = context.client_to_change().await?;
 
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
@@ -141,15 +149,13 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let already_done = done_before(&wanted, &moves);
     report.items.extend(already_done.map(|change| ReassignmentRow::of(&change, "was already done")));
 
-    let mut step = ReplicaMoves {
-        moves: moves.clone(),
-        how: args.execution_options(),
-        requested: wanted,
-        ..ReplicaMoves::default()
-    };
+    let mut step =
+        ReplicaMoves { moves, how: args.execution_options(), requested: wanted, ..ReplicaMoves::default() };
+    change::reassignment::earlier_runs(&client, context).resume(&mut step, &under_way);
+    let moves = step.moves.clone();
     change::reassignment::add_elections(&client, &mut step, context).await;
     if moves.is_empty() {
-        finish_earlier_run(&mut step, &args.change, &mut report, context).await?;
+        finish_earlier_run(&client, &mut step, &args.change, context).await;
     }
     let reviewed =
         change::review(context, Intent { is_unsafe: args.is_unsafe, ..Change::MoveReplicas(step).into() })
@@ -172,11 +178,11 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
 
 /// Completes a plan whose replicas are all in place: ends its throttle, and keeps its elections only if the user can agree.
 async fn finish_earlier_run(
+    client: &Client,
     step: &mut ReplicaMoves,
     args: &ChangeArgs,
-    report: &mut Report<ReassignmentRow>,
     context: &mut Context,
-) -> Result<(), CliError> {
+) {
     // Someone may have moved the leaders on purpose since the plan ended.
     let can_agree = args.confirm.yes || args.dry_run || context.io.is_interactive();
     if !can_agree && !step.elections.is_empty() {
@@ -188,9 +194,9 @@ async fn finish_earlier_run(
     }
 
     // Otherwise the throttle ends after the elections.
-    if step.elections.is_empty() {
+    if step.elections.is_empty() && !args.dry_run {
         let topics = step.requested.keys().map(|name| &*name.topic).collect();
-        report.failures.extend(change::throttles::restore_earlier(context, &topics, args).await?);
+        let environment = change::reassignment::environment(client, context);
+        finish_earlier_runs(client, step, &topics, &environment, context).await;
     }
-    Ok(())
 }

@@ -2,10 +2,10 @@
 
 use clap::ArgGroup;
 use kr_client::admin::{ConfigEdit, ConfigTarget};
+use kr_health::StandingThrottles;
 use kr_ops::config::edit::by_target;
 use kr_ops::config::key_change::KeyChange;
-use kr_ops::reassign::active_throttles::find_throttles;
-use kr_ops::reassign::throttle::Leftovers;
+use kr_ops::reassign::throttle::find_throttles;
 
 use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::commands::prelude::*;
@@ -16,7 +16,7 @@ declare!("throttle clear", selects: Cluster, needs: []);
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["stale", "all"]).required(true)))]
 pub struct ClearArgs {
-    /// Only remove throttles that no reassignment uses, and restore the earlier values
+    /// Only remove throttles that no reassignment uses, and keep or restore those from before a run
     #[arg(long)]
     stale: bool,
     /// Remove all throttles, even those that a reassignment uses
@@ -73,7 +73,7 @@ impl ConfigChangeRow for ThrottleClearRow {
 pub async fn run(args: &ClearArgs, context: &mut Context) -> Result<Exit, CliError> {
     if args.stale {
         let Report { items, failures, applied } =
-            change::throttles::clear_stale(context, Leftovers::All, &args.change).await?;
+            change::throttles::clear_stale(context, None, &args.change).await?;
         return context.show(&Report {
             items: items.iter().map(ThrottleClearRow::of).collect(),
             failures,
@@ -81,7 +81,8 @@ pub async fn run(args: &ClearArgs, context: &mut Context) -> Result<Exit, CliErr
         });
     }
 
-    let (found, failures) = find_throttles(&context.client().await?, None).await?;
+    let (found, failures) =
+        find_throttles(&context.client().await?, None, &StandingThrottles::default()).await?;
     let edits =
         by_target(found.into_iter().map(|throttle| (throttle.target, ConfigEdit::unset(throttle.key))));
     edit::run::<ThrottleClearRow>(edits, failures, &args.change, context).await

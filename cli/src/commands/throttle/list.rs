@@ -2,7 +2,7 @@
 //! needs them.
 
 use kr_client::admin::ConfigTarget;
-use kr_ops::reassign::active_throttles::find_throttles;
+use kr_ops::reassign::throttle::{ActiveThrottle, find_throttles};
 use kr_text::size::human_bytes;
 
 use crate::commands::prelude::*;
@@ -12,7 +12,7 @@ declare!("throttle list", selects: Cluster, needs: []);
 /// Arguments of `kr throttle list`.
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// Only show throttles that no reassignment uses
+    /// Only show the throttles that `kr throttle clear --stale` ends
     #[arg(long)]
     stale: bool,
 }
@@ -28,13 +28,13 @@ pub struct ThrottleRow {
     pub key: String,
     /// For a broker, bytes per second. For a topic, a comma-separated list of `PARTITION:BROKER`, or `*`.
     value: String,
-    /// True if no ongoing reassignment needs the throttle.
+    /// True if no ongoing reassignment needs the throttle, and it was not already set when a throttled run began.
     stale: bool,
 }
 
 impl ThrottleRow {
     /// Creates the row of a throttle.
-    pub(super) fn of(found: &kr_ops::reassign::active_throttles::ActiveThrottle) -> Self {
+    pub(super) fn of(found: &ActiveThrottle) -> Self {
         let (kind, name) = match &found.target {
             ConfigTarget::Topic(name) => ("topic", name.clone()),
             ConfigTarget::BrokerDefault => ("broker", "default".to_owned()),
@@ -70,7 +70,8 @@ published!(ThrottleRow, "throttle list");
 /// Runs `kr throttle list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let (found, failures) = find_throttles(&client, None).await?;
+    let standing = change::throttles::standing(context, &client);
+    let (found, failures) = find_throttles(&client, None, &standing).await?;
     let found = found.iter().filter(|throttle| throttle.is_stale || !args.stale);
     let report = Report { items: found.map(ThrottleRow::of).collect(), failures, applied: None };
     context.show(&report)

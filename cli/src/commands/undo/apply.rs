@@ -16,8 +16,10 @@ use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::value::RestoredValue;
 use kr_ops::undo::{connectors, intent, parts, registry};
 use kr_registry::Registry;
+use kr_text::size::parse_bytes;
 
 use super::secrets;
+use crate::change::confirm::with_place;
 use crate::change::journal::entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
@@ -44,6 +46,12 @@ pub struct ApplyArgs {
     /// Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     #[arg(long = "secret", value_name = "CONNECTOR:KEY=REF", add = Names::FreeText)]
     secrets: Vec<String>,
+    /// Move replicas back at this rate per broker, such as 50MiB/s [default: the throttle of the change]
+    #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]
+    throttle: Option<u64>,
+    /// Move replicas back at full speed, and do not wait for them
+    #[arg(long, conflicts_with = "throttle")]
+    no_throttle: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -51,8 +59,13 @@ pub struct ApplyArgs {
 impl ApplyArgs {
     /// Returns true if the command line has none of these arguments.
     pub(super) fn is_empty(&self) -> bool {
-        let Self { id, anyway, secrets, change } = self;
-        id.is_none() && !anyway && secrets.is_empty() && !change.dry_run && !change.confirm.yes
+        let Self { id, anyway, secrets, change, .. } = self;
+        let has_option = *anyway || !secrets.is_empty() || self.chooses_rate();
+        id.is_none() && !has_option && !change.dry_run && !change.confirm.yes
+    }
+
+    fn chooses_rate(&self) -> bool {
+        self.throttle.is_some() || self.no_throttle
     }
 }
 
@@ -116,7 +129,13 @@ pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, C
     args.change.always_asks = args.id.is_none();
 
     let entry = find_change_to_undo(args.id.as_deref().unwrap_or("last"), context)?;
-    let undo = undo_data_of(&entry)?;
+    let mut undo = undo_data_of(&entry)?;
+    if args.chooses_rate() && !undo.set_throttle(args.throttle) {
+        let option = if args.no_throttle { "--no-throttle" } else { "--throttle" };
+        return Err(
+            CliError::usage(format!("{} has moved no replica", entry.id)).hint(format!("omit {option}"))
+        );
+    }
     if !args.secrets.is_empty() && !matches!(undo, UndoData::Connectors { .. }) {
         return Err(CliError::usage(format!("{} has changed no connector", entry.id)).hint("omit --secret"));
     }
@@ -167,7 +186,7 @@ async fn apply_to_cluster(
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
     if !args.anyway {
-        check_unchanged(entry, &report.items)?;
+        check_unchanged(entry, &report.items).map_err(|error| with_place(error, context))?;
     }
 
     let Leftovers { permanent: irreversible, replaced_topics } =
@@ -179,7 +198,9 @@ async fn apply_to_cluster(
         ..intent::of_parts(&client, &workers, entry, &parts, context).await?
     };
     let copies_replicas = intent.changes.iter().any(|change| match change {
-        Change::MoveReplicas(step) => step.moves.iter().any(|one| one.adding().next().is_some()),
+        Change::MoveReplicas(step) => {
+            step.how.only_starts && step.moves.iter().any(|one| one.adding().next().is_some())
+        }
         _ => false,
     });
     let reviewed = change::review(context, intent).await?;
@@ -204,7 +225,7 @@ async fn apply_to_cluster(
 
 /// Refuses to undo the last change unseen. It may be another one than the user has in mind.
 fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Context) -> Result<(), CliError> {
-    let is_asked = context.io.is_interactive() && !args.change.confirm.yes;
+    let is_asked = context.io.can_ask() && !args.change.confirm.yes;
     if args.id.is_some() || args.change.dry_run || is_asked {
         return Ok(());
     }

@@ -9,6 +9,7 @@ use kr_text::list::comma_separated;
 
 use super::directories::{self, current_assignment};
 use super::{Assignment, check_failures, plural, read_assignment, review, send};
+use crate::change::reassignment::earlier_runs;
 use crate::error::CliError;
 use crate::kafka_scripts::call::{Call, ScriptError};
 
@@ -53,7 +54,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     requested::check_directories(&client, &wanted, how.directory_throttle).await?;
 
     let moves = requested::remaining_moves(&wanted, &cluster, &under_way);
-    let step = ReplicaMoves { moves, how, requested: wanted.clone(), ..ReplicaMoves::default() };
+    let mut step = ReplicaMoves { moves, how, requested: wanted.clone(), ..ReplicaMoves::default() };
+    earlier_runs(&client, &call.context).resume(&mut step, &under_way);
     let reviewed = review(call, Change::MoveReplicas(step)).await?;
     call.print(&format!("Current partition replica assignment\n\n{rollback}\n"))?;
     call.print("Save this to use as the --reassignment-json-file option during rollback")?;

@@ -2,7 +2,6 @@
 
 use kr_client::admin::ConfigTarget;
 use kr_ops::change::Change;
-use kr_ops::reassign::throttle::Leftovers;
 use kr_ops::topic::lookup::existing_topics;
 use kr_text::list::comma_separated;
 
@@ -10,6 +9,7 @@ use super::{
     Assignment, brokers_of, change_args, check_failures, directories, plural, read_assignment, review, send,
     topics_of,
 };
+use crate::change::reassignment::earlier_runs;
 use crate::change::throttles::clear_stale;
 use crate::kafka_scripts::call::{Call, ScriptError};
 
@@ -64,7 +64,8 @@ pub(super) async fn cancel(call: &mut Call) -> Result<(), ScriptError> {
     let timeout = directories::start_timeout(call)?;
     call.connect().await?;
 
-    let mut under_way = call.context.client().await?.list_reassignments(None).await?;
+    let client = call.context.client().await?;
+    let mut under_way = client.list_reassignments(None).await?;
     under_way.retain(|name, _| wanted.contains_key(name));
     if under_way.is_empty() {
         call.print("None of the specified partition reassignments are active.")?;
@@ -72,7 +73,8 @@ pub(super) async fn cancel(call: &mut Call) -> Result<(), ScriptError> {
         let names = comma_separated(under_way.keys());
         let success =
             format!("Successfully cancelled partition reassignment{} for: {names}", plural(under_way.len()));
-        let reviewed = review(call, Change::CancelMoves(under_way)).await?;
+        let origins = earlier_runs(&client, &call.context).origins(&under_way, &wanted);
+        let reviewed = review(call, Change::CancelMoves(under_way, origins)).await?;
         let failures = send(call, &reviewed).await?;
         let heading = format!("Error cancelling partition reassignment{} for:", plural(failures.len()));
         check_failures(call, &heading, &failures)?;
@@ -96,7 +98,7 @@ async fn clear_throttles(call: &mut Call, wanted: &Assignment) -> Result<(), Scr
     let targets = broker_targets.chain(topics.iter().cloned().map(ConfigTarget::Topic)).collect();
 
     let args = change_args(call);
-    let failures = clear_stale(&mut call.context, Leftovers::Among(targets), &args).await?.failures;
+    let failures = clear_stale(&mut call.context, Some(&targets), &args).await?.failures;
 
     for (kind, count, names) in [
         ("broker", brokers.len(), comma_separated(&brokers)),
