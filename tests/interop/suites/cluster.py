@@ -94,6 +94,14 @@ class Cluster:
         os.kill(pid, signal.SIGKILL)
         until(f"process {pid} is gone", lambda: not pathlib.Path(f"/proc/{pid}/exe").exists(), 10)
 
+    def kill(self, node):
+        """Kills a node."""
+        self.kr("dev", "kill", "--name", self.name, str(node))
+
+    def restart(self, node):
+        """Restarts a stopped node."""
+        self.kr("dev", "start", "--wait", "60s", "--name", self.name, str(node))
+
     def fault_command(self, topic):
         """The command that kills the leader of the topic's first partition."""
         return [KR, "dev", "kill", "--wait", "30s", "--name", self.name, f"@leader:{topic}-0"]

@@ -80,7 +80,7 @@ class Proxy:
         try:
             broker_reader, broker_writer = await asyncio.open_connection(host, port)
             await asyncio.gather(_forward(reader, broker_writer, pass_request), _forward(broker_reader, writer, pass_response))
-        except asyncio.CancelledError:
+        except (asyncio.CancelledError, ConnectionError):
             writer.close()
 
     def _own_address(self, broker: re.Match[bytes]) -> bytes:

@@ -34,6 +34,7 @@ def choose_seeds(new_seeds: int) -> Sequence[int]:
 
 class DevMoves(unittest.TestCase):
     seeds = choose_seeds(new_seeds=8)
+    cluster: Cluster | ApacheCluster
     client: Client
 
     @classmethod
@@ -42,13 +43,13 @@ class DevMoves(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cluster = cls.enterClassContext(cls.target())
-        cls.client = cls.enterClassContext(contextlib.closing(Client(cluster.bootstrap)))
+        cls.cluster = cls.enterClassContext(cls.target())
+        cls.client = cls.enterClassContext(contextlib.closing(Client(cls.cluster.bootstrap)))
 
     def check(self, scenario: Callable[[Case], None]) -> None:
         for seed in self.seeds:
             with self.subTest(seed=seed):
-                play(scenario, self.client, f"{seed} {scenario.__name__}")
+                play(scenario, self.cluster, self.client, f"{seed} {scenario.__name__}")
 
     def test_interrupted_run_can_be_resumed(self) -> None:
         self.check(scenarios.resume_after_interruption)
@@ -67,6 +68,21 @@ class DevMoves(unittest.TestCase):
 
     def test_cancel_restores_throttles_of_waiting_run(self) -> None:
         self.check(scenarios.cancel_waiting_run)
+
+    def test_undo_of_finished_run_restores_replicas_with_throttle(self) -> None:
+        self.check(scenarios.undo_finished_run)
+
+    def test_undo_of_stopped_run_restores_replicas_with_throttle(self) -> None:
+        self.check(scenarios.undo_stopped_run)
+
+    def test_second_machine_removes_entries_and_names_rates(self) -> None:
+        self.check(scenarios.resume_on_second_machine)
+
+    def test_change_of_colleague_is_kept(self) -> None:
+        self.check(scenarios.colleague_changes_later_wave)
+
+    def test_dead_broker_stops_neither_run_nor_cancellation(self) -> None:
+        self.check(scenarios.lose_broker)
 
     def test_second_plan_keeps_throttles_of_running_moves(self) -> None:
         self.check(scenarios.overlap_running_moves)

@@ -7,15 +7,16 @@ import pathlib
 import tempfile
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from random import Random
+from typing import Protocol
 
 from batches import Batch
 from waiting import until
 
 from .client import Client
-from .model import Partition, Placement, random_placement, random_target, random_throttles
+from .model import BROKERS, TOPIC, Partition, Placement, random_placement, random_target, random_throttles
 from .relay import Faults, Relay
 from .run import Run
 from .traffic import Traffic
@@ -29,13 +30,21 @@ NO_FAULTS = Faults()
 _numbers = itertools.count()
 
 
+class Nodes(Protocol):
+    def kill(self, node: int) -> None: ...
+
+    def restart(self, node: int) -> None: ...
+
+
 class Case:
     """Has two plans that share a topic, but no partition. The partition `large` of the first one has the ballast."""
 
-    def __init__(self, client: Client, producer: Client, seed: str, home: pathlib.Path) -> None:
+    def __init__(self, nodes: Nodes, client: Client, producer: Client, seed: str, home: pathlib.Path) -> None:
+        self._nodes = nodes
         self.client = client
         self.random = Random(seed)
         self._home = home
+        self._machine = home
 
         number = next(_numbers)
         self.topics = [f"case{number}-{role}" for role in ("first", "shared", "second", "unrelated")]
@@ -74,15 +83,15 @@ class Case:
 
     def start(self, *command: str, faults: Faults = NO_FAULTS) -> Run:
         relay = Relay(self.client.bootstrap, self.watcher, faults)
-        run = Run([*command, "--yes"], relay, self._home / f"run-{len(self._runs)}.out")
+        run = Run([*command, "--yes"], relay, self._machine / f"run-{len(self._runs)}.out")
         self._runs.append(run)
         self.transcript += [f"$ kr {' '.join(command)} {'' if faults == NO_FAULTS else faults}", run]
         return run
 
-    def start_plan(self, plan: Placement, rate: int | None, faults: Faults = NO_FAULTS, *, allows_waves: bool = True) -> Run:
+    def start_plan(self, plan: Placement, rate: int | None, faults: Faults = NO_FAULTS, *, waves: Sequence[int] = (0, 1, 2)) -> Run:
         command = ["reassign", "run", self.write_plan(plan), "--interval", "100ms"]
-        if allows_waves:
-            command += self.random.choice(([], ["--wave", "1"], ["--wave", "2"]))
+        if wave := self.random.choice(waves):
+            command += ["--wave", str(wave)]
 
         if rate is None:
             # The moves that are running keep their throttle.
@@ -100,6 +109,43 @@ class Case:
         path.write_text(json.dumps({"version": 1, "partitions": moves}))
         self.transcript.append(f"{path.name}: {moves}")
         return str(path)
+
+    def last_run_id(self) -> str:
+        """Returns the id of the latest reassignment in the journal of this machine."""
+        lines = (self._machine / ".local/state/kr/journal.jsonl").read_text().split("\n")
+        entries = [json.loads(line) for line in lines if line]
+        return str([entry["id"] for entry in entries if entry.get("action", "").startswith(("reassign", "elect"))][-1])
+
+    @contextlib.contextmanager
+    def on_second_machine(self) -> Iterator[None]:
+        self.transcript.append("on a second machine")
+        self._machine = self._home / "second"
+        self._machine.mkdir()
+        yield
+        self.transcript.append("back on the first machine")
+        self._machine = self._home
+
+    @contextlib.contextmanager
+    def without_broker(self, broker: int) -> Iterator[None]:
+        """Keeps a broker dead during the block, in which only `kr` may use the cluster."""
+        with self.watcher.paused(), self.traffic.paused():
+            self.transcript.append(f"kill broker {broker}")
+            self._nodes.kill(broker)
+            try:
+                # A broker cannot register again before its session has expired.
+                until("the broker is fenced", lambda: len(self.client.running_brokers()) < len(BROKERS), 120)
+                yield
+            finally:
+                self.transcript.append(f"restart broker {broker}")
+                self._nodes.restart(broker)
+                self.client.connect()
+
+    def remove_standing_lists(self) -> None:
+        lists = [config for config in self.standing if config[0].kind == TOPIC]
+        self.transcript.append("remove the standing lists")
+        self.client.set_configs(dict.fromkeys(lists))
+        self.standing = {config: value for config, value in self.standing.items() if config not in lists}
+        self.expect_standing_throttles()
 
     def trim_ballast(self) -> None:
         self.transcript.append("trim the ballast")
@@ -147,12 +193,12 @@ class Case:
         return {partition: random_target(self.random, self.initial[partition]) for partition in partitions}
 
 
-def play(scenario: Callable[[Case], None], client: Client, seed: str) -> None:
+def play(scenario: Callable[[Case], None], nodes: Nodes, client: Client, seed: str) -> None:
     """Runs a scenario under traffic and the watcher. Adds its transcript to a failure."""
     with (
         tempfile.TemporaryDirectory(prefix="kr-moves-") as home,
         contextlib.closing(Client(client.bootstrap)) as producer,
-        contextlib.closing(Case(client, producer, seed, pathlib.Path(home))) as case,
+        contextlib.closing(Case(nodes, client, producer, seed, pathlib.Path(home))) as case,
     ):
         try:
             case.build()

@@ -28,18 +28,27 @@ class Client:
 
     def __init__(self, bootstrap: str) -> None:
         self.bootstrap = bootstrap
-        with contextlib.closing(Connection(addresses(bootstrap)[0], SCHEMAS)) as first:
-            until("all brokers are known", lambda: len(_list_brokers(first)) == len(BROKERS))
-            brokers = _list_brokers(first)
-
-        self.ports = {broker["NodeId"]: broker["Port"] for broker in brokers}
-        self._connections = {broker["NodeId"]: Connection((broker["Host"], broker["Port"]), SCHEMAS) for broker in brokers}
         self._lock = threading.RLock()
         self._barriers = itertools.count(1_000_000)
+        self._connections: dict[int, Connection] = {}
+        self.connect()
+
+    def connect(self) -> None:
+        """Replaces the connections as soon as all brokers are in service."""
+        self.close()
+        until("all brokers are known", lambda: len(self.running_brokers()) == len(BROKERS), 120)
+        brokers = self.running_brokers()
+
+        self.ports = {broker["NodeId"]: broker["Port"] for broker in brokers}
+        self._connections = {broker["NodeId"]: until("a broker listens", lambda: _try_connect(broker), 120) for broker in brokers}
 
         # `kr dev` soon closes a connection that has never sent a request.
         for broker in BROKERS:
             self._ask_broker(broker, "ApiVersions", 0, {})
+
+    def running_brokers(self) -> list[Fields]:
+        with contextlib.closing(Connection(addresses(self.bootstrap)[0], SCHEMAS)) as first:
+            return list(first.ask("Metadata", 12, {"Topics": []})["Brokers"])
 
     def close(self) -> None:
         for connection in self._connections.values():
@@ -74,6 +83,10 @@ class Client:
             adding = frozenset(fields["AddingReplicas"])
             moves[partition] = Move(frozenset(fields["Replicas"]) - adding, adding)
         return moves
+
+    def reassign(self, partition: Partition, replicas: list[int]) -> None:
+        topics = [{"Name": partition.topic, "Partitions": [{"PartitionIndex": partition.number, "Replicas": replicas}]}]
+        self._ask("AlterPartitionReassignments", 0, {"Topics": topics})
 
     def throttles(self, topics: Iterable[str]) -> Throttles:
         """Returns the throttles of all brokers and of these topics."""
@@ -163,5 +176,8 @@ def _broker_for(resource: Resource) -> int:
     return int(resource.name) if resource.kind == BROKER and resource != BROKER_DEFAULTS else BROKERS[0]
 
 
-def _list_brokers(connection: Connection) -> list[Fields]:
-    return list(connection.ask("Metadata", 12, {"Topics": []})["Brokers"])
+def _try_connect(broker: Fields) -> Connection | None:
+    try:
+        return Connection((broker["Host"], broker["Port"]), SCHEMAS)
+    except ConnectionRefusedError:
+        return None

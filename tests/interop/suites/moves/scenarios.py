@@ -6,10 +6,11 @@ from signal import SIGINT, SIGKILL, SIGTERM, Signals
 from waiting import WaitTimeout, until
 
 from .case import BALLAST_BYTES, Case
-from .model import BROKER, FAST, SLOW, TOPIC, Resource
+from .model import BROKER, BROKERS, FAST, SLOW, TOPIC, Placement, Resource
 from .relay import CLUSTER_AUTHORIZATION_FAILED, DISK_BYTES, POLICY_VIOLATION, TOPIC_AUTHORIZATION_FAILED, Faults, Moment, Stage
 from .run import Run
 
+REFUSED = 6
 SIGNALS = (SIGINT, SIGTERM, SIGKILL)
 EARLY_MOMENTS = (*(Moment(Stage.THROTTLE, skipped) for skipped in range(3)), Moment(Stage.START))
 
@@ -64,6 +65,90 @@ def cancel_waiting_run(case: Case) -> None:
 
     _expect_cancelled(case)
     _resume(case)
+
+
+def undo_finished_run(case: Case) -> None:
+    """The run may have resumed an earlier one, which has finished a part of the plan."""
+    if case.random.random() < 0.5:
+        _stop_during_large_move(case)
+    case.start_plan(case.plan, FAST).expect_success()
+    _undo(case)
+
+
+def undo_stopped_run(case: Case) -> None:
+    _stop_during_moves(case)
+    if case.random.random() < 0.5:
+        _cancel(case)
+    case.trim_ballast()
+    _undo(case)
+
+
+def resume_on_second_machine(case: Case) -> None:
+    # That machine cannot tell a standing entry for a planned partition from one of the first run.
+    case.remove_standing_lists()
+    if case.random.random() < 0.3:
+        _stop_at(case, Moment(Stage.START), SIGKILL)
+    else:
+        _stop_during_moves(case)
+    if case.random.random() < 0.5:
+        case.trim_ballast()
+        case.wait_for_moves_to_end()
+
+    with case.on_second_machine():
+        run = case.start_plan(case.plan, case.random.choice((SLOW, FAST)))
+        _let_run(run)
+        case.trim_ballast()
+        run.expect_success()
+
+    case.client.wait_for_brokers()
+    for (resource, key), value in case.client.throttles(case.topics).items() - case.standing.items():
+        assert resource.kind == BROKER, f"{resource} keeps {key}={value}"
+        assert f"broker {resource.name} keeps" in str(run), f"kr does not name the rate of broker {resource.name}"
+    case.clear_stale_throttles()
+    case.expect_result(case.plan)
+
+
+def colleague_changes_later_wave(case: Case) -> None:
+    first, *_, last = sorted(case.plan)
+    run = case.start_plan(case.plan, SLOW, Faults(pause=Moment(Stage.POLL)), waves=[1])
+    run.wait_for_pause()
+
+    replicas = case.random.sample(BROKERS, len(BROKERS))
+    case.transcript.append(f"a colleague gives {last} the replicas {replicas}")
+    case.watcher.forget([last])
+    case.client.reassign(last, replicas)
+    case.trim_ballast()
+    run.relay.resume()
+
+    assert run.wait() == REFUSED, "kr did not stop at the changed partition"
+    case.wait_for_moves_to_end()
+    until("the first wave stays", lambda: case.placement()[first] == case.plan[first], 30, case.placement)
+    _undo(case, {last: replicas})
+
+
+def lose_broker(case: Case) -> None:
+    """A restart stops no run, and a move onto a dead broker can be cancelled."""
+    run = case.start_plan(case.plan, SLOW, waves=[0])
+    until("only the large partition moves", lambda: case.client.moves().keys() == {case.large}, 120, poll=0.1)
+
+    # Broker 1 may be the only controller.
+    receiver = _receiver(case)
+    if receiver != 1 and case.random.random() < 0.5:
+        run.stop(case.random.choice(SIGNALS))
+        with case.without_broker(receiver):
+            _cancel(case)
+        case.clear_stale_throttles()
+        _expect_cancelled(case)
+        _resume(case)
+        return
+
+    with case.without_broker(case.initial[case.large][0] if receiver == 1 else receiver):
+        _let_run(run)
+    case.trim_ballast()
+    run.expect_success()
+    if "is down and keeps its throttle" in str(run):
+        case.clear_stale_throttles()
+    case.expect_result(case.plan)
 
 
 def overlap_running_moves(case: Case) -> None:
@@ -143,10 +228,23 @@ def _stop_at(case: Case, moment: Moment, signal: Signals) -> None:
     run.wait_for_pause()
     case.transcript.append(signal.name)
     run.stop(signal)
+    assert signal == SIGKILL or "continue" in str(run) or run.wait() == 0, "kr does not say that the moves continue"
 
 
 def _stop_during_moves(case: Case) -> None:
     _stop_at(case, Moment(Stage.POLL, case.random.randrange(8)), case.random.choice(SIGNALS))
+
+
+def _stop_during_large_move(case: Case) -> None:
+    run = case.start_plan(case.plan, SLOW)
+    _wait_for_large_move(case, run)
+    run.stop(case.random.choice(SIGNALS))
+
+
+def _undo(case: Case, kept: Placement | None = None) -> None:
+    """Undoes the latest run. The watcher still has its rate."""
+    case.start("undo", case.last_run_id()).expect_success()
+    case.expect_result(kept or {})
 
 
 def _resume(case: Case) -> None:
@@ -173,13 +271,12 @@ def _expect_cancelled(case: Case) -> None:
 
 
 def _is_done_or_reverted(case: Case) -> bool:
-    # Kafka does not restore the order of the replicas.
     placement = case.placement()
-    return all(placement[name] == case.plan.get(name) or set(placement[name]) == set(case.initial[name]) for name in case.initial)
+    return all(placement[name] in (case.plan.get(name), case.initial[name]) for name in case.initial)
 
 
 def _expect_refusal(case: Case, rate: int | None, faults: Faults) -> None:
-    code = case.start_plan(case.plan, rate, faults, allows_waves=False).wait()
+    code = case.start_plan(case.plan, rate, faults, waves=[0]).wait()
     assert code != 0, "kr did not refuse the plan"
     case.expect_result({})
 

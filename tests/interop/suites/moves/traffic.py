@@ -1,9 +1,10 @@
 """Writes records during the moves, and checks that the acknowledged ones remain."""
 
+import contextlib
 import itertools
 import threading
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from batches import Batch
 from waiting import until
@@ -27,6 +28,13 @@ class Traffic:
                 offset = self._client.produce(partition, Batch(int(time.time() * 1000), (value,)).encode())
                 assert offset not in records, f"{partition} has acknowledged offset {offset} twice"
                 records[offset] = value
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """Writes nothing during the block, and then connects again."""
+        with self._lock:
+            yield
+            self._client.connect()
 
     def forget(self, partitions: Iterable[Partition]) -> None:
         with self._lock:

@@ -1,7 +1,8 @@
 """Finds replicas that move faster than the user has allowed. It judges configs, and never measures a speed."""
 
+import contextlib
 import threading
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from .client import Client
 from .model import Move, Partition, Placement, missing_throttles
@@ -13,7 +14,18 @@ class Watcher:
         self._limits: dict[Partition, int] = {}
         # Each run sets its limits first. So no sample spans the end of a move and the start of an equal one.
         self._lock = threading.Lock()
+        self._is_paused = False
         self.violations: list[str] = []
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """Judges nothing during the block, because the client needs all brokers."""
+        with self._lock:
+            self._is_paused = True
+        try:
+            yield
+        finally:
+            self._is_paused = False
 
     def limit(self, partitions: Iterable[Partition], rate: int) -> None:
         with self._lock:
@@ -27,6 +39,8 @@ class Watcher:
     def sample(self) -> None:
         """Judges the moves that run both before and after their configs are read."""
         with self._lock:
+            if self._is_paused:
+                return
             before = self._client.moves()
             missing = self._missing_throttles(before)
             after = self._client.moves() if missing else {}
@@ -37,6 +51,8 @@ class Watcher:
     def check_start(self, targets: Placement) -> None:
         """Judges moves whose request is about to reach the cluster. Samples would miss the short ones."""
         with self._lock:
+            if self._is_paused:
+                return
             moves = {}
             for partition, replicas in self._client.placement().items():
                 if partition in targets:
