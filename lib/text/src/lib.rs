@@ -7,7 +7,7 @@
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
 //! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
 //! [`wildcard`] matches names with patterns, [`spelling`] suggests a name for a mistyped one, and [`shorten`] cuts long
-//! text. [`local_time`] shows times in that zone, and [`list`] joins values with commas.
+//! text. [`local_time`] shows times in that zone, and [`list`] joins and shortens lists.
 //! [`causes`] joins the messages of an error. [`settings_file`] reads the settings of a server from a properties file,
 //! an [`env_file`] or a Compose file. Nothing here is specific to Kafka.
 
