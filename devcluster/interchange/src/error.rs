@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use kr_devcluster::UpError;
+use kr_text::list::first_few;
 
 /// Maximum number of names in a message.
 const NAMED: usize = 5;
@@ -83,6 +84,5 @@ impl InterchangeError {
 pub(crate) fn named(noun: &str, names: impl IntoIterator<Item = impl ToString>) -> String {
     let names: Vec<String> = names.into_iter().map(|name| name.to_string()).collect();
     let plural = if names.len() == 1 { "" } else { "s" };
-    let more = if names.len() > NAMED { format!(" and {} more", names.len() - NAMED) } else { String::new() };
-    format!("{noun}{plural} {}{more}", names[..names.len().min(NAMED)].join(", "))
+    format!("{noun}{plural} {}", first_few(names, NAMED))
 }

@@ -14,6 +14,7 @@ use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorCode, NewRecord, Options, Producer,
     ProducerOptions, ReadEvent, ReadPlan, StartAt,
 };
+use kr_text::list::remainder;
 use kr_wire::ids::{Offset, PartitionId};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -184,7 +185,7 @@ impl Topic {
         }
 
         if let Some((offset, reason)) = first_skipped {
-            let more = if skipped > 1 { format!(" (and {} more)", skipped - 1) } else { String::new() };
+            let more = remainder(skipped - 1).map(|more| format!(" ({more})")).unwrap_or_default();
             (self.log)(&format!("schema registry: skipped offset {offset} of {TOPIC}{more}: {reason}"));
         }
         Ok(records)

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_node::{ServedRequest, Source};
+use kr_text::list::remainder;
 use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
@@ -95,7 +96,7 @@ fn errors(node: NodeId, mut refused: ServedRequest) -> String {
         part.extend(error.rule.map(|rule| format!(" because of fault rule {rule}")));
         parts.push(part);
     }
-    parts.extend((omitted > 0).then(|| format!("and {omitted} more")));
+    parts.extend(remainder(omitted));
     parts.join(", ")
 }
 

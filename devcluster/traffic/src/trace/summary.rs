@@ -2,6 +2,7 @@
 //! an arrow. The APIs of producers and consumers have their own summaries. All others list the resources that they name.
 
 use kr_text::count::counted;
+use kr_text::list::and_more;
 use kr_text::size::human_bytes;
 use kr_wire::api::ApiKey;
 use serde_json::Value;
@@ -239,10 +240,7 @@ fn listed(message: &Value, describe: impl Fn(&MessageItem<'_>) -> Option<String>
 fn list(texts: impl IntoIterator<Item = String>) -> String {
     let mut texts = texts.into_iter();
     let shown = joined(texts.by_ref().take(SHOWN_ITEMS), ", ");
-    match texts.count() {
-        0 => shown,
-        more => format!("{shown} and {more} more"),
-    }
+    and_more(&shown, texts.count())
 }
 
 fn texts(array: &Value) -> String {
