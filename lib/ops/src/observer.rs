@@ -4,6 +4,7 @@
 //! or is interrupted afterwards.
 
 use kr_client::undo::UndoData;
+use kr_text::list::remainder;
 
 /// Maximum number of warnings of one kind.
 const WARNINGS_MAX: usize = 10;
@@ -74,9 +75,8 @@ impl dyn Observer + '_ {
 pub fn warn_each(observer: &mut dyn Observer, warnings: impl IntoIterator<Item = String>) {
     let mut warnings = warnings.into_iter();
     warnings.by_ref().take(WARNINGS_MAX).for_each(|warning| observer.warn(warning));
-    let more = warnings.count();
-    if more > 0 {
-        observer.warn(format!("and {more} more of this kind"));
+    if let Some(more) = remainder(warnings.count()) {
+        observer.warn(format!("{more} of this kind"));
     }
 }
 

@@ -9,6 +9,7 @@ use kr_client::Client;
 use kr_kafka::configs::is_same_value;
 use kr_kafka::quota::QuotaValues;
 use kr_maps::CollectMap;
+use kr_text::list::first_few;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster_state::read_declared;
@@ -137,12 +138,8 @@ impl SavedPlan {
             return Ok((due, Vec::new()));
         }
 
-        let more = match outdated.len().saturating_sub(OUTDATED_NAMED) {
-            0 => String::new(),
-            more => format!(" and {more} more"),
-        };
-        let named = outdated.into_iter().take(OUTDATED_NAMED).collect::<Vec<_>>().join(", ");
-        Err(refused(format!("changed since it was saved: {named}{more}")).hint(SAVE_AGAIN))
+        let named = first_few(outdated, OUTDATED_NAMED);
+        Err(refused(format!("changed since it was saved: {named}")).hint(SAVE_AGAIN))
     }
 }
 

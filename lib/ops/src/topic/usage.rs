@@ -11,6 +11,7 @@ use kr_client::admin::{Listing, OffsetSpec};
 use kr_client::cluster_view::Topic;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
+use kr_text::list::first_few;
 use kr_text::local_time::show_age;
 use kr_text::size::human_bytes;
 
@@ -86,12 +87,9 @@ impl TopicUsage {
             [] if self.knows_all_groups => "no groups".to_owned(),
             [] => unknown("groups"),
             groups => {
-                let more = groups.len().saturating_sub(GROUPS_LISTED_MAX);
-                let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-                let listed =
-                    groups.iter().take(GROUPS_LISTED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
+                let listed = first_few(groups, GROUPS_LISTED_MAX);
                 let others = if self.knows_all_groups { "" } else { " and perhaps others" };
-                format!("read by {listed}{more}{others}")
+                format!("read by {listed}{others}")
             }
         });
         parts.push(match self.active_producers {

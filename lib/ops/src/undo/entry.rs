@@ -2,6 +2,7 @@
 
 use kr_client::journal::{JournalEntry, Outcome};
 use kr_client::undo::UndoData;
+use kr_text::list::first_few;
 use kr_text::shell;
 
 use super::intent::ACTION_PREFIX;
@@ -76,9 +77,8 @@ pub fn check_unchanged(entry: &JournalEntry, values: &[RestoredValue]) -> Result
     let changed: Vec<&str> =
         values.iter().filter(|value| !value.is_as_left).map(|value| value.target.as_str()).collect();
     if !changed.is_empty() {
-        let (named, more) = changed.split_at(changed.len().min(NAMES_MAX));
-        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-        let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
+        let named = first_few(changed, NAMES_MAX);
+        let message = format!("did not undo {}: changed since then: {named}", entry.id);
         return Err(OpsError::new(Kind::Refused, message)
             .hint(format!("compare the values with `kr undo {} --dry-run --unsafe`", entry.id))
             .hint("to undo it anyway, add --unsafe"));

@@ -6,6 +6,7 @@ use kr_client::Client;
 use kr_client::admin::ConfigTarget;
 use kr_health::{StandingThrottles, ThrottleKey};
 use kr_text::causes::with_causes;
+use kr_text::list::first_few;
 use kr_text::size::human_bytes;
 
 use super::active::{find_throttles, read_needs};
@@ -17,6 +18,9 @@ use crate::config::key_change::KeyChange;
 use crate::error::{Kind, OpsError};
 use crate::observer::{Event, Observer, warn_each};
 use crate::report::Failure;
+
+/// Maximum number of resources that a message names.
+const NAMED_MAX: usize = 4;
 
 /// Changes that end the unneeded throttles, with the throttles that stay.
 #[derive(Debug, Default)]
@@ -101,7 +105,7 @@ impl Restoration {
         if !self.needed.is_empty() {
             observer.note(format!(
                 "running moves keep the throttle of {}; afterwards, see `kr throttle list`",
-                names(&self.needed)
+                first_few(&self.needed, NAMED_MAX)
             ));
         }
         for broker in &self.down {
@@ -112,7 +116,7 @@ impl Restoration {
         if !self.standing.is_empty() {
             observer.note(format!(
                 "kept the throttle of {}, which was set before a reassignment; `kr throttle clear --all` removes it too",
-                names(&self.standing)
+                first_few(&self.standing, NAMED_MAX)
             ));
         }
     }
@@ -181,7 +185,10 @@ fn warn_of_foreign(store: &ThrottleStore, unneeded: &NewValues, observer: &mut d
     }
 
     if !kept.is_empty() {
-        observer.warn(format!("a throttle remains that was set elsewhere or by hand: {}", names(&kept)));
+        observer.warn(format!(
+            "a throttle remains that was set elsewhere or by hand: {}",
+            first_few(&kept, NAMED_MAX)
+        ));
         let hint = "`kr throttle clear --stale` removes it; on the machine of an earlier run, that restores the earlier rates";
         observer.notify(Event::Hint(hint.to_owned()));
     }
@@ -203,10 +210,10 @@ fn outcome_notes(store: &ThrottleStore, written: &NewValues) -> Vec<String> {
 
     let mut notes = Vec::new();
     if !ended.is_empty() {
-        notes.push(format!("ended the throttle of {}", names(&ended)));
+        notes.push(format!("ended the throttle of {}", first_few(&ended, NAMED_MAX)));
     }
     if !restored.is_empty() {
-        notes.push(format!("restored the earlier throttle of {}", names(&restored)));
+        notes.push(format!("restored the earlier throttle of {}", first_few(&restored, NAMED_MAX)));
     }
     notes
 }
@@ -262,17 +269,6 @@ fn forget(store: &mut ThrottleStore, values: &NewValues) -> Result<(), OpsError>
         saved.written.clear();
     }
     store.save()
-}
-
-/// Names a few resources, and counts the others.
-fn names(targets: &BTreeSet<impl ToString>) -> String {
-    const NAMED_MAX: usize = 4;
-
-    let named = targets.iter().take(NAMED_MAX).map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    match targets.len().saturating_sub(NAMED_MAX) {
-        0 => named,
-        more => format!("{named} and {more} more"),
-    }
 }
 
 #[cfg(test)]
