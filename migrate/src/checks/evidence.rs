@@ -1,16 +1,16 @@
 //! Functions that several groups of checks use to collect and format their evidence.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
+
+use kr_text::list::first_few;
 
 use crate::model::Model;
 
 /// Formats a list for a message, truncated after a few items.
-pub(crate) fn some<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
+pub(crate) fn some<T: Display>(items: impl IntoIterator<Item = T>) -> String {
     const SHOWN: usize = 10;
-    let all: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-    let more = all.len().saturating_sub(SHOWN);
-    let shown = all[..all.len() - more].join(", ");
-    if more == 0 { shown } else { format!("{shown} and {more} more") }
+    first_few(items, SHOWN)
 }
 
 /// Formats milliseconds since 1970 as a timestamp.

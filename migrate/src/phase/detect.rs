@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
 
+use kr_text::list::first_few;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -380,9 +381,5 @@ fn of_zookeeper(zookeeper: &ZooKeeper, now_ms: i64) -> Vec<String> {
 /// Formats a list as `1, 2, 3`, truncated after a few items.
 pub(super) fn list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
     const SHOWN: usize = 12;
-    let all: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-    match all.len().checked_sub(SHOWN) {
-        Some(more @ 1..) => format!("{} and {more} more", all[..SHOWN].join(", ")),
-        _ => all.join(", "),
-    }
+    first_few(items, SHOWN)
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use kr_kafka::features::{version_level, version_name};
 use kr_kafka::finding::Severity;
+use kr_text::list::remainder;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -169,9 +170,9 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
         found.push((Trouble::new(urgency, check.id, what, finding.fix()), 0));
     }
 
-    let with_more = |(trouble, more): (Trouble, usize)| match more {
-        0 => trouble,
-        _ => Trouble { what: format!("{}; and {more} more", trouble.what), ..trouble },
+    let with_more = |(trouble, omitted): (Trouble, usize)| match remainder(omitted) {
+        None => trouble,
+        Some(more) => Trouble { what: format!("{}; {more}", trouble.what), ..trouble },
     };
     found.into_iter().map(with_more).collect()
 }
