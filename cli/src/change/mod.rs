@@ -36,6 +36,7 @@ use kr_ops::review::verdict::Warning;
 use kr_ops::review::{Review, Risk, read};
 use kr_ops::send::{SendOptions, Sent, Target};
 use kr_text::causes::with_causes;
+use kr_text::list::remainder;
 
 use crate::args::ChangeArgs;
 use crate::change::permission::{PermittedChange, check_and_confirm};
@@ -116,8 +117,10 @@ fn print_verdict(context: &mut Context, review: &Review) {
     for (index, effect) in effects.iter().enumerate() {
         if !hidden.contains(&index) {
             context.note(&format!("  {effect}"));
-        } else if index == hidden.start {
-            context.note(&format!("  and {} more, which -o json lists", hidden.len()));
+        } else if index == hidden.start
+            && let Some(more) = remainder(hidden.len())
+        {
+            context.note(&format!("  {more}, which -o json lists"));
         }
     }
 

@@ -5,6 +5,7 @@
 //! source. If the cluster becomes unreachable, the command continues.
 
 use kr_monitor::cluster_update::ClusterUpdate;
+use kr_text::list::remainder;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -388,8 +389,8 @@ fn describe_line(folded: EventLine<'_>) -> String {
         label,
         line::describe_change(&event.change)
     );
-    if folded.alike > 0 {
-        text.push_str(&format!("  and {} more like this", folded.alike));
+    if let Some(more) = remainder(folded.alike) {
+        text.push_str(&format!("  {more} like this"));
     }
     let within = line::within(event.when);
     if !within.is_empty() {

@@ -7,6 +7,7 @@ use kr_kafka::acl::{
     LEARNED_FILE, LEARNING_AUTHORIZER, NextRun, SimilarNames, decode_accesses, for_next_run, minimized,
 };
 use kr_ops::acl::principal;
+use kr_text::list::first_few;
 
 use super::clusters::{WhichArgs, existing};
 use crate::commands::prelude::*;
@@ -107,12 +108,7 @@ fn report_guesses(next: &NextRun, context: &mut Context) {
 
 /// Returns the first names in quotes, and the number of the others.
 fn listed(similar: &SimilarNames) -> String {
-    let shown = similar.names.iter().take(SHOWN_NAMES).map(|name| format!("\"{name}\""));
-    let shown = shown.collect::<Vec<_>>().join(", ");
-    match similar.names.len().saturating_sub(SHOWN_NAMES) {
-        0 => shown,
-        more => format!("{shown} and {more} more"),
-    }
+    first_few(similar.names.iter().map(|name| format!("\"{name}\"")), SHOWN_NAMES)
 }
 
 /// Treats a missing file as empty: a node creates it with the first access.

@@ -23,13 +23,14 @@ use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
 use kr_ops::manifest::{Loaded, local_copy, password_variable};
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use kr_ops::topic::connectors::Workers;
+use kr_text::list::first_few;
 
 use super::clusters::{existing, remote};
 use super::down::wait_until_gone;
 use super::test_data;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{cluster_directory, up_error};
-use crate::inputs::cluster_files::{first_names, load_to_copy, passwords};
+use crate::inputs::cluster_files::{NAMES_MAX, load_to_copy, passwords};
 use kr_os::signal::Signals;
 
 /// Cluster files of a new or running cluster.
@@ -166,7 +167,7 @@ impl ClusterFiles {
         for (key, owners) in local_copy::remove_unsupported(&mut self.loaded.manifest) {
             context.warn(&format!(
                 "warning: skipped {key} of {}: `kr dev` does not support it",
-                first_names(&owners)
+                first_few(&owners, NAMES_MAX)
             ));
         }
 
@@ -209,7 +210,7 @@ impl ClusterFiles {
             } else {
                 "certificates need --secure mtls"
             };
-            context.note(&format!("created no login for {}: {reason}", first_names(&skipped)));
+            context.note(&format!("created no login for {}: {reason}", first_few(&skipped, NAMES_MAX)));
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use kr_devcluster::{RequestError, RequestOutcome, TraceLine};
+use kr_text::list::first_few;
 
 use crate::output::TextStyle;
 use crate::output::escape::escape;
@@ -78,10 +79,7 @@ fn errors(errors: &[RequestError]) -> String {
         let items: Vec<String> =
             same.iter().filter_map(|error| error.item.as_deref()).map(shortened).collect();
         if !items.is_empty() {
-            text += &format!(" for {}", items[..items.len().min(SHOWN_ITEMS)].join(", "));
-        }
-        if items.len() > SHOWN_ITEMS {
-            text += &format!(" and {} more", items.len() - SHOWN_ITEMS);
+            text += &format!(" for {}", first_few(items, SHOWN_ITEMS));
         }
         match (same[0].rule, &same[0].message) {
             (Some(rule), _) => format!("{text} [rule {rule}]"),

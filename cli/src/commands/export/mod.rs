@@ -4,9 +4,10 @@
 
 use kr_ops::export::{Export, read};
 use kr_ops::manifest::{Scope, Section, Selector, write};
+use kr_text::list::{first_few, first_lines};
 
 use crate::commands::prelude::*;
-use crate::inputs::cluster_files::{SectionArgs, first_names};
+use crate::inputs::cluster_files::{NAMES_MAX, SectionArgs};
 use crate::output::json;
 
 declare!("export", selects: Cluster, needs: [], covers: Visible);
@@ -111,13 +112,13 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
 
     if !excepted_topics.is_empty() {
         let count = counted(excepted_topics.len(), "internal topic");
-        let names = first_names(&excepted_topics);
+        let names = first_few(&excepted_topics, NAMES_MAX);
         context.note(&format!("left out {count} of applications: {names}; --include-internal exports them"));
     }
-    let (shown, more) = failures.split_at(failures.len().min(FAILURES_MAX));
+    let (shown, more) = first_lines(&failures, FAILURES_MAX);
     context.print_gaps_and_failures(shown);
-    if !more.is_empty() {
-        context.warn(&format!("error: and {} more", more.len()));
+    if let Some(more) = more {
+        context.warn(&format!("error: {more}"));
     }
     if args.topics.is_empty() && failures.iter().any(|failure| failure.kind == Kind::Denied) {
         context.note("hint: to export only your own topics, add --topic 'PREFIX*'");

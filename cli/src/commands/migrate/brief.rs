@@ -11,6 +11,7 @@ use kr_migrate::inputs::{Inputs, Obstacle, Readiness};
 use kr_migrate::model::Model;
 use kr_migrate::runbook::{self, Runbook};
 use kr_migrate::timeline::{Phase as MigrationPhase, Step};
+use kr_text::list::first_lines;
 
 use super::evidence::one_log_at_a_time;
 use super::finding::SkippedChecks;
@@ -245,11 +246,12 @@ impl Brief {
             (true, Readiness::Ready) => "Brokers restart one at a time, and every topic has enough replicas to stay available.",
             (true, _) => "Brokers restart one at a time. A topic stays available if enough of its replicas are in sync.",
         });
-        for StoppedTopic { topic, reason } in self.stopped_topics.iter().take(NAMED_TOPICS) {
+        let (shown, more) = first_lines(&self.stopped_topics, NAMED_TOPICS);
+        for StoppedTopic { topic, reason } in shown {
             page.line(&format!("- {topic} ({reason})"));
         }
-        if self.stopped_topics.len() > NAMED_TOPICS {
-            page.line(&format!("- and {} more", self.stopped_topics.len() - NAMED_TOPICS));
+        if let Some(more) = more {
+            page.line(&format!("- {more}"));
         }
     }
 

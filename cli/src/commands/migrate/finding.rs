@@ -6,6 +6,7 @@ use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Check, Input, Verdict};
 use kr_migrate::phase::{ProgressCheck, ProgressRule};
 use kr_migrate::timeline::Step;
+use kr_text::list::{first_few, first_lines};
 
 use crate::commands::prelude::*;
 use crate::output::severity::severity_cell;
@@ -128,18 +129,13 @@ impl<'a> FindingRow<'a> {
 
     /// Lists the first few subjects. The directory that all of them share is shown once.
     fn subjects(&self) -> String {
-        const OTHERS: usize = 2;
+        const NAMED_MAX: usize = 3;
         let first = self.first.subject.as_str();
         let mut directories = first.rmatch_indices('/').map(|(at, _)| &first[..=at]);
         let shared = directories
             .find(|directory| self.other_subjects.iter().all(|other| other.starts_with(directory)));
-        let others =
-            self.other_subjects.iter().take(OTHERS).map(|other| &other[shared.map_or(0, str::len)..]);
-        let list = std::iter::once(first).chain(others).collect::<Vec<_>>().join(", ");
-        match self.other_subjects.len().saturating_sub(OTHERS) {
-            0 => list,
-            more => format!("{list} and {more} more"),
-        }
+        let others = self.other_subjects.iter().map(|other| &other[shared.map_or(0, str::len)..]);
+        first_few(std::iter::once(first).chain(others), NAMED_MAX)
     }
 }
 
@@ -199,11 +195,12 @@ pub(super) fn write_findings<'a>(
     for same_fix in findings
         .chunk_by(|one, other| (one.first.check, one.first.fix) == (other.first.check, other.first.fix))
     {
-        for row in same_fix.iter().take(SHOWN) {
+        let (shown, more) = first_lines(same_fix, SHOWN);
+        for row in shown {
             page.line(&format!("{}  {}: {}", row.first.check, row.subjects(), row.first.evidence));
         }
-        if same_fix.len() > SHOWN {
-            page.line(&format!("     and {} more; show them with -o json", same_fix.len() - SHOWN));
+        if let Some(more) = more {
+            page.line(&format!("     {more}; show them with -o json"));
         }
         page.line(&format!("     {}", same_fix[0].first.fix));
     }

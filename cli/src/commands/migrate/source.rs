@@ -11,6 +11,7 @@ use kr_migrate::source::dump::Dump;
 use kr_migrate::source::zk_files::{Followed, Members, ZkFiles};
 use kr_migrate::source::zookeeper::{PhaseNodes, ZooKeeper};
 use kr_migrate::tree::Tree;
+use kr_text::list::first_few;
 
 use super::sample;
 use super::zookeeper::{self, ZooKeeperArgs};
@@ -128,12 +129,10 @@ impl SourceArgs {
 
         let unreadable = source.tree.unreadable();
         if !unreadable.is_empty() {
-            let some: Vec<&str> = unreadable.iter().take(SHOWN).map(String::as_str).collect();
             context.warn(&format!(
-                "warning: this client has no permission to read {}, so the content is unknown: {}{}",
+                "warning: this client has no permission to read {}, so the content is unknown: {}",
                 counted(unreadable.len(), "node"),
-                some.join(", "),
-                if unreadable.len() > SHOWN { ", ..." } else { "" },
+                first_few(unreadable, SHOWN),
             ));
         }
         Ok(source)

@@ -6,6 +6,7 @@ use kr_migrate::model::Model;
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::log_facts::{LogFacts, Migration};
 use kr_migrate::verify::{self, Comparison, Cut, VerifyError};
+use kr_text::list::first_lines;
 use kr_text::shell::operand;
 
 use super::folder::{FolderArg, Reach};
@@ -168,8 +169,9 @@ fn table(other: &'static str, rows: &[FieldDifference<'_>], page: &mut Page) {
     if rows.is_empty() {
         return;
     }
+    let (shown, more) = first_lines(rows, SHOWN);
     let table = Table::of_items(
-        rows.iter().take(SHOWN),
+        shown,
         &[
             ("KIND", |(kind, ..)| Cell::text(kind)),
             ("NAME", |(_, name, ..)| Cell::text(name)),
@@ -180,8 +182,8 @@ fn table(other: &'static str, rows: &[FieldDifference<'_>], page: &mut Page) {
     );
     page.gap();
     page.table(&table);
-    if rows.len() > SHOWN {
-        page.line(&format!("and {} more; show them with -o json", rows.len() - SHOWN));
+    if let Some(more) = more {
+        page.line(&format!("{more}; show them with -o json"));
     }
 }
 
@@ -198,10 +200,10 @@ fn difference_block(
 
     let title = format!("{} {side}:", counted(rows.len(), "difference"));
     let mut block = Block::new("Error", TextStyle::Bad, &title, None);
-    let shown = if is_detailed { rows.len() } else { SUMMARIZED };
-    rows.iter().take(shown).for_each(|row| block.push_text(format!("- {}", describe(*row, side))));
-    if rows.len() > shown {
-        block.push_text(format!("- and {} more; show them with -v", rows.len() - shown));
+    let (shown, more) = first_lines(rows, if is_detailed { rows.len() } else { SUMMARIZED });
+    shown.iter().for_each(|row| block.push_text(format!("- {}", describe(*row, side))));
+    if let Some(more) = more {
+        block.push_text(format!("- {more}; show them with -v"));
     }
     remedy.iter().for_each(|remedy| block.push_sentence(remedy));
     Some(block)

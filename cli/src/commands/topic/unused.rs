@@ -8,7 +8,7 @@ use kr_client::cluster_view::Topic;
 use kr_ops::topic::activity::{self, Activities, Verdict};
 use kr_ops::topic::connectors::Workers;
 use kr_ops::topic::writes::LastWrite;
-use kr_text::list::comma_separated;
+use kr_text::list::first_few_with;
 
 use crate::commands::prelude::*;
 
@@ -40,7 +40,10 @@ pub(super) async fn select(
     ] {
         let names = topics_with(verdict);
         if !names.is_empty() {
-            context.note(&format!("not listed, because it {reason}: {}", some_of(&names)));
+            context.note(&format!(
+                "not listed, because it {reason}: {}",
+                first_few_with(&names, NAMED_MAX, ",")
+            ));
         }
     }
 
@@ -54,7 +57,7 @@ pub(super) async fn select(
                 Failure::new(
                     "INCOMPLETE",
                     "topics",
-                    format!("cannot read the {fact} of {}", some_of(&names)),
+                    format!("cannot read the {fact} of {}", first_few_with(&names, NAMED_MAX, ",")),
                 )
                 .hint(hint),
             );
@@ -95,13 +98,5 @@ fn note_limits(topics: &[&Topic], activities: &Activities, workers: &Workers, co
     }
     if topics.iter().any(|topic| activities.last_writes.get(&topic.name) == Some(&LastWrite::Never)) {
         context.note("a topic that was never written may be new");
-    }
-}
-
-fn some_of(names: &[&str]) -> String {
-    let named = comma_separated(names.iter().take(NAMED_MAX));
-    match names.len().saturating_sub(NAMED_MAX) {
-        0 => named,
-        more => format!("{named} and {more} more"),
     }
 }

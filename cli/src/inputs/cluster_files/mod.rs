@@ -16,7 +16,7 @@ use crate::error::CliError;
 use crate::inputs::files::read_text;
 
 /// Maximum number of names in a note.
-const NAMES_MAX: usize = 10;
+pub const NAMES_MAX: usize = 10;
 
 /// Option that selects sections of a cluster file.
 #[derive(Clone, Debug, Args)]
@@ -203,12 +203,6 @@ fn keep_sections(loaded: &mut Loaded, is_selected: impl Fn(Section) -> bool) -> 
         .hint("`kr export` prints a cluster file to start from"));
     }
     Ok(())
-}
-
-/// Lists the first few names, and counts the others.
-pub fn first_names(names: &[String]) -> String {
-    let (shown, more) = names.split_at(names.len().min(NAMES_MAX));
-    if more.is_empty() { shown.join(", ") } else { format!("{} and {} more", shown.join(", "), more.len()) }
 }
 
 /// Returns the error of the command. If there are several mistakes, they are printed first.

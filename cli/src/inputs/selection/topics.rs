@@ -14,7 +14,7 @@ use kr_ops::error::Kind;
 use kr_ops::report::{Failure, successes};
 use kr_ops::topic::lookup::confirm_absence;
 use kr_ops::topic::pattern::NamePattern;
-use kr_text::list::comma_separated;
+use kr_text::list::{comma_separated, first_few};
 use kr_wire::ids::{TopicId, parse_uuid_text};
 
 use super::names::TopicNames;
@@ -194,16 +194,11 @@ fn leave_out_system_topics(topics: &mut Vec<Topic>, patterns: &[NamePattern], co
 
 /// Prints the topics that matched a pattern.
 fn print_matched_topics(context: &mut Context, topics: &[Topic]) {
-    let mut names: Vec<&str> =
-        topics.iter().take(PRINTED_NAMES_MAX).map(|topic| topic.name.as_str()).collect();
-    let more = format!("and {} more", topics.len().saturating_sub(PRINTED_NAMES_MAX));
-    if topics.len() > PRINTED_NAMES_MAX {
-        names.push(&more);
-    }
+    let names = first_few(topics.iter().map(|topic| &topic.name), PRINTED_NAMES_MAX);
     let line = match topics.len() {
         0 => "matched no topics".to_owned(),
-        1 => format!("matched 1 topic: {}", names.join(", ")),
-        count => format!("matched {count} topics: {}", names.join(", ")),
+        1 => format!("matched 1 topic: {names}"),
+        count => format!("matched {count} topics: {names}"),
     };
     context.note(&line);
 }

@@ -3,11 +3,15 @@
 use jiff::Timestamp;
 use kr_client::journal::{JournalEntry, Outcome};
 use kr_client::undo::UndoData;
+use kr_text::list::first_few_with;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::output::schemas::published;
 use crate::output::{Cell, Columns, Item, TextStyle};
+
+/// Maximum number of targets that a row names.
+const TARGETS_NAMED: usize = 3;
 
 /// A change.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -71,7 +75,7 @@ impl Item for ChangeRow {
         ("AT", |row| Cell::time(row.at.parse().ok().map(Timestamp::as_millisecond))),
         ("CONTEXT", |row| Cell::text_or_dash(row.context.as_deref())),
         ("ACTION", |row| Cell::text(&row.action)),
-        ("TARGETS", |row| Cell::text(first_names(&row.targets))),
+        ("TARGETS", |row| Cell::text(first_few_with(&row.targets, TARGETS_NAMED, ","))),
         ("OUTCOME", |row| {
             Cell::text(row.outcome).styled(match row.outcome {
                 "done" => TextStyle::Good,
@@ -93,11 +97,3 @@ impl Item for ChangeRow {
 }
 
 published!(ChangeRow, "journal", "undo list");
-
-/// Formats the first names and the number of others.
-fn first_names(names: &[String]) -> String {
-    match names {
-        [a, b, c, rest @ ..] if !rest.is_empty() => format!("{a},{b},{c} and {} more", rest.len()),
-        names => names.join(","),
-    }
-}

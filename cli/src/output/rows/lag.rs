@@ -1,6 +1,7 @@
 //! Output of the lag of groups. [`kr_client::admin::LogRange::unread`] defines the lag.
 
 use kr_client::admin::{Position, TopicPartition, TotalLag};
+use kr_text::list::first_few;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -53,10 +54,8 @@ impl LagFields {
         if unknown.is_empty() {
             return self.total.to_string();
         }
-        let named = unknown.iter().take(NAMED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
-        let more = unknown.len().saturating_sub(NAMED_MAX);
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        format!("at least {} (unknown in {named}{more})", self.lag_at_least.unwrap_or(0))
+        let named = first_few(unknown, NAMED_MAX);
+        format!("at least {} (unknown in {named})", self.lag_at_least.unwrap_or(0))
     }
 
     /// Returns a table cell, which is marked unless the lag is 0.

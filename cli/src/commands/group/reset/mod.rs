@@ -23,6 +23,7 @@ use kr_ops::group::reset::positions::{
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::log_position::{PositionError, check_offset};
 use kr_text::duration::parse_duration;
+use kr_text::list::first_few;
 
 use super::offsets_file;
 use super::select::GroupSelection;
@@ -205,13 +206,8 @@ fn note_unused_groups(file: &FileOffsets, names: &[String], context: &mut Contex
     let unused = file.keys().flatten().filter(|name| !names.contains(name)).map(String::as_str);
     let unused: Vec<&str> = unused.collect();
     if !unused.is_empty() {
-        let more = match unused.len().saturating_sub(GROUPS_NAMED) {
-            0 => String::new(),
-            more => format!(" and {more} more"),
-        };
-        let named = unused[..unused.len().min(GROUPS_NAMED)].join(", ");
-        context
-            .note(&format!("the file also has offsets of other groups, which are not used: {named}{more}"));
+        let named = first_few(unused, GROUPS_NAMED);
+        context.note(&format!("the file also has offsets of other groups, which are not used: {named}"));
     }
 }
 

@@ -7,6 +7,7 @@ use kr_migrate::checks::Verdict;
 use kr_migrate::timeline;
 use kr_rehearsal::Isolation;
 use kr_rehearsal::migration::{self, StepReport};
+use kr_text::list::{first_few, first_lines};
 
 use crate::commands::migrate::finding::{Finding, SkippedChecks, write_findings};
 use crate::commands::prelude::*;
@@ -104,12 +105,12 @@ impl Step {
     fn write(&self, page: &mut Page) {
         let result = if self.is_done { "done" } else { "FAILED" };
         page.line(&format!("{result:<7} {:>6.1} s  {}", self.seconds, self.name()));
-        let real = &self.real_errors;
-        for message in real.iter().take(SHOWN) {
+        let (shown, more) = first_lines(&self.real_errors, SHOWN);
+        for message in shown {
             page.line(&format!("{INDENT}Kafka, {}: {message}", counted(self.log_errors[message], "time")));
         }
-        if real.len() > SHOWN {
-            page.line(&format!("{INDENT}and {} more; show them with -o json", real.len() - SHOWN));
+        if let Some(more) = more {
+            page.line(&format!("{INDENT}{more}; show them with -o json"));
         }
         let error = self.error.iter().flat_map(|error| error.lines());
         error.for_each(|line| page.line(&format!("{INDENT}{line}")));
@@ -152,10 +153,8 @@ impl Rehearsal {
             page.heading("Different from your cluster");
         }
         for Replacement { subject, change, sources } in &self.replacements {
-            let sources = match sources.len() {
-                count if count > SHOWN_SOURCES => format!("{} and {} more", sources[0], count - 1),
-                _ => sources.join(", "),
-            };
+            let named_max = if sources.len() > SHOWN_SOURCES { 1 } else { SHOWN_SOURCES };
+            let sources = first_few(sources, named_max);
             page.line(&format!("{subject}: {change} ({sources})"));
         }
     }
