@@ -7,6 +7,7 @@ mod examples;
 mod generated;
 mod layers;
 mod links;
+mod lists;
 mod node;
 mod platform;
 mod review;
