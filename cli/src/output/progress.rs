@@ -9,6 +9,7 @@
 use std::time::{Duration, Instant};
 
 use indicatif::{HumanBytes, HumanDuration, ProgressBar, ProgressDrawTarget, ProgressStyle};
+use kr_ops::reassign::progress::CopyEstimate;
 use kr_text::escape::escape;
 
 use crate::process::io::Io;
@@ -152,11 +153,9 @@ impl ProgressLine<'_> {
     fn line(&self, done_here: u64, took: Duration) -> String {
         let Self { label, done, total, why } = self;
         let mut line = format!("{label}: {} of {}", HumanBytes(*done), HumanBytes(*total));
-        let seconds = took.as_secs();
-        if let Some(rate) = done_here.checked_div(seconds).filter(|rate| *rate > 0) {
-            line.push_str(&format!(", {}/s", HumanBytes(rate)));
-            let left = Duration::from_secs(total.saturating_sub(*done) / rate);
-            line.push_str(&format!(", {} left", HumanDuration(left)));
+        let bytes_left = total.saturating_sub(*done);
+        if let Some(CopyEstimate { rate, time_left }) = CopyEstimate::new(done_here, took, bytes_left) {
+            line.push_str(&format!(", {}/s, {} left", HumanBytes(rate), HumanDuration(time_left)));
         }
         if !why.is_empty() {
             line.push_str(&format!("; {why}"));

@@ -1,6 +1,7 @@
 //! Progress of running reassignments, from the sizes of their replicas.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use kr_client::admin::{LogDirReplica, Reassignment, TopicPartition};
 use kr_client::{Client, Error};
@@ -14,7 +15,7 @@ use super::ids;
 use crate::report::Failure;
 
 /// Partition that is being reassigned.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[schemars(rename = "StatusRow")]
 pub struct MoveProgress {
     pub topic: String,
@@ -29,6 +30,9 @@ pub struct MoveProgress {
     pub bytes_total: Option<u64>,
     /// Replicas that the reassignment waits for, and whose brokers do not respond.
     pub unreachable: Vec<i32>,
+    /// True if the sizes come from the brokers of all new replicas and of an original one.
+    #[serde(skip)]
+    pub is_measured: bool,
 }
 
 impl MoveProgress {
@@ -40,6 +44,47 @@ impl MoveProgress {
     /// Returns the number of bytes left to copy, as far as known.
     pub fn bytes_left(&self) -> u64 {
         self.bytes_total.unwrap_or(0).saturating_sub(self.bytes_done.unwrap_or(0))
+    }
+}
+
+/// Bytes of several moves. Completed moves are no longer listed, but still count.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MoveTally {
+    sizes: BTreeMap<TopicPartition, u64>,
+    /// Bytes that have been copied.
+    pub done: u64,
+    /// Expected size of all new replicas in bytes.
+    pub total: u64,
+}
+
+impl MoveTally {
+    /// Updates the sums with the moves that still run.
+    pub fn update(&mut self, rows: &[MoveProgress]) {
+        for row in rows {
+            self.sizes.insert(row.topic_partition(), row.bytes_total.unwrap_or(0));
+        }
+        self.total = self.sizes.values().sum();
+        self.done = self.total.saturating_sub(rows.iter().map(MoveProgress::bytes_left).sum());
+    }
+}
+
+/// Measured rate of a copy, and the time that the rest takes at this rate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CopyEstimate {
+    /// Bytes per second; not zero.
+    pub rate: u64,
+    /// Remaining time in whole seconds.
+    pub time_left: Duration,
+}
+
+impl CopyEstimate {
+    /// Extrapolates from the bytes that were copied in a period. Returns `None` without progress, or within a second.
+    pub fn new(copied: u64, period: Duration, bytes_left: u64) -> Option<Self> {
+        if period < Duration::from_secs(1) {
+            return None;
+        }
+        let rate = (copied as f64 / period.as_secs_f64()) as u64;
+        Some(Self { rate, time_left: Duration::from_secs(bytes_left.checked_div(rate)?) })
     }
 }
 
@@ -67,7 +112,7 @@ pub async fn progress(
     under_way: &BTreeMap<TopicPartition, Reassignment>,
 ) -> (Vec<MoveProgress>, Vec<Failure>) {
     let profile = client.profile().await;
-    let ReplicaSizes { sizes, silent, failures } = ReplicaSizes::read(client, under_way).await;
+    let ReplicaSizes { sizes, reporting, silent, failures } = ReplicaSizes::read(client, under_way).await;
 
     let row = |(name, moving): (&TopicPartition, &Reassignment)| {
         let bytes = |node: &NodeId| {
@@ -78,6 +123,8 @@ pub async fn progress(
         let largest = moving.replicas.iter().filter_map(bytes).max();
         let new_replicas = u64::try_from(moving.adding.len()).unwrap_or(u64::MAX);
         let is_silent = |node: &&NodeId| silent.contains(node);
+        let has_source =
+            moving.replicas.iter().any(|node| !moving.adding.contains(node) && bytes(node).is_some());
         MoveProgress {
             topic: name.topic.to_string(),
             partition: name.partition.0,
@@ -87,6 +134,7 @@ pub async fn progress(
             bytes_done: largest.map(|_| moving.adding.iter().filter_map(bytes).sum()),
             bytes_total: largest.map(|bytes| bytes.saturating_mul(new_replicas)),
             unreachable: moving.awaited(profile).iter().filter(is_silent).map(|node| node.0).collect(),
+            is_measured: has_source && moving.adding.iter().all(|node| reporting.contains(node)),
         }
     };
     (under_way.iter().map(row).collect(), failures)
@@ -96,6 +144,8 @@ pub async fn progress(
 #[derive(Default)]
 struct ReplicaSizes {
     sizes: BTreeMap<(NodeId, TopicPartition), LogDirReplica>,
+    /// Brokers that reported their sizes.
+    reporting: Vec<NodeId>,
     /// Brokers that did not answer.
     silent: Vec<NodeId>,
     /// Failures of those brokers, and of the ones that denied the request.
@@ -121,6 +171,7 @@ impl ReplicaSizes {
         for (broker, dirs) in client.describe_log_dirs(&brokers, Some(&topics)).await {
             match dirs {
                 Ok(dirs) => {
+                    found.reporting.push(broker);
                     let replicas = dirs.into_iter().flat_map(|dir| dir.replicas);
                     for replica in replicas.filter(|replica| !replica.is_future) {
                         found.sizes.insert((broker, replica.partition.clone()), replica);
@@ -155,6 +206,7 @@ mod tests {
             bytes_done: bytes.map(|(done, _)| done),
             bytes_total: bytes.map(|(_, total)| total),
             unreachable: unreachable.to_vec(),
+            is_measured: bytes.is_some(),
         }
     }
 

@@ -19,7 +19,7 @@ use crate::error::OpsError;
 use crate::identity::Identities;
 use crate::observer::{Event, Observer, StepProgress};
 use crate::reassign::plan::{Move, RequestedReplicas};
-use crate::reassign::progress::{self, MoveProgress};
+use crate::reassign::progress::{self, MoveTally};
 use crate::reassign::throttle::Throttler;
 use crate::reassign::throttle_alarm::ThrottleAlarm;
 use crate::report::{Failure, Report, failures};
@@ -177,8 +177,7 @@ impl PlanExecution<'_> {
     async fn wait(&self, wave: &[&Move], observer: &mut dyn Observer) -> Result<(), OpsError> {
         let names: Vec<TopicPartition> = wave.iter().map(|change| change.partition.clone()).collect();
 
-        // Completed moves are no longer listed, but still count for the progress.
-        let mut all: BTreeMap<TopicPartition, u64> = BTreeMap::new();
+        let mut tally = MoveTally::default();
         let mut alarm = ThrottleAlarm::default();
         loop {
             let under_way = self.client.list_reassignments(Some(&names)).await?;
@@ -195,16 +194,12 @@ impl PlanExecution<'_> {
             }
 
             let (rows, _) = progress::progress(self.client, &under_way).await;
-            for row in &rows {
-                all.insert(row.topic_partition(), row.bytes_total.unwrap_or(0));
-            }
-            let total: u64 = all.values().sum();
-            let left: u64 = rows.iter().map(MoveProgress::bytes_left).sum();
+            tally.update(&rows);
             let mut state = format!("{} of {} partitions in progress", under_way.len(), names.len());
             if let Some(slowest) = progress::slowest(&rows) {
                 state.push_str(&format!("; {slowest}"));
             }
-            let done = total.saturating_sub(left);
+            let MoveTally { done, total, .. } = tally;
             observer.notify(Event::Progress(StepProgress { label: "moving replicas", done, total, state }));
             self.pause().await;
         }
