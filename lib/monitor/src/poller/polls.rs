@@ -110,6 +110,7 @@ impl PollInput {
             | PollTask::EffectiveConfigs
             | PollTask::Readers
             | PollTask::TransactionList
+            | PollTask::MoveSizes
             | PollTask::Acls => Ok(self.ask_unrecorded(poll_task).await),
         }
     }
@@ -132,6 +133,9 @@ impl PollInput {
             (PollTask::TransactionList, _) => UnrecordedObservation::Transactions(
                 unrecorded::transactions(&client, focus.transaction.as_deref()).await,
             ),
+            (PollTask::MoveSizes, _) => {
+                UnrecordedObservation::MoveSizes(unrecorded::move_sizes(&client).await)
+            }
             (PollTask::Acls, _) => UnrecordedObservation::Acls(unrecorded::acls(&client).await),
             _ => return PollResult::Observations(Vec::new()),
         })

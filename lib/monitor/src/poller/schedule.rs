@@ -16,6 +16,7 @@
 //!  6     Configs                       10 s while rows are shown; 5 min while the metadata log is followed
 //!  6     EffectiveConfigs, Acls        10 s, while they are shown
 //!  6     TransactionList               5 s, while it is shown
+//!  6     MoveSizes                     5 s, while the progress of a reassignment is shown
 //!  7     Throughput                    2 s, for up to 2,500 displayed partitions
 //!  7     Readers                       15 s (small cluster), 60 s (large), while a topic is shown
 //!  7     GroupDetails, GroupList       5 s, 10 s
@@ -91,6 +92,8 @@ pub enum PollTask {
     TransactionList,
     /// List of all ACLs.
     Acls,
+    /// Sizes of the replicas that are being reassigned.
+    MoveSizes,
 }
 
 impl PollTask {
@@ -103,7 +106,7 @@ impl PollTask {
             Self::Shape => 3,
             Self::Full => 4,
             Self::FocusTopics | Self::Ends => 5,
-            Self::Elr | Self::Moves | Self::Configs => 6,
+            Self::Elr | Self::Moves | Self::MoveSizes | Self::Configs => 6,
             Self::GroupDetails | Self::GroupList | Self::Transactions | Self::Nodes | Self::Hidden => 7,
             Self::EffectiveConfigs | Self::TransactionList | Self::Acls => 6,
             Self::Throughput | Self::Readers => 7,
@@ -136,7 +139,7 @@ impl PollTask {
             Self::Configs if state.is_exact => 300,
             Self::Configs => 10,
             Self::Throughput => 2,
-            Self::TransactionList => 5,
+            Self::TransactionList | Self::MoveSizes => 5,
             Self::EffectiveConfigs | Self::Acls => 10,
             Self::Readers if state.partitions <= SMALL => 15,
             Self::Readers => 60,

@@ -9,6 +9,7 @@ use kr_client::admin::{
 };
 use kr_client::{Client, ErrorCode};
 use kr_maps::CollectMap;
+use kr_ops::reassign::progress::{MoveProgress, progress};
 use kr_wire::ids::NodeId;
 
 use super::convert;
@@ -83,6 +84,14 @@ pub async fn transactions(client: &Client, selected: Option<&str>) -> Known<Tran
         _ => None,
     };
     Ok(TransactionList { listed: listed.transactions, described, gap: gap.map(Arc::from) })
+}
+
+/// Returns the sizes of all partitions that are being reassigned.
+pub async fn move_sizes(client: &Client) -> Known<Vec<MoveProgress>> {
+    let under_way = client.list_reassignments_now().await.map_err(|error| convert::gap(&error))?;
+    // A row is marked if it lacks the sizes of a broker that failed.
+    let (rows, _) = progress(client, &under_way).await;
+    Ok(rows)
 }
 
 /// Returns all ACLs.

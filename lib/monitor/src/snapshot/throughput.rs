@@ -94,6 +94,11 @@ impl Throughput {
         self.history.iter().skip(self.history.len().saturating_sub(count)).filter_map(rate).collect()
     }
 
+    /// Returns the periods of up to `count` of the last rates, newest first.
+    pub fn last_periods(&self, count: usize) -> impl Iterator<Item = Duration> {
+        self.history.iter().rev().take(count).map(|(_, writes)| writes.span)
+    }
+
     fn average(&self, amount: impl Fn(&Writes) -> Known<u64>) -> Known<f64> {
         amount(self.latest.writes.as_ref().map_err(Clone::clone)?)?;
         let recent = self.history.iter().rev().take_while(|(at, _)| self.as_of.since(*at) < RATE_PERIOD);
