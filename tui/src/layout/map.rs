@@ -6,6 +6,7 @@
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
 use std::sync::Arc;
 
 use kr_monitor::state::ClusterState;
@@ -25,8 +26,6 @@ pub const INDENT: u16 = 2;
 pub const TRAFFIC_WIDTH: u16 = 17;
 /// Width of the last column with only a rate or a short state.
 const RATE_WIDTH: u16 = 8;
-/// Width of the last column with five minutes of traffic.
-const TRAFFIC_WIDTH_MAX: u16 = 70;
 /// Width to which names are shortened before brokers share columns.
 const NAME_WIDTH_MIN: u16 = 20;
 /// Width of `10->11` with a blank.
@@ -37,6 +36,8 @@ const SHARED_WIDTH_MIN: u16 = 6;
 const BROKER_WIDTH: u16 = 10;
 /// Maximum width of a column of brokers.
 const BROKER_WIDTH_MAX: u16 = 24;
+/// Height of the screen from which it has room for all lines of totals.
+const ALL_TOTALS_HEIGHT: u16 = 20;
 
 /// Brokers that a column stands for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,14 +82,14 @@ pub struct MapColumns {
     pub leader: Rect,
     /// Ids of the ISR, if brokers share columns.
     pub isr: Rect,
-    /// Leader epoch.
+    /// Leader epoch, if partitions are listed.
     pub epoch: Rect,
     /// Traffic, or the state of a row that needs attention.
     pub traffic: Rect,
 }
 
 impl MapColumns {
-    /// Divides the width of the pane. Every column gets its minimum, and names get the first of the rest.
+    /// Divides the width of the pane. Every column gets its minimum, and totals and names get the first of the rest.
     pub fn new(model: &Model, pane: Rect) -> Self {
         let cluster = model.cluster_state();
         let inner = pane.inner(PANE_MARGIN);
@@ -113,27 +114,37 @@ impl MapColumns {
         let count = brokers.len().max(1) as u16;
         take(&mut free, cell * count);
 
+        let mut epoch = EPOCH_WIDTH;
+        if !model.map.has_partition_rows() {
+            free += mem::take(&mut leader) + mem::take(&mut isr) + mem::take(&mut epoch);
+        }
+
         let has_failures = cluster.counts.offline + cluster.counts.under_min > 0;
         let mut traffic = 0;
         if has_failures {
             widen(&mut traffic, RATE_WIDTH, &mut free);
         }
+        widen_cells(&mut cell, count, total_width(cluster), &mut free);
         let name = NAME_WIDTH_MIN + take(&mut free, name_wanted.saturating_sub(NAME_WIDTH_MIN));
         let has_traffic = has_failures || overview::measures_rows(cluster);
         if has_traffic {
             widen(&mut traffic, RATE_WIDTH, &mut free);
         }
 
-        let more = BROKER_WIDTH.saturating_sub(cell).min(free / count);
-        cell += take(&mut free, more * count) / count;
+        // Many wide columns would leave no room for the sparklines.
+        let is_compact = has_traffic && overview::has_many_brokers(cluster);
+        widen_cells(&mut cell, count, if is_compact { SHARED_WIDTH_MIN } else { BROKER_WIDTH }, &mut free);
         if has_traffic {
             widen(&mut traffic, TRAFFIC_WIDTH, &mut free);
         }
-        let more = BROKER_WIDTH_MAX.saturating_sub(cell).min(free / (count + 1));
-        cell += take(&mut free, more * count) / count;
-        let epoch = EPOCH_WIDTH + take(&mut free, 2);
+        let shares = if is_compact { 2 * count } else { count + 1 };
+        let roomy = BROKER_WIDTH_MAX.min(cell + free / shares);
+        widen_cells(&mut cell, count, roomy, &mut free);
+        if epoch > 0 {
+            epoch += take(&mut free, 2);
+        }
         if traffic > 0 {
-            traffic = (traffic + free).min(TRAFFIC_WIDTH_MAX);
+            traffic += free;
         }
 
         let mut rest = inner;
@@ -161,6 +172,21 @@ fn widen(width: &mut u16, wanted: u16, free: &mut u16) {
     }
 }
 
+/// Widens `count` columns equally, as far as the free width allows.
+fn widen_cells(width: &mut u16, count: u16, wanted: u16, free: &mut u16) {
+    let more = wanted.saturating_sub(*width).min(*free / count);
+    *width += more;
+    *free -= more * count;
+}
+
+/// Returns the width of the largest number of leaders, with a blank.
+fn total_width(cluster: &ClusterState) -> u16 {
+    let largest =
+        cluster.loads.keys().filter_map(|id| cluster.broker_tallies(*id).leads.at_least()).max().unwrap_or(0);
+    let digits = largest.max(1).ilog10() as u16 + 1;
+    digits + 1
+}
+
 fn split_off(rest: &mut Rect, width: u16) -> Rect {
     let width = take(&mut rest.width, width);
     let column = Rect { width, ..*rest };
@@ -186,7 +212,7 @@ fn shared_columns(model: &Model, mut ids: BTreeSet<NodeId>, room: usize) -> Vec<
     let cluster = model.cluster_state();
     let rack_of = |id: NodeId| cluster.broker(id).and_then(|broker| broker.rack.clone());
     let is_picked = |id: NodeId| model.picked == Some(Entity::Broker(id));
-    let is_lagging = |id: NodeId| cluster.loads.get(&id).is_some_and(|load| load.lagging > 0);
+    let is_lagging = |id: NodeId| cluster.broker_tallies(id).lagging.is_positive();
 
     let mut singles: Vec<NodeId> = ids.iter().copied().collect();
     singles.retain(|id| is_picked(*id) || is_out_of_service(cluster, *id) || is_lagging(*id));
@@ -208,20 +234,59 @@ fn shared_columns(model: &Model, mut ids: BTreeSet<NodeId>, room: usize) -> Vec<
     singles.into_iter().map(BrokerColumn::single).chain(shared).collect()
 }
 
-/// Returns the number of lines above the rows: the headings, and the states of brokers unless all is well.
-fn head_rows(model: &Model) -> u16 {
+/// Line between the headings and the rows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HeadLine {
+    /// States of the brokers, unless all is well.
+    States,
+    /// Numbers of leaders.
+    Leaders,
+    /// Numbers of replicas that are out of sync, if there are any.
+    OutOfSync,
+    /// Rule below the totals.
+    Rule,
+}
+
+/// Returns true if the totals precede the rows. They follow the partitions of a small cluster.
+pub fn has_totals_first(model: &Model) -> bool {
+    model.map.has_topic_rows || overview::has_many_brokers(model.cluster_state())
+}
+
+/// Returns the lines between the headings and the rows.
+pub fn head_lines(model: &Model) -> impl Iterator<Item = HeadLine> + use<> {
     let cluster = model.cluster_state();
     let mut ids = cluster.brokers().iter().map(|broker| broker.id).chain(cluster.loads.keys().copied());
-    1 + u16::from(!cluster.are_isrs_current() || ids.any(|id| is_out_of_service(cluster, id)))
+    let has_states = !cluster.are_isrs_current() || ids.any(|id| is_out_of_service(cluster, id));
+
+    let has_all_totals = has_totals_first(model) && model.size.1 >= ALL_TOTALS_HEIGHT;
+    let mut lagging = cluster.loads.keys().filter(|id| cluster.broker_tallies(**id).lagging.is_positive());
+    let has_out_of_sync =
+        has_all_totals && lagging.any(|id| model.map.totals(cluster, model.list(), *id).out_of_sync > 0);
+
+    let lines = [
+        (HeadLine::States, has_states),
+        (HeadLine::Leaders, has_totals_first(model)),
+        (HeadLine::OutOfSync, has_out_of_sync),
+        (HeadLine::Rule, has_all_totals),
+    ];
+    lines.into_iter().filter_map(|(line, is_shown)| is_shown.then_some(line))
+}
+
+fn head_rows(model: &Model) -> u16 {
+    1 + head_lines(model).count() as u16
+}
+
+fn foot_rows(model: &Model) -> u16 {
+    u16::from(!has_totals_first(model))
 }
 
 /// Returns the height of the pane without its rows: the borders, the headings and the totals.
 pub(super) fn frame_rows(model: &Model) -> u16 {
-    2 * PANE_MARGIN.vertical + head_rows(model) + 1
+    2 * PANE_MARGIN.vertical + head_rows(model) + foot_rows(model)
 }
 
 /// Returns the area of the rows in the pane.
 pub fn rows(model: &Model, pane: Rect) -> Rect {
     let area = below(pane.inner(PANE_MARGIN), head_rows(model));
-    Rect { height: area.height.saturating_sub(1), ..area }
+    Rect { height: area.height.saturating_sub(foot_rows(model)), ..area }
 }

@@ -21,6 +21,8 @@ const PANE_ROWS_MIN: u16 = 3;
 pub struct OverviewPanes {
     /// Verdict, counts and further alarms.
     pub verdict: Rect,
+    /// Progress of a running reassignment.
+    pub reassignment: Rect,
     /// Map of leaders and ISRs.
     pub map: Rect,
     /// Controller epochs.
@@ -38,14 +40,17 @@ impl OverviewPanes {
     pub(super) fn new(model: &Model, body: Rect, migration_rows: u16) -> Self {
         let map_min = map::frame_rows(model) + 1;
         let spare = body.height.saturating_sub(migration_rows + map_min);
+        let is_moving = !model.cluster_state().reassignments().is_empty();
+        let reassignment = u16::from(is_moving && spare > 1);
+        let spare = spare - reassignment;
         let controller = if spare > CONTROLLER_ROWS { CONTROLLER_ROWS } else { 0 };
         let verdict = verdict::height(model).min(spare - controller).max(1);
-        let free = body.height.saturating_sub(verdict + migration_rows + controller);
+        let free = body.height.saturating_sub(verdict + migration_rows + reassignment + controller);
         let lower = lower_height(model, free, map_min);
 
-        let heights = [verdict, migration_rows, free - lower, controller, lower];
-        let [verdict, _, map, controller, lower] = rows(body, heights.map(Length));
-        let mut panes = Self { verdict, map, controller, ..Self::default() };
+        let heights = [verdict, migration_rows, reassignment, free - lower, controller, lower];
+        let [verdict, _, reassignment, map, controller, lower] = rows(body, heights.map(Length));
+        let mut panes = Self { verdict, reassignment, map, controller, ..Self::default() };
         if !lower.is_empty() {
             panes.split_lower(model, lower);
         }

@@ -3,7 +3,7 @@
 //! A map that the user filters or sorts lists partitions exactly as their own page does.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use kr_monitor::snapshot::Time;
 use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
-use kr_wire::ids::PartitionId;
+use kr_wire::ids::{NodeId, PartitionId};
 
 use super::overview;
-use super::placement::Placement;
+use super::placement::{Placement, ReplicaRole};
 use crate::tables::list::List;
 use crate::tables::map::{MAP, is_topic, topic_index, topic_row};
 use crate::tables::{RowId, partitions};
@@ -23,8 +23,19 @@ use crate::tables::{RowId, partitions};
 const OTHER_LINES: u16 = 12;
 /// Number of partitions that get their own rows even on the smallest screen.
 const PARTITION_ROWS_MIN: usize = 18;
+/// The same number for a cluster with few brokers, whose rows are easy to read.
+const SMALL_CLUSTER_ROWS_MIN: usize = 30;
 /// Minimum time for which a topic keeps its rank by traffic.
 const RANK_KEPT_FOR: Duration = Duration::from_secs(30);
+
+/// Reported numbers of a broker's replicas.
+#[derive(Clone, Copy, Debug)]
+pub struct BrokerTotals {
+    /// Leaders, if their number is known.
+    pub leaders: Option<usize>,
+    /// Replicas that are known to be missing from their ISRs.
+    pub out_of_sync: usize,
+}
 
 /// State of the map besides its [`List`].
 #[derive(Clone, Debug, Default)]
@@ -35,10 +46,8 @@ pub struct LeaderMap {
     pub name_width: usize,
     /// Start that all long names have. It is the first part to go from a name that does not fit.
     pub shared_prefix: String,
-    /// Numbers of listed partitions of the topics that the user has folded or unfolded.
-    chosen: BTreeMap<Arc<str>, usize>,
-    /// First topic, with the number of its partitions that are listed without a key.
-    preview: Option<(Arc<str>, usize)>,
+    /// Topics that the user has unfolded.
+    unfolded: BTreeSet<Arc<str>>,
     /// Records per second by which each topic is ranked, with the time of that measurement.
     ranks: Arc<BTreeMap<Arc<str>, (u64, Time)>>,
     /// Placements by the index of the topic, so that a frame counts no partitions.
@@ -68,9 +77,11 @@ impl LeaderMap {
         }
 
         let room = usize::from(screen_height.saturating_sub(OTHER_LINES));
-        self.has_topic_rows = listed > (room + room / 2).max(PARTITION_ROWS_MIN);
+        let rows_min =
+            if overview::has_many_brokers(cluster) { PARTITION_ROWS_MIN } else { SMALL_CLUSTER_ROWS_MIN };
+        self.has_topic_rows = listed > (room + room / 2).max(rows_min);
         let rows = if self.has_topic_rows {
-            self.topic_rows(cluster, topics, room, list.is_moved)
+            self.topic_rows(cluster, topics, list.is_moved)
         } else {
             partition_rows(cluster, &topics)
         };
@@ -82,12 +93,11 @@ impl LeaderMap {
     }
 
     /// Returns the topics, those in trouble first and then the busiest, each followed by its listed partitions. While the
-    /// user is browsing, traffic changes no rank and the same topic stays unfolded.
+    /// user is browsing, traffic changes no rank.
     fn topic_rows(
         &mut self,
         cluster: &ClusterState,
         mut topics: Vec<usize>,
-        room: usize,
         is_browsing: bool,
     ) -> Vec<RowId> {
         if !is_browsing {
@@ -99,20 +109,13 @@ impl LeaderMap {
             Reverse((worst, self.ranks.get(name(*index)).map_or(0, |(rate, _)| *rate)))
         });
 
-        if !is_browsing || self.preview.is_none() {
-            // A failure takes two more lines above the rows.
-            let spare = room.saturating_sub(topics.len() + 2);
-            let count = spare.max(room / 3).max(1);
-            self.preview = topics.first().map(|index| (Arc::clone(name(*index)), count));
-        }
-        self.chosen.retain(|name, _| cluster.topic(name).is_some());
+        self.unfolded.retain(|name| cluster.topic(name).is_some());
 
         let mut rows = Vec::with_capacity(topics.len());
         for index in topics {
             rows.push(topic_row(index));
-            let count = self.listed_partitions(name(index));
-            if count > 0 {
-                rows.extend(rows_below_topic(cluster, index, count));
+            if self.is_unfolded(name(index)) {
+                rows.extend(rows_below_topic(cluster, index));
             }
         }
         rows
@@ -136,20 +139,38 @@ impl LeaderMap {
         }
     }
 
-    /// Returns the maximum number of partitions that are listed below a topic.
-    pub fn listed_partitions(&self, topic: &str) -> usize {
-        match (self.chosen.get(topic), &self.preview) {
-            (Some(count), _) => *count,
-            (None, Some((first, count))) if **first == *topic => *count,
-            _ => 0,
+    /// Returns true if the partitions of a topic are listed below it.
+    pub fn is_unfolded(&self, topic: &str) -> bool {
+        self.unfolded.contains(topic)
+    }
+
+    /// Returns true unless all rows are folded topics.
+    pub fn has_partition_rows(&self) -> bool {
+        !self.has_topic_rows || !self.unfolded.is_empty()
+    }
+
+    /// Unfolds or folds a topic.
+    pub fn toggle(&mut self, name: Arc<str>) {
+        if !self.unfolded.remove(&name) {
+            self.unfolded.insert(name);
         }
     }
 
-    /// Unfolds a topic completely, or folds it if all its partitions are listed.
-    pub fn toggle(&mut self, cluster: &ClusterState, name: Arc<str>) {
-        let Some(topic) = cluster.topic(&name) else { return };
-        let is_unfolded = self.listed_partitions(&name) >= topic.columns.len();
-        self.chosen.insert(name, if is_unfolded { 0 } else { usize::MAX });
+    /// Returns the totals of a broker. Folded internal topics do not count, and a filter has no effect.
+    pub fn totals(&self, cluster: &ClusterState, list: &List, id: NodeId) -> BrokerTotals {
+        let tallies = cluster.broker_tallies(id);
+        let mut totals = BrokerTotals {
+            leaders: tallies.leads.at_least().map(|count| count as usize),
+            out_of_sync: tallies.lagging.at_least().map_or(0, |count| count as usize),
+        };
+
+        let folded: &[usize] = if list.has_folded() { &list.folded_topics } else { &[] };
+        for topic in folded.iter().filter_map(|index| self.placement(cluster, *index)) {
+            let count = |role| topic.counts.get(&(id, role)).copied().unwrap_or(0);
+            totals.leaders = totals.leaders.map(|all| all.saturating_sub(count(ReplicaRole::Leader)));
+            totals.out_of_sync = totals.out_of_sync.saturating_sub(count(ReplicaRole::OutOfSync));
+        }
+        totals
     }
 
     /// Stores the placements of the visible topics and of the internal ones, and forgets the others.
@@ -197,8 +218,8 @@ fn partition_rows(cluster: &ClusterState, topics: &[usize]) -> Vec<RowId> {
     rows
 }
 
-/// Returns the worst partitions of a topic, without visiting more healthy ones than needed.
-fn rows_below_topic(cluster: &ClusterState, index: usize, count: usize) -> Vec<RowId> {
+/// Returns the partitions of a topic, worst first.
+fn rows_below_topic(cluster: &ClusterState, index: usize) -> Vec<RowId> {
     let Some(summary) = cluster.summary(index) else { return Vec::new() };
     let mut troubled: Vec<_> =
         summary.unhealthy().iter().filter(|(_, health)| trouble(*health).is_some()).collect();
@@ -209,7 +230,7 @@ fn rows_below_topic(cluster: &ClusterState, index: usize, count: usize) -> Vec<R
     let all = (0..summary.topic().len() as i32).map(PartitionId);
     let others = all.filter(|number| trouble(summary.health(*number)).is_none());
     let numbers = troubled.into_iter().map(|(number, _)| *number).chain(others);
-    numbers.take(count).map(|number| partitions::pack(index, number)).collect()
+    numbers.map(|number| partitions::pack(index, number)).collect()
 }
 
 /// Returns the rows that the overview exports: the partitions with problems, with the filter and order of the list.

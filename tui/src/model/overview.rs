@@ -12,6 +12,13 @@ const MEASURED_MAX: usize = 2_500;
 const ROWS_MEASURED_MAX: usize = 20_000;
 /// Maximum number of brokers for both. Each costs requests that the search for problems needs.
 const MEASURED_BROKERS_MAX: usize = 12;
+/// Maximum number of brokers of a small cluster.
+const FEW_BROKERS: usize = 6;
+
+/// Returns true if the map has too many columns to be read replica by replica.
+pub fn has_many_brokers(cluster: &ClusterState) -> bool {
+    cluster.brokers().len() > FEW_BROKERS
+}
 
 /// Returns true if the rows of the map show their traffic.
 pub fn measures_rows(cluster: &ClusterState) -> bool {

@@ -22,6 +22,7 @@ mod migration;
 mod overlays;
 mod pulse;
 mod quorum;
+mod reassignment;
 mod records;
 mod replicas;
 mod tabs;

@@ -2,12 +2,13 @@
 
 use kr_monitor::format;
 use kr_monitor::snapshot::HiddenLists;
+use kr_text::list::remainder;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::widgets::{DataTable, Pane, paragraph};
-use super::{epochs, list, map, text, verdict};
+use super::{epochs, list, map, reassignment, text, verdict};
 use crate::layout::overview::OverviewPanes;
 use crate::model::Model;
 use crate::tables::groups::{self, GROUPS};
@@ -30,6 +31,9 @@ const STEADY_WIDTH: u16 = 70;
 /// Draws the page.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, panes: &OverviewPanes) {
     verdict::draw(frame, model, panes.verdict);
+    if !panes.reassignment.is_empty() {
+        reassignment::draw(frame, model, panes.reassignment);
+    }
     map::draw(frame, model, panes.map);
     if !panes.controller.is_empty() {
         epochs::draw(frame, model, panes.controller);
@@ -48,10 +52,8 @@ fn draw_groups(frame: &mut Frame<'_>, model: &Model, panes: &OverviewPanes) {
 
     let is_complete = cluster.diagnosis.hidden == HiddenLists::default() && silent.is_empty();
     let extent = if is_complete { "" } else { " (incomplete)" };
-    let hint = match all.len().saturating_sub(rows.len()) {
-        0 => String::new(),
-        more => format!("{} more on page 6", format::count(more as i64)),
-    };
+    let omitted = remainder(all.len().saturating_sub(rows.len()));
+    let hint = omitted.map(|omitted| format!("{omitted} on page 6")).unwrap_or_default();
     let inner = Pane::new(theme, format!("Groups: {}{extent}", format::count(all.len() as i64)))
         .note(text::outdated(theme, cluster.group_list_age()))
         .hint(hint)

@@ -10,8 +10,8 @@ use kr_monitor::requests::{Failure, Purpose};
 use kr_monitor::snapshot::throughput::{TopicMeasurement, Writes};
 use kr_monitor::snapshot::unrecorded::UnrecordedObservation;
 use kr_monitor::snapshot::{
-    Broker, BrokerPulse, Cluster, Mode, Observation, ObservedValue, OngoingReassignment, Partition, Quorum,
-    QuorumReplica, Reachability, Source, Time, TopicColumns, TopicConfig, Topics, UnknownReason,
+    Broker, BrokerPulse, Cluster, Known, Mode, Observation, ObservedValue, OngoingReassignment, Partition,
+    Quorum, QuorumReplica, Reachability, Source, Time, TopicColumns, TopicConfig, Topics, UnknownReason,
 };
 use kr_tui::export;
 use kr_tui::model::export_format::ExportFormat;
@@ -23,8 +23,8 @@ use ratatui::style::Color;
 use crate::fixture::{Robot, topic_partition};
 
 /// Screen that polls a cluster with evenly spread replicas.
-struct Scene {
-    robot: Robot,
+pub struct Scene {
+    pub robot: Robot,
     detector: EventDetector,
     brokers: i32,
     racks: i32,
@@ -42,7 +42,7 @@ impl Scene {
         scene
     }
 
-    fn small(brokers: i32) -> Self {
+    pub fn small(brokers: i32) -> Self {
         Self::new(brokers, 0, vec![("orders".to_owned(), 6), ("payments".to_owned(), 3)])
     }
 
@@ -50,14 +50,14 @@ impl Scene {
         Self::new(brokers, racks, (0..200).map(|number| (format!("shop.events.{number:03}"), 6)).collect())
     }
 
-    fn observe<T>(&mut self, kind: fn(ObservedValue<T>) -> Observation, value: T) {
+    pub fn observe<T>(&mut self, kind: fn(ObservedValue<T>) -> Observation, value: T) {
         let seen = kind(ObservedValue::new(value, self.robot.clock, Source::Metadata));
         let events = self.detector.observe(&seen);
         self.robot.send(Msg::Cluster(ClusterUpdate::Observed(seen)));
         self.robot.send(Msg::Cluster(ClusterUpdate::Events(events)));
     }
 
-    fn wait(&mut self, seconds: i64) {
+    pub fn wait(&mut self, seconds: i64) {
         self.robot.send(Msg::Tick(Time(self.robot.clock.0 + seconds * 1_000)));
     }
 
@@ -129,7 +129,18 @@ impl Scene {
         Arc::new(topic)
     }
 
+    fn pulse(&mut self, id: i32, round_trip: Known<Duration>) {
+        let pulse = BrokerPulse { id: NodeId(id), applied: Ok(Offset(8)), round_trip };
+        self.observe(Observation::Pulses, vec![pulse]);
+    }
+
     fn kill(&mut self, id: i32) -> &mut Robot {
+        self.pulse(id, Ok(Duration::ZERO));
+        self.fence_dead(id)
+    }
+
+    /// Fences a broker whose process has ended, and waits for 42 seconds.
+    fn fence_dead(&mut self, id: i32) -> &mut Robot {
         self.down = Some(NodeId(id));
         self.poll();
         self.wait(42);
@@ -140,13 +151,12 @@ impl Scene {
 
     /// Reports the records that each partition of a topic has received within a second.
     fn write(&mut self, topic: &str, records: &[u32]) {
+        self.write_during(Duration::from_secs(1), topic, records);
+    }
+
+    fn write_during(&mut self, span: Duration, topic: &str, records: &[u32]) {
         let sum = records.iter().copied().map(u64::from).sum();
-        let writes = Writes {
-            span: Duration::from_secs(1),
-            records: sum,
-            by_partition: records.into(),
-            bytes: Ok(sum * 100),
-        };
+        let writes = Writes { span, records: sum, by_partition: records.into(), bytes: Ok(sum * 100) };
         let measurement = TopicMeasurement {
             topic: topic.into(),
             valid_for: Duration::from_secs(600),
@@ -188,7 +198,7 @@ fn healthy_cluster_shows_leaders_isrs_and_traffic_without_colour() {
     }
 
     scene.assert_frames("healthy");
-    scene.robot.expect("● leader ○ in sync ─").expect("orders-0 ● ○ ○ 0 ▂▄▃▅ 25").expect("leaders 3 3 3");
+    scene.robot.expect("● leader ○ in sync ─").expect("orders-0 ● ○ ○ 0 ▂▂▄▄▃▃▅▅ 25").expect("leaders 3 3 3");
     let buffer = scene.robot.buffer();
     let plain = buffer.content.iter().filter(|cell| cell.symbol() == "●" && cell.fg == Color::Reset);
     assert!(plain.count() >= 8, "all leaders but the selected one");
@@ -261,12 +271,12 @@ fn reassignment_comes_first_with_its_added_and_removed_replicas() {
 }
 
 #[test]
-fn first_of_many_topics_starts_unfolded() {
+fn topics_stay_folded_until_the_user_unfolds_them() {
     let mut scene = Scene::large(12, 0);
 
     scene.assert_frames("200_topics");
-    scene.robot.expect("broker 1 2 3 4 5 6 7 8 9 10 11 12").expect("shop.events.000-0 ● ○ ○ 0");
-    scene.robot.press("enter").expect("shop.events.000-5");
+    assert!(!scene.robot.expect("broker 1 2 3 4 5 6 7 8 9 10 11 12").text().contains("shop.events.000-"));
+    scene.robot.press("enter").expect("shop.events.000-0 ● ○ ○ 0").expect("shop.events.000-5");
     assert!(!scene.robot.press("enter").text().contains("shop.events.000-"));
     scene.robot.press("down enter down e").expect("› shop.events.001-0");
 }
@@ -278,20 +288,98 @@ fn topics_in_trouble_come_first_and_then_the_busiest_in_a_steady_order() {
         scene.wait(31);
         scene.write("shop.events.012", &[first]);
         scene.write("shop.events.024", &[second]);
-        scene.robot.expect(&format!("▌▾ shop.events.{top}"));
+        scene.robot.expect(&format!("▌▸ shop.events.{top}"));
     }
 
-    scene.kill(9).expect("▌▾ shop.events.001");
+    scene.kill(9).expect("▌▸ shop.events.001");
     scene.kill(4);
     scene.assert_frames("200_topics_failover");
-    scene.robot.expect("% of leaders 8 8 8 0 17");
+}
+
+#[test]
+fn totals_come_first_and_only_the_selected_topic_has_counts() {
+    let mut scene = Scene::large(12, 0);
+    assert!(!scene.robot.text().contains("out of sync"));
+
+    let robot = scene.kill(4);
+    robot.expect("│ leaders 98 98 99 0 201 102").expect("│ out of sync 297 │");
+    assert!(robot.text().find("│ out of sync") < robot.text().find("shop.events.000"));
+    robot.expect("000 ●1 ●1 ●1 ✕3 ●2 ●1 ○2 ○1").expect("001 ● ● ✕ ● ● ● ○ ○");
+    robot.press("down").expect("000 ● ● ● ✕ ● ● ○ ○").expect("001 ●1 ●1 ✕3");
+}
+
+#[test]
+fn totals_that_do_not_fit_become_shares() {
+    Scene::new(16, 0, vec![("orders".to_owned(), 1_600)]).robot.expect("% of leaders 6 6 6");
+}
+
+#[test]
+fn small_cluster_shows_its_failover_on_a_small_screen() {
+    Scene::new(3, 0, vec![("orders".to_owned(), 21)]).kill(1).expect("─▶ ● ○ 0→1");
+}
+
+#[test]
+fn sparklines_fill_a_wide_screen_on_one_time_axis() {
+    for brokers in [3, 12] {
+        let mut scene = Scene::new(brokers, 0, vec![("old".to_owned(), 1), ("young".to_owned(), 1)]);
+        scene.robot.send(Msg::Resize { columns: 160, rows: 45 });
+        for (topic, seconds) in [("old", 4), ("young", 1), ("young", 1)] {
+            scene.write_during(Duration::from_secs(seconds), topic, &[10]);
+        }
+
+        let text = scene.robot.expect("last 4s").text();
+        let bars = |name| text.lines().find(|line| line.contains(name)).unwrap().matches('▅').count();
+        assert!(bars("old-0") >= 30, "{text}");
+        assert_eq!(bars("young-0"), bars("old-0") / 2);
+    }
+}
+
+#[test]
+fn outage_counts_from_the_last_answer_also_in_a_recording() {
+    let mut scene = Scene::small(3);
+    scene.wait(100);
+    scene.pulse(1, Ok(Duration::ZERO));
+    scene.wait(9);
+    scene.pulse(1, Err(UnknownReason::Unreachable("no answer".into())));
+    scene.robot.expect("no answer 9s");
+    scene.fence_dead(1).expect("down 51s");
+
+    // The recording starts new base frames meanwhile.
+    for _ in 0..20 {
+        scene.wait(60);
+        scene.poll();
+    }
+    scene.robot.expect("down 20m51s").press("[").expect("down 20m");
+}
+
+#[test]
+fn outage_is_a_lower_bound_without_an_answer_since_the_broker_started() {
+    Scene::small(3).fence_dead(1).expect("down >42s");
+
+    let mut scene = Scene::small(3);
+    scene.kill(1);
+    scene.down = None;
+    scene.poll();
+    scene.fence_dead(1).expect("down >42s");
+}
+
+#[test]
+fn fenced_broker_that_answers_counts_from_its_fencing() {
+    let mut scene = Scene::small(3);
+    scene.kill(1);
+    scene.observe(Observation::Reach, (NodeId(1), Reachability::Answers(Duration::ZERO)));
+    scene.robot.expect("fenced 42s");
+
+    scene.wait(5);
+    scene.observe(Observation::Reach, (NodeId(1), Reachability::Refused));
+    scene.robot.expect("down 5s");
 }
 
 #[test]
 fn hundred_brokers_share_columns_and_rows_name_the_ids() {
     for (racks, name, heading) in [(3, "racks", "az2"), (0, "no_racks", "99 others")] {
         let mut scene = Scene::large(100, racks);
-        scene.robot.expect("1 1,2,3 0");
+        scene.robot.press("enter").expect("1 1,2,3 0");
         scene.kill(2);
 
         scene.assert_frames(name);

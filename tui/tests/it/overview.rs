@@ -10,10 +10,11 @@ use kr_monitor::snapshot::{Observation, ObservedValue, Partition, Source, TopicC
 use kr_tui::export;
 use kr_tui::model::export_format::ExportFormat;
 use kr_tui::model::msg::Msg;
-use kr_tui::theme::Palette;
+use kr_tui::theme::{Palette, Tone};
 use kr_wire::ids::NodeId;
 
 use crate::fixture::{NOW, Robot};
+use crate::pictures::incident;
 
 /// Returns a screen with the healthy topics `orders` and `refunds`, and an internal one with this many replicas in sync.
 fn with_internal_topic(in_sync: usize) -> Robot {
@@ -100,6 +101,15 @@ fn brokers_and_groups_of_the_overview_can_be_opened() {
     robot.press("tab down enter").expect("Overview > broker 2");
     robot.press("esc tab enter").expect("Overview > billing");
     robot.press("esc tab enter").expect("Overview > pay.settled.v2-1");
+}
+
+#[test]
+fn stuck_group_has_the_colour_of_a_warning_before_it_is_an_alarm() {
+    let robot = incident(160, 45);
+    let styles = robot.styles();
+    let row = styles.lines().find(|line| line.contains("billing") && line.contains("Stable")).unwrap();
+    let warning = robot.model.theme.tone(Tone::Warn).fg.unwrap();
+    assert!(row.contains(&format!("stuck[{warning}/")), "{row}");
 }
 
 #[test]

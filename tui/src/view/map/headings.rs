@@ -1,24 +1,20 @@
-//! Lines around the rows of the map: the headings, the states of brokers, and the totals of leaders.
+//! Headings of the map, and the states of brokers below them.
 
-use std::time::Duration;
-
-use kr_monitor::event::Change;
 use kr_monitor::format;
 use kr_monitor::state::ClusterState;
-use kr_wire::ids::NodeId;
+use kr_monitor::state::last_answer::Outage;
 use ratatui::layout::Rect;
 
 use super::painter::MapPainter;
 use super::traffic;
 use crate::layout::map::{BrokerColumn, ColumnKind, is_out_of_service};
 use crate::model::Model;
-use crate::model::placement::ReplicaRole;
-use crate::tables::{Entity, brokers, recent};
+use crate::tables::{Entity, brokers};
 use crate::theme::{Part, Tone};
 use crate::view::text::shorten_middle;
 
-/// Draws the lines above `first_row`.
-pub fn draw(painter: &mut MapPainter<'_>, first_row: u16) {
+/// Draws the headings.
+pub fn draw(painter: &mut MapPainter<'_>) {
     let model = painter.model;
     let theme = model.theme;
     let columns = painter.columns.clone();
@@ -59,12 +55,6 @@ pub fn draw(painter: &mut MapPainter<'_>, first_row: u16) {
         painter.right(columns.epoch, &theme.span("epoch", Part::Head));
         traffic::draw_heading(painter);
     }
-
-    let second_line = columns.name.y + 1;
-    if second_line < first_row {
-        painter.start_line(second_line, false);
-        draw_states(painter);
-    }
 }
 
 fn first_within(texts: impl IntoIterator<Item = String>, room: u16, fallback: &str) -> String {
@@ -82,7 +72,7 @@ fn extent(model: &Model) -> String {
 }
 
 /// Draws the states of the brokers that are out of service. A state may reach into the columns of healthy neighbours.
-fn draw_states(painter: &mut MapPainter<'_>) {
+pub fn draw_states(painter: &mut MapPainter<'_>) {
     let theme = painter.model.theme;
     let cluster = painter.model.cluster_state();
     let columns = painter.columns.clone();
@@ -116,55 +106,9 @@ fn states(cluster: &ClusterState, column: &BrokerColumn) -> Vec<String> {
 
     let label = cluster.broker(id).map_or("absent", |broker| brokers::label(cluster, broker));
     let word = label.trim_end_matches(" !");
-    let with_time = fenced_for(cluster, id).map(|time| format!("{word} {}", format::seconds(time)));
+    let with_time = cluster.outage(id).map(|outage| match outage {
+        Outage::For(time) => format!("{word} {}", format::seconds(time)),
+        Outage::AtLeast(time) => format!("{word} >{}", format::seconds(time)),
+    });
     with_time.into_iter().chain([label.to_owned(), word.to_owned()]).collect()
-}
-
-fn fenced_for(cluster: &ClusterState, id: NodeId) -> Option<Duration> {
-    let last =
-        cluster.registration_events(id).next().filter(|event| matches!(event.change, Change::Fence(_)))?;
-    Some(cluster.now.since(recent::known_time(last.when)?))
-}
-
-/// Draws the number of leaders in each column. Folded internal topics do not count, and a filter has no effect.
-pub fn draw_totals(painter: &mut MapPainter<'_>) {
-    let model = painter.model;
-    let theme = model.theme;
-    let cluster = model.cluster_state();
-    let list = model.list();
-    let columns = painter.columns.clone();
-
-    let folded: &[usize] = if list.has_folded() { &list.folded_topics } else { &[] };
-    let folded: Vec<_> = folded.iter().filter_map(|index| model.map.placement(cluster, *index)).collect();
-    let mut totals = Vec::new();
-    let mut sum = 0;
-    for column in &columns.brokers {
-        let mut total = 0;
-        let mut is_known = true;
-        for id in &column.ids {
-            let internal =
-                folded.iter().filter_map(|topic| topic.counts.get(&(*id, ReplicaRole::Leader))).sum();
-            total += cluster.loads.get(id).map_or(0, |load| load.leads as usize).saturating_sub(internal);
-            is_known &= ReplicaRole::Leader.verified(cluster, *id) == ReplicaRole::Leader;
-        }
-        totals.push((is_known || total == 0).then_some(total));
-        sum += total;
-    }
-
-    // Narrow columns have room only for their shares.
-    let room = columns.brokers.first().map_or(0, |column| usize::from(column.area.width.saturating_sub(1)));
-    let all_fit = totals.iter().flatten().all(|total| total.to_string().len() <= room);
-    let unit = if all_fit { "" } else { "% of " };
-    let extent = if list.filter.is_empty() { "" } else { "all " };
-    painter.left(columns.name, &theme.dim(format!("{unit}{extent}leaders")));
-
-    for (column, total) in columns.brokers.iter().zip(totals) {
-        let text = match total {
-            None => "?".to_owned(),
-            Some(total) if all_fit || total == 0 => total.to_string(),
-            Some(total) if total * 100 < sum => "<1".to_owned(),
-            Some(total) => ((total * 100 + sum / 2) / sum).to_string(),
-        };
-        painter.center(column.area, &theme.dim(text));
-    }
 }

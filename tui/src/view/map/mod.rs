@@ -7,10 +7,13 @@
 //!  orders-1        ✕          ●          ○           0   ▃▂▃▅▃▂  5.0
 //!  leaders         0          2          0
 //! ```
+//!
+//! A large cluster has its totals first.
 
 mod headings;
 mod painter;
 mod rows;
+mod totals;
 mod traffic;
 
 use std::collections::BTreeSet;
@@ -21,6 +24,7 @@ use ratatui::text::Line;
 
 use super::widgets::{Pane, paragraph, scrollbar};
 use super::{list, text};
+use crate::layout::map::HeadLine;
 use crate::layout::{self, below};
 use crate::model::Model;
 use crate::model::page_age::page_age;
@@ -40,14 +44,15 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let body = layout::map::rows(model, area);
 
     let mut painter = MapPainter::new(frame.buffer_mut(), model, area);
-    headings::draw(&mut painter, body.y);
+    painter.chart_scale = traffic::ChartScale::new(&painter, body.height);
+    draw_head(&mut painter);
     for ((position, row), line) in list.rows.iter().enumerate().skip(list.top).zip(body.rows()) {
         painter.start_line(line.y, model.picked.is_none() && position == list.position);
         rows::draw(&mut painter, *row);
     }
-    if !list.rows.is_empty() {
+    if !list.rows.is_empty() && !layout::map::has_totals_first(model) {
         painter.start_line(body.bottom(), false);
-        headings::draw_totals(&mut painter);
+        totals::draw_leaders(&mut painter);
     }
 
     let room = usize::from(area.width).saturating_sub(TITLE.len() + BORDER_WIDTH);
@@ -62,6 +67,21 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     if list.rows.is_empty() {
         let line = theme.line(why_empty(model), Tone::Dim).centered();
         paragraph(frame, theme, below(body, body.height / 2), vec![line], 0);
+    }
+}
+
+/// Draws the lines above the rows.
+fn draw_head(painter: &mut MapPainter<'_>) {
+    headings::draw(painter);
+    for (y, line) in (painter.columns.name.y + 1..).zip(layout::map::head_lines(painter.model)) {
+        painter.start_line(y, false);
+        match line {
+            HeadLine::States => headings::draw_states(painter),
+            _ if painter.model.list().rows.is_empty() => {}
+            HeadLine::Leaders => totals::draw_leaders(painter),
+            HeadLine::OutOfSync => totals::draw_out_of_sync(painter),
+            HeadLine::Rule => painter.rule(),
+        }
     }
 }
 

@@ -8,6 +8,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Span;
 
+use super::traffic::ChartScale;
 use crate::layout::map::MapColumns;
 use crate::model::Model;
 use crate::model::placement::ReplicaRole;
@@ -24,6 +25,8 @@ pub struct MapPainter<'a> {
     pub column_of: BTreeMap<NodeId, usize>,
     /// Roles that the legend must explain.
     pub roles_in_use: BTreeSet<ReplicaRole>,
+    /// Time axis of the sparklines.
+    pub chart_scale: ChartScale,
     buffer: &'a mut Buffer,
     /// Area within the borders.
     area: Rect,
@@ -46,6 +49,7 @@ impl<'a> MapPainter<'a> {
             columns,
             column_of,
             roles_in_use: BTreeSet::new(),
+            chart_scale: ChartScale::default(),
             buffer,
             area,
             y: area.y,
@@ -63,6 +67,19 @@ impl<'a> MapPainter<'a> {
             self.buffer.set_style(Rect { y, height: 1, ..self.area }, theme.part(part));
             self.put(self.area.x, &Span::raw(theme.symbols().cursor));
         }
+    }
+
+    /// Returns true if the current line is selected.
+    pub fn is_selected(&self) -> bool {
+        self.is_selected
+    }
+
+    /// Fills the current line with a rule.
+    pub fn rule(&mut self) {
+        let theme = self.model.theme;
+        let area = self.area.inner(Margin::new(1, 0));
+        let rule = theme.symbols().border.horizontal_top.repeat(usize::from(area.width));
+        self.put(area.x, &theme.span(rule, Part::Rule));
     }
 
     /// Writes text at a position. Returns the position after it.

@@ -1,4 +1,5 @@
-//! Rows of the map: a partition with a symbol for each replica, or a topic with their numbers.
+//! Rows of the map: a partition with a symbol for each replica, or a topic with one for each broker. Only the
+//! selected topic shows numbers.
 
 use kr_client::admin::TopicPartition;
 use kr_monitor::format::words::text_or;
@@ -49,15 +50,14 @@ pub fn draw(painter: &mut MapPainter<'_>, row: RowId) {
     }
 }
 
-/// Draws a name. Returns the position after it.
-fn draw_name(painter: &mut MapPainter<'_>, x: u16, name: &str) -> u16 {
+fn draw_name(painter: &mut MapPainter<'_>, x: u16, name: &str) {
     let room = painter.columns.name.right().saturating_sub(x + 1);
     let mark = painter.model.theme.symbols().cut;
     let name = match name.strip_prefix(&painter.model.map.shared_prefix) {
         Some(rest) if rest != name && name.len() > usize::from(room) => format!("{mark}{rest}"),
         _ => name.to_owned(),
     };
-    painter.put(x, &Span::raw(shorten_middle(&name, room, mark)))
+    painter.put(x, &Span::raw(shorten_middle(&name, room, mark)));
 }
 
 fn style(theme: Theme, role: ReplicaRole) -> Style {
@@ -164,14 +164,9 @@ fn draw_topic(painter: &mut MapPainter<'_>, x: u16, index: usize) {
         return;
     };
 
-    let listed = model.map.listed_partitions(summary.name());
-    painter.put(x, &theme.dim(if listed == 0 { theme.symbols().folded } else { theme.symbols().unfolded }));
-    let end = draw_name(painter, x + INDENT, summary.name());
-    if (1..summary.topic().len()).contains(&listed) {
-        let extent = format!(" ({listed} of {})", summary.topic().len());
-        let fits = end + extent.len() as u16 <= columns.name.right();
-        painter.put(end, &theme.dim(if fits { extent } else { format!(" {}", theme.symbols().cut) }));
-    }
+    let is_unfolded = model.map.is_unfolded(summary.name());
+    painter.put(x, &theme.dim(if is_unfolded { theme.symbols().unfolded } else { theme.symbols().folded }));
+    draw_name(painter, x + INDENT, summary.name());
 
     let mut cells = vec![RoleCounts::default(); columns.brokers.len()];
     for ((id, role), count) in &placement.counts {
@@ -180,7 +175,12 @@ fn draw_topic(painter: &mut MapPainter<'_>, x: u16, index: usize) {
         }
     }
     for (column, counts) in columns.brokers.iter().zip(cells) {
-        draw_counts(painter, column.area, counts);
+        if painter.is_selected() {
+            draw_counts(painter, column.area, counts);
+        } else if let Some(role) = BY_IMPORTANCE.into_iter().find(|role| counts[*role as usize] > 0) {
+            painter.center(column.area, &Span::styled(symbol(theme, role), style(theme, role)));
+            painter.roles_in_use.insert(role);
+        }
     }
     traffic::draw(painter, summary.name(), None, placement.worst);
 }

@@ -1,8 +1,10 @@
 //! Last column of the map: the traffic of a row, or its state if it may reject writes.
 
+use std::time::Duration;
+
 use kr_monitor::format;
 use kr_monitor::snapshot::UnknownReason;
-use kr_monitor::snapshot::throughput::WriteUnit;
+use kr_monitor::snapshot::throughput::{Throughput, WriteUnit};
 use kr_monitor::state::health::Health;
 use kr_wire::ids::PartitionId;
 use ratatui::layout::Rect;
@@ -10,12 +12,62 @@ use ratatui::layout::Rect;
 use super::painter::{MapPainter, number_within};
 use crate::layout::map::TRAFFIC_WIDTH;
 use crate::model::overview;
+use crate::tables::map::topic_index;
 use crate::theme::{Part, Theme, Tone};
 
 /// Width of `99,999` with a blank.
 const NUMBER_WIDTH: u16 = 7;
 /// Blanks between the epoch and the sparkline.
 const GAP: u16 = 2;
+
+/// Time axis that the sparklines share. The longest history among the visible rows fills their width.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ChartScale {
+    period: Duration,
+}
+
+impl ChartScale {
+    /// Finds the scale for this many visible rows.
+    pub fn new(painter: &MapPainter<'_>, height: u16) -> Self {
+        let cluster = painter.model.cluster_state();
+        let list = painter.model.list();
+        let Some(chart) = chart_area(painter) else { return Self::default() };
+
+        let rows = list.rows.iter().skip(list.top).take(usize::from(height));
+        let longest = rows
+            .filter_map(|row| cluster.topics.get(topic_index(*row)))
+            .filter_map(|topic| cluster.unrecorded.throughput(&topic.columns.name, cluster.now))
+            .map(|throughput| throughput.last_periods(usize::from(chart.width)).sum::<Duration>())
+            .max();
+        Self { period: longest.unwrap_or_default() }
+    }
+
+    /// Returns the rate at the time of each column, oldest first. A shorter history gets fewer columns.
+    fn rates(self, throughput: &Throughput, partition: Option<PartitionId>, width: u16) -> Vec<f64> {
+        let measured = throughput.last_record_rates(partition, usize::MAX);
+        let width = usize::from(width);
+
+        let mut rates = Vec::with_capacity(width);
+        let mut age = Duration::ZERO;
+        for (rate, period) in measured.iter().rev().zip(throughput.last_periods(measured.len())) {
+            age += period;
+            let columns = (age.div_duration_f64(self.period) * width as f64) as usize;
+            rates.resize(columns.clamp(1, width), *rate);
+        }
+        rates.reverse();
+        rates
+    }
+}
+
+/// Returns the area of the sparklines, if there is room for them.
+fn chart_area(painter: &MapPainter<'_>) -> Option<Rect> {
+    let area = painter.columns.traffic;
+    (area.width >= TRAFFIC_WIDTH).then(|| Rect {
+        x: area.x + GAP,
+        width: area.width - GAP - NUMBER_WIDTH,
+        ..area
+    })
+}
 
 /// Draws the heading, unless no traffic is measured. Recordings contain none.
 pub fn draw_heading(painter: &mut MapPainter<'_>) {
@@ -24,6 +76,12 @@ pub fn draw_heading(painter: &mut MapPainter<'_>) {
     if overview::measures_rows(model.cluster_state()) && model.playback.replay.is_none() {
         let title = if usize::from(area.width) > "records/s".len() { "records/s" } else { "rec/s" };
         painter.right(area, &model.theme.span(title, Part::Head));
+
+        let period = format!("last {}", format::seconds(painter.chart_scale.period));
+        let fits = usize::from(GAP) + period.len() + title.len() < usize::from(area.width);
+        if fits && !painter.chart_scale.period.is_zero() {
+            painter.put(area.x + GAP, &model.theme.dim(period));
+        }
     }
 }
 
@@ -54,9 +112,8 @@ pub fn draw(painter: &mut MapPainter<'_>, topic: &str, partition: Option<Partiti
         Err(_) => return painter.right(area, &theme.dim("?")),
     }
 
-    if area.width >= TRAFFIC_WIDTH {
-        let chart = Rect { x: area.x + GAP, width: area.width - GAP - NUMBER_WIDTH, ..area };
-        let rates = throughput.last_record_rates(partition, usize::from(chart.width));
+    if let Some(chart) = chart_area(painter) {
+        let rates = painter.chart_scale.rates(throughput, partition, chart.width);
         painter.right(chart, &theme.dim(bars(theme, &rates)));
     }
 }
