@@ -27,7 +27,7 @@ fn raw(field: &Field<'_>) -> String {
     match field {
         Field::Text(text) => text.to_string(),
         Field::Ranked(_, word) => (*word).to_owned(),
-        Field::Number(number) => number.to_string(),
+        Field::Number(number) | Field::AtLeast(number) => number.to_string(),
         Field::Rate(rate) => format!("{rate:.3}"),
         Field::Bytes(bytes) => bytes.to_string(),
         Field::Span(span) => format!("{:.3}", span.as_secs_f64()),
@@ -90,7 +90,7 @@ fn json_value(field: &Field<'_>) -> Value {
     let with_three_decimals = |number: f64| (number * 1_000.0).round() / 1_000.0;
     match field {
         Field::Text(_) | Field::Ranked(..) => raw(field).into(),
-        Field::Number(number) => (*number).into(),
+        Field::Number(number) | Field::AtLeast(number) => (*number).into(),
         Field::Rate(rate) => with_three_decimals(*rate).into(),
         Field::Bytes(bytes) => (*bytes).into(),
         Field::Span(span) => with_three_decimals(span.as_secs_f64()).into(),

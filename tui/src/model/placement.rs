@@ -55,9 +55,8 @@ impl ReplicaRole {
 
     /// Returns this reported role, or [`Self::Unknown`] if it cannot be trusted for the broker.
     pub fn verified(self, cluster: &ClusterState, id: NodeId) -> Self {
-        let led = Partition { leader: Some(id), epoch: None, replicas: &[], isr: &[], offline: &[] };
         match self {
-            Self::Leader | Self::InSync if !cluster.is_leader_known(&led) => Self::Unknown,
+            Self::Leader | Self::InSync if !cluster.are_roles_known(id) => Self::Unknown,
             role => role,
         }
     }

@@ -1,5 +1,4 @@
-//! Table of brokers. A row is the index of the broker in the order of ids. The counts come from its [`BrokerLoad`],
-//! which is updated with the topics ([`kr_monitor::state::topic_summary`]).
+//! Table of brokers. A row is the index of the broker in the order of ids. The counts come from its [`BrokerTallies`].
 
 use std::time::Duration;
 
@@ -7,10 +6,10 @@ use kr_health::BrokerState;
 use kr_monitor::snapshot::Broker;
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::quorum::metadata_lag;
-use kr_monitor::state::topic_summary::BrokerLoad;
+use kr_monitor::state::tally::{BrokerTallies, Tally};
 
 use super::measure::Measure;
-use super::{Column, Entity, Field, RowId, Table};
+use super::{Column, Entity, Field, RowId, Table, tone_if_any};
 use crate::theme::Tone;
 
 /// Returns the state of a broker: fenced according to the controller, silent if it does not respond, otherwise up.
@@ -105,31 +104,30 @@ const COLUMNS: &[Column] = &[
     })
     .ranked(5)
     .about("broker.rack"),
-    Column::number("leads", "LEADERS", 7, |cluster_state, row| load(cluster_state, row, |load| load.leads))
-        .about("partitions it leads"),
+    Column::number("leads", "LEADERS", 7, |cluster_state, row| {
+        tally(cluster_state, row, |broker| broker.leads).into()
+    })
+    .about("partitions it leads"),
     Column::number("replicas", "REPLICAS", 8, |cluster_state, row| {
-        load(cluster_state, row, |load| load.replicas)
+        tally(cluster_state, row, |broker| broker.replicas).into()
     })
     .ranked(1)
     .about("replicas it hosts"),
     Column::number("urp", "NOT-IN-ISR", 10, |cluster_state, row| {
-        load(cluster_state, row, |load| load.lagging)
+        tally(cluster_state, row, |broker| broker.lagging).into()
     })
-    .toned(|cluster_state, row| {
-        let lagging = load(cluster_state, row, |load| load.lagging).number().unwrap_or(0.0);
-        if lagging > 0.0 { Tone::Warn } else { Tone::Dim }
-    })
+    .toned(|cluster_state, row| tone_if_any(tally(cluster_state, row, |broker| broker.lagging), Tone::Warn))
     .about("its replicas that are not in sync"),
     Column::number("preferred", "PREFERRED", 9, |cluster_state, row| {
-        load(cluster_state, row, |load| load.preferred)
+        tally(cluster_state, row, |broker| broker.preferred).into()
     })
     .ranked(6)
     .about("partitions that it is the preferred leader of"),
     Column::number("meta-lag", "METADATA-LAG", 12, |cluster_state, row| {
-        Field::maybe(
-            broker_of(cluster_state, row).and_then(|broker| metadata_lag(cluster_state, broker.id)),
-            "?",
-        )
+        let broker = cluster_state.working_quorum().and(broker_of(cluster_state, row));
+        // A fenced broker is not asked, so its last offset would look like a growing lag.
+        let asked = broker.filter(|broker| !broker.is_fenced);
+        Field::maybe(asked.and_then(|broker| metadata_lag(cluster_state, broker.id)), "?")
     })
     .ranked(2)
     .about("metadata records it has not applied yet"),
@@ -157,6 +155,9 @@ const COLUMNS: &[Column] = &[
         }
     })
     .measured(Measure::Bytes)
+    .bounded(|cluster_state, row| {
+        broker_of(cluster_state, row).is_some_and(|broker| !cluster_state.are_disks_read(broker.id))
+    })
     .ranked(7)
     .aged(|cluster_state, row| cluster_state.disks_age(broker_of(cluster_state, row)?.id))
     .about("size of its replicas"),
@@ -170,9 +171,6 @@ fn broker_of(cluster_state: &ClusterState, row: RowId) -> Option<&Broker> {
     cluster_state.brokers().get(row.0 as usize)
 }
 
-fn load(cluster_state: &ClusterState, row: RowId, of: fn(&BrokerLoad) -> i64) -> Field<'static> {
-    Field::maybe(
-        broker_of(cluster_state, row).map(|broker| cluster_state.loads.get(&broker.id).map_or(0, of)),
-        "-",
-    )
+fn tally(cluster_state: &ClusterState, row: RowId, of: fn(BrokerTallies) -> Tally) -> Tally {
+    broker_of(cluster_state, row).map_or(Tally::Unknown, |broker| of(cluster_state.broker_tallies(broker.id)))
 }

@@ -454,7 +454,7 @@ fn compare_text(left: &Field<'_>, op: Comparison, right: &str) -> bool {
             _ => false,
         },
         Field::Text(_) | Field::Ranked(..) => compare_words(left.text().unwrap_or_default(), op, right),
-        Field::Number(_) if op == Comparison::Contains => {
+        Field::Number(_) | Field::AtLeast(_) if op == Comparison::Contains => {
             right.split('|').any(|part| Some(left.number().unwrap_or(f64::NAN)) == part.parse().ok())
         }
         _ => false,

@@ -28,6 +28,7 @@ use std::time::Duration;
 
 use kr_client::admin::{Acl, TopicPartition};
 use kr_monitor::state::ClusterState;
+use kr_monitor::state::tally::Tally;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
 
 use crate::theme::Tone;
@@ -119,6 +120,8 @@ pub enum Field<'a> {
     Text(Cow<'a, str>),
     /// Plain number.
     Number(i64),
+    /// Number among the objects that could be read.
+    AtLeast(i64),
     /// Number per second.
     Rate(f64),
     /// Size in bytes.
@@ -137,7 +140,7 @@ impl Field<'_> {
     /// Returns the value as a number, if it is one.
     pub fn number(&self) -> Option<f64> {
         match self {
-            Self::Number(number) => Some(*number as f64),
+            Self::Number(number) | Self::AtLeast(number) => Some(*number as f64),
             Self::Rate(rate) => Some(*rate),
             Self::Bytes(bytes) => Some(*bytes as f64),
             Self::Span(span) => Some(span.as_secs_f64()),
@@ -167,6 +170,21 @@ impl<'a> Field<'a> {
     pub fn maybe_text(text: Option<&'a str>, missing: &'static str) -> Self {
         text.map_or(Self::Missing(missing), |text| Self::Text(Cow::Borrowed(text)))
     }
+}
+
+impl From<Tally> for Field<'_> {
+    fn from(tally: Tally) -> Self {
+        match tally {
+            Tally::Exact(count) => Self::Number(count),
+            Tally::AtLeast(count) => Self::AtLeast(count),
+            Tally::Unknown => Self::Missing("?"),
+        }
+    }
+}
+
+/// Returns the tone for a number of problems, which is dim unless there are some.
+fn tone_if_any(problems: Tally, tone: Tone) -> Tone {
+    if problems.is_positive() { tone } else { Tone::Dim }
 }
 
 /// Column of a table.

@@ -42,7 +42,7 @@ const COLUMNS: &[Column] = &[
     })
     .measured(Measure::NodeId)
     .counted(|cluster_state, rows, numbers| count(cluster_state, rows, numbers, |facts| facts.leader))
-    .labelled(doubtful_leader)
+    .labelled(|cluster_state, row| doubtful_leader(cluster_state, &facts(cluster_state, row)?))
     .toned(leader_tone)
     .changing(former_leader)
     .about("current leader; after an election, the former one comes first"),
@@ -133,10 +133,9 @@ pub fn former_leader(cluster_state: &ClusterState, row: RowId) -> Option<String>
 }
 
 /// Formats a reported leader that cannot be trusted as `2?`.
-fn doubtful_leader(cluster_state: &ClusterState, row: RowId) -> Option<String> {
-    let partition = facts(cluster_state, row)?;
+pub fn doubtful_leader(cluster_state: &ClusterState, partition: &Partition<'_>) -> Option<String> {
     let leader = partition.leader?;
-    (!cluster_state.is_leader_known(&partition)).then(|| format!("{leader}?"))
+    (!cluster_state.is_leader_known(partition)).then(|| format!("{leader}?"))
 }
 
 fn leader_tone(cluster_state: &ClusterState, row: RowId) -> Tone {
@@ -186,7 +185,9 @@ pub fn put_moved_first(cluster_state: &ClusterState, rows: &mut Vec<RowId>) {
             }
         }
     }
-    for (broker, _) in cluster_state.loads.iter().filter(|(_, load)| load.lagging > 0) {
+    for broker in
+        cluster_state.loads.keys().filter(|id| cluster_state.broker_tallies(**id).lagging.is_positive())
+    {
         moved.extend(rows_of(cluster_state, recent::lost_by(cluster_state, *broker).iter()));
     }
     moved.sort_unstable();

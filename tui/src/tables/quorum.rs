@@ -66,7 +66,7 @@ const COLUMNS: &[Column] = &[
     .ranked(1)
     .about("log end offset known to the active controller"),
     Column::number("lag", "LAG", 8, |cluster_state, row| {
-        let quorum = cluster_state.known_quorum();
+        let quorum = cluster_state.working_quorum();
         let lag = replica_of(cluster_state, row)
             .zip(quorum)
             .and_then(|((replica, _), quorum)| lag(quorum, replica));

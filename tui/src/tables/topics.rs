@@ -8,11 +8,12 @@ use kr_monitor::snapshot::{Known, UnknownReason};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::age::OFFSETS_CURRENT;
 use kr_monitor::state::health::Health;
+use kr_monitor::state::tally::{PartitionTallies, Tally};
 use kr_monitor::state::topic_summary::{TopicEntry, TopicSummary};
 use kr_wire::ids::PartitionId;
 
 use super::measure::Measure;
-use super::{Column, Entity, Field, RowId, Table};
+use super::{Column, Entity, Field, RowId, Table, tone_if_any};
 use crate::theme::Tone;
 
 /// Table of topics.
@@ -61,27 +62,27 @@ const COLUMNS: &[Column] = &[
     .aged(|cluster_state, row| cluster_state.config_age(&topic_of(cluster_state, row)?.columns.name))
     .about("min.insync.replicas"),
     Column::number("urp", "URP", 6, |cluster_state, row| {
-        count(cluster_state, row, |summary| summary.counts.under_replicated)
+        tally(cluster_state, row, |topic| topic.under_replicated).into()
     })
     .toned(|cluster_state, row| {
-        tone_if_any(&count(cluster_state, row, |summary| summary.counts.under_replicated), Tone::Plain)
+        tone_if_any(tally(cluster_state, row, |topic| topic.under_replicated), Tone::Plain)
     })
     .ranked(4)
     .about("under-replicated partitions"),
-    Column::number("under-min", "<MIN", 5, |cluster_state, row| count(cluster_state, row, under_min))
-        .toned(|cluster_state, row| tone_if_any(&count(cluster_state, row, under_min), Tone::Bad))
-        .ranked(6)
-        .about("partitions below min.insync.replicas, or offline"),
+    Column::number("under-min", "<MIN", 5, |cluster_state, row| {
+        tally(cluster_state, row, |topic| topic.unwritable).into()
+    })
+    .toned(|cluster_state, row| tone_if_any(tally(cluster_state, row, |topic| topic.unwritable), Tone::Bad))
+    .ranked(6)
+    .about("partitions below min.insync.replicas, or offline"),
     Column::number("offline", "OFFLINE", 7, |cluster_state, row| {
-        count(cluster_state, row, |summary| summary.counts.offline)
+        tally(cluster_state, row, |topic| topic.offline).into()
     })
-    .toned(|cluster_state, row| {
-        tone_if_any(&count(cluster_state, row, |summary| summary.counts.offline), Tone::Bad)
-    })
+    .toned(|cluster_state, row| tone_if_any(tally(cluster_state, row, |topic| topic.offline), Tone::Bad))
     .ranked(6)
     .about("partitions without a leader"),
     Column::number("moved", "NOT-PREF", 8, |cluster_state, row| {
-        count(cluster_state, row, |summary| summary.counts.not_preferred)
+        tally(cluster_state, row, |topic| topic.not_preferred).into()
     })
     .ranked(8)
     .about("partitions that are not on their preferred leader"),
@@ -97,6 +98,9 @@ const COLUMNS: &[Column] = &[
         bytes.map_or(Field::Missing("-"), Field::Bytes)
     })
     .measured(Measure::Bytes)
+    .bounded(|cluster_state, row| {
+        topic_of(cluster_state, row).is_some_and(|topic| cluster_state.is_topic_size_partial(&topic.columns))
+    })
     .ranked(5)
     .aged(|cluster_state, row| cluster_state.topic_size_age(&topic_of(cluster_state, row)?.columns.name))
     .about("bytes of all replicas"),
@@ -173,16 +177,8 @@ fn summary(cluster_state: &ClusterState, row: RowId) -> Option<Cow<'_, TopicSumm
     cluster_state.summary(row.0 as usize)
 }
 
-fn count(cluster_state: &ClusterState, row: RowId, of: fn(&TopicSummary) -> usize) -> Field<'static> {
-    summary(cluster_state, row).map_or(Field::Missing("-"), |summary| Field::Number(of(&summary) as i64))
-}
-
-fn under_min(summary: &TopicSummary) -> usize {
-    summary.counts.under_min
-}
-
-fn tone_if_any(count: &Field<'_>, tone: Tone) -> Tone {
-    if count.number().unwrap_or(0.0) > 0.0 { tone } else { Tone::Dim }
+fn tally(cluster_state: &ClusterState, row: RowId, of: fn(PartitionTallies) -> Tally) -> Tally {
+    summary(cluster_state, row).map_or(Tally::Unknown, |summary| of(cluster_state.topic_tallies(&summary)))
 }
 
 fn worst_health(cluster_state: &ClusterState, row: RowId) -> Health {

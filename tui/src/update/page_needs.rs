@@ -1,4 +1,4 @@
-//! Data that the overview and the pages for topics, transactions and ACLs need from the poller.
+//! Data that the overview and the pages for brokers, topics, transactions and ACLs need from the poller.
 
 use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::state::health::Health;
@@ -38,6 +38,9 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
             shown.readers = true;
             shown.groups.extend(model.live.unrecorded.readers_of(topic).iter().take(READERS_MAX).cloned());
         }
+        Some(Entity::Broker(id) | Entity::Voter(id)) if has_detail => {
+            shown.failure_effect = model.live.broker(*id).is_some();
+        }
         Some(Entity::Transaction(TransactionKey::Id(id))) => shown.transaction = Some(id.clone()),
         _ => {}
     }
@@ -59,6 +62,7 @@ fn add_overview(model: &Model, shown: &mut DisplayedContent) {
         shown.measured = shown.topics.clone();
     }
     shown.measures_sum = true;
+    shown.move_sizes = !model.live.reassignments().is_empty();
 
     // The regular polls cover everything that the map shows of a healthy partition.
     shown.partitions.retain(|partition| cluster.health(partition).is_some_and(Health::is_problem));

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, PatternType, Permission, ResourceType};
-use kr_monitor::format;
-use kr_monitor::format::words::count_more;
 use kr_monitor::snapshot::unrecorded::known;
+use kr_monitor::state::tally::Tally;
+use kr_text::list::{first_few, remainder};
 use ratatui::text::Line;
 
 use super::text::{labelled, section, wrap};
@@ -94,14 +94,11 @@ fn topics(model: &Model, acl: &Acl, width: u16) -> Vec<Line<'static>> {
 
     let names = cluster.topics.iter().map(|topic| &*topic.columns.name);
     let names: Vec<&str> = names.filter(|name| matches(acl, name)).collect();
-    let mut text = names[..names.len().min(LISTED_MAX)].join(", ");
-    if names.len() > LISTED_MAX {
-        text = format!("{text} and {}", count_more(names.len() - LISTED_MAX));
-    }
+    let count = Tally::new(names.len() as i64, cluster.are_all_topics_listed());
 
-    let mut lines =
-        vec![section(theme, format!("Matching topics: {}", format::count(names.len() as i64)), width)];
-    lines.extend(wrap(if names.is_empty() { theme.dim("none") } else { theme.plain(text) }, width, 0));
+    let mut lines = vec![section(theme, format!("Matching topics: {count}"), width)];
+    let text = if count.is_zero() { theme.dim("none") } else { theme.plain(first_few(names, LISTED_MAX)) };
+    lines.extend(wrap(text, width, 0));
     let hidden = cluster.diagnosis.hidden.topics.iter();
     lines.extend(hidden.flat_map(|hidden| wrap(theme.span(&**hidden, Tone::Warn), width, 0)));
     lines
@@ -128,7 +125,7 @@ fn table<'a>(model: &Model, related: impl Iterator<Item = &'a Acl>, width: u16) 
     };
     let rows = denials.into_iter().chain(others).take(LISTED_MAX).map(row);
     let mut lines = DataTable::new(theme, headings, rows.collect()).into_lines(width);
-    lines.extend((count > LISTED_MAX).then(|| theme.line(count_more(count - LISTED_MAX), Tone::Dim)));
+    lines.extend(remainder(count.saturating_sub(LISTED_MAX)).map(|more| theme.line(more, Tone::Dim)));
     lines
 }
 

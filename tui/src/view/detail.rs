@@ -5,9 +5,10 @@ use kr_health::Subject;
 use kr_monitor::event::EventKind;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::format::words::{ids, text_or};
-use kr_monitor::snapshot::{Partition, Reachability};
-use kr_monitor::state::event_groups;
+use kr_monitor::snapshot::{Partition, Reachability, UnknownReason};
 use kr_monitor::state::health::Health;
+use kr_monitor::state::tally::{BrokerTallies, FailureTallies};
+use kr_monitor::state::{ClusterState, event_groups};
 use kr_monitor::{explain, format};
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
@@ -17,6 +18,7 @@ use ratatui::text::Line;
 
 use super::causes;
 use super::text::{TIE, changed, outdated, outdated_remark, section, shorten_middle, wrap};
+use super::unrecorded::absent;
 use super::widgets::{DataTable, Heading, Pane, paragraph};
 use crate::layout::PANE_MARGIN;
 use crate::model::{Model, Page};
@@ -86,7 +88,8 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
     let theme = model.theme;
     let cluster = model.cluster_state();
     let health = cluster.health(topic_partition).unwrap_or(Health::Well);
-    let leader = partition.leader.map_or("none".to_owned(), |id| id.to_string());
+    let leader =
+        partitions::doubtful_leader(cluster, partition).unwrap_or_else(|| text_or(partition.leader, "none"));
     let preferred = match (partition.leader, partition.replicas.first()) {
         (Some(leader), Some(first)) if leader == *first => format!("{TIE}(preferred)"),
         (_, Some(first)) => format!("{TIE}(preferred:{TIE}{first})"),
@@ -231,13 +234,10 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
     }
     add(&mut lines, head, width, 0);
 
-    let load = cluster.loads.get(&id).copied().unwrap_or_default();
+    let BrokerTallies { leads, preferred, replicas, lagging } = cluster.broker_tallies(id);
     let text = format!(
-        "leads {} (preferred leader of {}), {}, {} of them not in the ISR",
-        format::count(load.leads),
-        format::count(load.preferred),
-        format::counted(load.replicas, "replica"),
-        format::count(load.lagging)
+        "leads {leads} (preferred leader of {preferred}), {}, {lagging} of them not in the ISR",
+        replicas.counted("replica")
     );
     add(&mut lines, theme.line(text, Tone::Plain), width, 0);
 
@@ -258,9 +258,13 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.reach_age(id)), width, 0);
     }
 
-    let title = if broker.is_fenced { "Effect of its failure" } else { "If it fails now" };
-    lines.push(section(theme, title, width));
-    add_failure_effect(model, id, broker.is_fenced, width, &mut lines);
+    if broker.is_fenced || (cluster.has_no_controller() && cluster.is_silent(id)) {
+        lines.push(section(theme, "Effect of its failure", width));
+        add(&mut lines, theme.line(actual_effect(cluster, id), Tone::Plain), width, 0);
+    } else {
+        lines.push(section(theme, "If it fails now", width));
+        lines.extend(predicted_effect(model, id).into_iter().flat_map(|line| wrap(line, width, 0)));
+    }
     disks(model, id, width, &mut lines);
     lines.push(section(theme, "Events of this broker", width));
     add_newest_events(model, &Scope::Broker(id), width, &mut lines);
@@ -277,55 +281,61 @@ fn describe_reachability(reach: &Reachability) -> String {
     }
 }
 
-/// Adds the effect of a broker's failure on the partitions: the actual one if it is fenced, otherwise a prediction.
-fn add_failure_effect(
-    model: &Model,
-    id: NodeId,
-    is_fenced: bool,
-    width: u16,
-    lines: &mut Vec<Line<'static>>,
-) {
+/// Describes the effect of a failed broker on the partitions.
+fn actual_effect(cluster: &ClusterState, id: NodeId) -> String {
+    let partitions = cluster.partition_tallies();
+    format!(
+        "missing from {}; in the whole cluster {} below min ISR, {} offline",
+        cluster.broker_tallies(id).lagging.counted("ISR"),
+        partitions.below_min.counted("partition"),
+        partitions.offline
+    )
+}
+
+/// Returns the effect that a broker's failure would have. It is green only if it is known to be harmless.
+fn predicted_effect(model: &Model, id: NodeId) -> Vec<Line<'static>> {
     let theme = model.theme;
     let cluster = model.cluster_state();
-    if is_fenced {
-        let load = cluster.loads.get(&id).copied().unwrap_or_default();
-        let text = format!(
-            "missing from {}; in the whole cluster {} below min ISR, {} offline",
-            format::counted(load.lagging, "ISR"),
-            counted(cluster.counts.under_min, "partition"),
-            cluster.counts.offline
-        );
-        add(lines, theme.line(text, Tone::Plain), width, 0);
-        return;
-    }
+    let FailureTallies { new_leaders, below_min, offline, unknown_min } = cluster.failure_tallies(id);
+    let keeps_quorum = explain::keeps_quorum(cluster, id);
 
-    let predicted = explain::blast(cluster, id);
-    let tone = if predicted.offline > 0 {
+    let tone = if offline.is_positive() {
         Tone::Bad
-    } else if predicted.under_min > 0 {
+    } else if below_min.is_positive() {
         Tone::Warn
-    } else {
+    } else if offline.is_zero() && below_min.is_zero() && keeps_quorum == Some(true) {
         Tone::Good
+    } else {
+        Tone::Plain
     };
-    let line = theme
-        .plain(format!("another leader for {}, ", format::counted(predicted.leaders, "partition")))
-        + theme.span(
-            format!("{} fall below min ISR, {} go offline", predicted.under_min, predicted.offline),
-            tone,
-        );
-    add(lines, line, width, 0);
+    let mut lines = vec![
+        theme.plain(format!("another leader for {}, ", new_leaders.counted("partition")))
+            + theme.span(format!("{below_min} fall below min ISR, {offline} go offline"), tone),
+    ];
 
-    if let Some(reason) = explain::no_failover(cluster, &[id]) {
-        add(lines, theme.line(format!("but {reason}"), Tone::Bad), width, 0);
+    match (explain::no_failover(cluster, &[id]), keeps_quorum) {
+        (Some(reason), _) => lines.push(theme.line(format!("but {reason}"), Tone::Bad)),
+        (None, Some(false)) => {
+            lines.push(theme.line("but the controller quorum has no voter to spare", Tone::Bad))
+        }
+        (None, None) => lines.push(theme.line("the effect on the controller quorum is unknown", Tone::Dim)),
+        (None, Some(true)) => {}
     }
-    if predicted.unknown > 0 {
-        let text = format!(
-            "min.insync.replicas of {} is unknown so far",
-            format::counted(predicted.unknown, "partition")
+
+    if let Some(silent) = cluster.silent_brokers().find(|silent| *silent != id) {
+        lines.push(
+            theme.line(format!("broker {silent} does not answer, so the ISRs may be outdated"), Tone::Dim),
         );
-        add(lines, theme.line(text, Tone::Dim), width, 0);
     }
-    add(lines, theme.line("(with the present ISRs, without unclean elections)", Tone::Dim), width, 0);
+    if unknown_min.is_positive() {
+        let mut failures = cluster.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
+        let why = text_or(failures.find(|reason| **reason != UnknownReason::NotAsked), absent(model));
+        let text = format!("min.insync.replicas of {}: {why}", unknown_min.counted("partition"));
+        lines.push(theme.line(text, Tone::Dim));
+    }
+    lines.extend(cluster.diagnosis.hidden.topics.iter().map(|hidden| theme.line(&**hidden, Tone::Dim)));
+    lines.push(theme.line("(with the present ISRs, without unclean elections)", Tone::Dim));
+    lines
 }
 
 fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) {
@@ -339,14 +349,14 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) 
                 let free = directory
                     .usable_bytes
                     .map_or(String::new(), |free| format!(", {} free", format::bytes(free)));
-                let error = directory.error.as_deref().map_or(String::new(), |error| format!("  {error} !"));
-                let tone = if directory.error.is_some() { Tone::Bad } else { Tone::Plain };
-                let text = format!(
-                    "{}  {} in {}{free}{error}",
-                    directory.path,
-                    format::bytes(bytes),
-                    counted(directory.replicas.len(), "replica")
-                );
+                let (content, tone) = match &directory.error {
+                    Some(error) => (format!("{error} !"), Tone::Bad),
+                    None => {
+                        let replicas = counted(directory.replicas.len(), "replica");
+                        (format!("{} in {replicas}{free}", format::bytes(bytes)), Tone::Plain)
+                    }
+                };
+                let text = format!("{}  {content}", directory.path);
                 add(
                     lines,
                     theme.span(text, tone) + outdated_remark(theme, model.cluster_state().disks_age(id)),

@@ -237,7 +237,7 @@ impl GroupPage<'_> {
                 Tone::Warn,
             );
         }
-        if let Some(expected) = cluster.unrecorded.expectations.describe_group(self.id) {
+        if let Some(expected) = cluster.external.expectations.describe_group(self.id) {
             add(expected, Tone::Dim);
         }
 
@@ -295,6 +295,8 @@ impl GroupPage<'_> {
         let is_outdated = self.model.cluster_state().group_age(self.id).is_some();
         if is_outdated {
             ("no problems were found at that time", Tone::Dim)
+        } else if self.track.report().is_some_and(|report| report.verdict == GroupVerdict::Unknown) {
+            ("no problems in what could be read", Tone::Plain)
         } else {
             ("no problems found", Tone::Good)
         }
@@ -335,12 +337,11 @@ impl GroupPage<'_> {
         let top = self.model.detail_top.min(total.saturating_sub(height));
 
         for table in GroupTable::ALL {
-            let title = table.title();
             let count = tables.len(table);
             if count == 0 {
                 continue;
             }
-            lines.push(section(theme, format!("{title}: {}", format::count(count as i64)), inner.width));
+            lines.push(section(theme, tables.title(table), inner.width));
 
             // Only visible rows are formatted, and the headings stay above them.
             let first = top.saturating_sub(lines.len()).min(count);
@@ -366,9 +367,8 @@ impl GroupPage<'_> {
         paragraph(frame, theme, inner, lines, self.model.detail_top);
 
         for (table, area) in GroupTable::ALL.into_iter().zip([right, below(left, height)]) {
-            let title = table.title();
             let count = tables.len(table);
-            let pane = Pane::new(theme, format!("{title}: {}", format::count(count as i64)));
+            let pane = Pane::new(theme, tables.title(table));
             let inner = self.aged(pane).focused(has_focus(self.model) && area == right).draw(frame, area);
             let rows = usize::from(inner.height.saturating_sub(1));
             let top = self.model.detail_top.min(count.saturating_sub(rows));

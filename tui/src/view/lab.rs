@@ -2,6 +2,7 @@
 
 use kr_monitor::format;
 use kr_monitor::lab::report::Report;
+use kr_monitor::state::tally::Tally;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
@@ -115,10 +116,9 @@ fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 /// Returns the lines of a probe's report: anomalies, longest pauses, latency and the last error.
 fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
     let counts = report.counts;
-    let anomaly = |count: u64, name: &str| {
-        let mark = if count > 0 { " !" } else { "" };
-        let tone = if count > 0 { Tone::Bad } else { Tone::Good };
-        (format!("{} {name}{mark}", format::count(count as i64)), tone)
+    let anomaly = |count: u64, name: &str| match Tally::new(count as i64, counts.read > 0) {
+        tally if tally.is_positive() => (format!("{tally} {name} !"), Tone::Bad),
+        tally => (format!("{tally} {name}"), if tally.is_zero() { Tone::Good } else { Tone::Dim }),
     };
     let mut anomalies = Line::default();
     for (text, tone) in [

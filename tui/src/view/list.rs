@@ -1,8 +1,10 @@
 //! Draws a table of the model. Values are computed only for visible rows and columns.
 
 use kr_monitor::format::{self, words};
+use kr_monitor::snapshot::unrecorded::known;
 use kr_monitor::snapshot::{HiddenLists, UnknownReason};
 use kr_monitor::state::health::{Counts, Health};
+use kr_monitor::state::tally::Tally;
 use kr_text::count::counted;
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -24,6 +26,7 @@ pub fn format_value(field: Field<'_>) -> String {
         Field::Text(text) => text.into_owned(),
         Field::Ranked(_, word) | Field::Missing(word) => word.to_owned(),
         Field::Number(number) => format::count(number),
+        Field::AtLeast(number) => format!(">{}", format::count(number)),
         Field::Rate(rate) => format::per_second(rate),
         Field::Bytes(bytes) => format::bytes(bytes),
         Field::Span(span) if span.subsec_nanos() == 0 => format::seconds(span),
@@ -163,6 +166,8 @@ pub fn pane(model: &Model) -> Pane {
 
     let mut pane = if list.total == 0 && unrecorded::why_unknown(model).is_some() {
         Pane::new(theme, name)
+    } else if list.total == 0 && !is_complete(model) {
+        Pane::new(theme, format!("{name}: {}", Tally::Unknown))
     } else if list.filter.is_empty() {
         Pane::new(theme, format!("{name}: {}", format::count(list.total_without_folded as i64)))
     } else {
@@ -176,6 +181,22 @@ pub fn pane(model: &Model) -> Pane {
         pane = pane.subtitle(theme.span(format!("  {} marked", list.marks.len()), Tone::Note));
     }
     gaps(model).into_iter().fold(pane, |pane, gap| pane.subtitle(theme.span(format!("  {gap}"), Tone::Warn)))
+}
+
+/// Returns true if the list was read completely, so that no rows mean no objects.
+fn is_complete(model: &Model) -> bool {
+    let cluster = model.cluster_state();
+    match model.screen() {
+        Screen::Quorum => cluster.known_quorum().is_some(),
+        Screen::Brokers => cluster.cluster.is_some(),
+        Screen::Pulse | Screen::Topics | Screen::Partitions => cluster.are_all_topics_listed(),
+        Screen::Groups => cluster.is_group_list_complete() && cluster.diagnosis.hidden.groups.is_none(),
+        Screen::Transactions => {
+            known(&cluster.unrecorded.transactions).is_some_and(|list| list.gap.is_none())
+        }
+        Screen::Acls => known(&cluster.unrecorded.acls).is_some(),
+        Screen::Events | Screen::Lab => true,
+    }
 }
 
 /// Returns the keys for changes that the key hints have no room for.
@@ -203,7 +224,7 @@ fn gaps(model: &Model) -> Vec<String> {
         gaps.extend(cluster.group_gap());
     }
 
-    let HiddenLists { topics, groups } = &cluster.diagnosis.hidden;
+    let HiddenLists { topics, groups, .. } = &cluster.diagnosis.hidden;
     match (screen, topics, groups) {
         (Screen::Topics | Screen::Partitions, Some(hidden), _) | (Screen::Groups, None, Some(hidden)) => {
             gaps.push(hidden.to_string());
@@ -237,6 +258,7 @@ pub fn draw_why_empty(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         Screen::Events => "no events since kr started".to_owned(),
         Screen::Groups if cluster.groups.is_some() => match cluster.diagnosis.hidden.groups {
             Some(_) => "no visible groups".to_owned(),
+            None if !is_complete(model) => "no groups on the coordinators that answer".to_owned(),
             None => "no groups".to_owned(),
         },
         Screen::Topics | Screen::Partitions if model.list().has_folded() => "only internal topics".to_owned(),

@@ -218,9 +218,13 @@ fn recording(frame: &mut Frame<'_>, model: &Model) {
     let (texts, close) = match (&model.playback.recording.path, model.playback.replay) {
         (_, Some(_)) => (vec![theme.plain("this is a recording")], "esc closes"),
         (Some(path), _) => {
-            let bytes = format::bytes(model.live.traffic.recorded.unwrap_or(0));
+            let size = model
+                .live
+                .traffic
+                .recorded
+                .map_or(String::new(), |bytes| format!(", {} so far", format::bytes(bytes)));
             let texts = vec![
-                theme.plain(format!("this session is recorded to a private file, {bytes} so far")),
+                theme.plain(format!("this session is recorded to a private file{size}")),
                 theme.plain("replay it with"),
                 theme.span(format!("$ kr tui {}", option("--replay", path)), Part::Key),
             ];

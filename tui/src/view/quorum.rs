@@ -20,21 +20,33 @@ pub fn draw_head(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let cluster = model.cluster_state();
 
     let mut lines = summary(model, area.width);
-    if let Some(quorum) = cluster.known_quorum() {
-        let mark = quorum.high_watermark.map_or("?".to_owned(), |mark| format::count(mark.0));
-        let rate =
-            cluster.quorum_marks.rate().map_or(String::new(), |rate| format!(" ({}/s)", format::rate(rate)));
-        let leader = quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader);
-        let uncommitted = match (leader.and_then(|voter| voter.end), quorum.high_watermark) {
-            (Some(end), Some(mark)) => format::count((end - mark).max(0)),
-            _ => "?".to_owned(),
-        };
-        let mark = theme.dim("high watermark ") + theme.plain(mark + &rate);
-        lines.push(mark + theme.dim("  uncommitted ") + theme.plain(uncommitted));
-    }
+    lines.extend(cluster.known_quorum().map(|quorum| high_watermark(model, quorum)));
 
     lines.truncate(usize::from(area.height));
     paragraph(frame, theme, area, lines, 0);
+}
+
+/// Returns the high watermark. Only a working quorum has a rate and a number of uncommitted records.
+fn high_watermark(model: &Model, last_known: &Quorum) -> Line<'static> {
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let mark = text_or(last_known.high_watermark.map(|mark| format::count(mark.0)), "?");
+    let Some(quorum) = cluster.working_quorum() else {
+        return theme.dim("last known high watermark ") + theme.plain(mark);
+    };
+
+    let rate =
+        cluster.quorum_marks.rate().map_or(String::new(), |rate| format!(" ({}/s)", format::rate(rate)));
+    let leader = quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader);
+    let uncommitted = match (leader.and_then(|voter| voter.end), quorum.high_watermark) {
+        // Moments before the start come from the committed records alone.
+        (Some(end), Some(mark)) if !cluster.is_before_start() => format::count((end - mark).max(0)),
+        _ => "?".to_owned(),
+    };
+    theme.dim("high watermark ")
+        + theme.plain(mark + &rate)
+        + theme.dim("  uncommitted ")
+        + theme.plain(uncommitted)
 }
 
 /// Returns the active controller and the number of tolerated failures, wrapped to the width.
@@ -89,7 +101,8 @@ fn leader_and_epoch(model: &Model, quorum: &Quorum) -> (String, String) {
 pub fn margin(model: &Model) -> Line<'static> {
     let theme = model.theme;
     let cluster = model.cluster_state();
-    let Some(margin) = explain::margin(cluster) else {
+    let margin = if cluster.lost_since().is_none() { explain::margin(cluster) } else { None };
+    let Some(margin) = margin else {
         return theme.line("unknown whether other controllers can take over", Tone::Dim);
     };
     // Controllers that are not brokers cannot be polled individually.

@@ -12,6 +12,7 @@ use ratatui::text::{Line, Span};
 use super::text::{outdated, wrap};
 use super::widgets::{DataTable, Heading};
 use crate::model::Model;
+use crate::model::placement::ReplicaRole;
 use crate::theme::Tone;
 
 /// Returns a table of the replicas, and the reasons for unknown log ends.
@@ -65,14 +66,15 @@ fn cells(
     };
     let behind = if is_leader { None } else { cluster.behind(topic_partition, id) };
     let rate = |node: NodeId| track?.samples.get(&node)?.rate();
+    let role = ReplicaRole::reported(partition, None, id).next().map(|role| role.verified(cluster, id));
 
     vec![
         theme.plain(id.to_string()),
         if is_leader { theme.span("leader", Tone::Leader) } else { theme.plain("follower") },
-        if partition.isr.contains(&id) {
-            theme.span("yes", Tone::Good)
-        } else {
-            theme.span("NO !", Tone::Warn)
+        match role {
+            Some(ReplicaRole::Leader | ReplicaRole::InSync) => theme.span("yes", Tone::Good),
+            Some(ReplicaRole::Unknown) => theme.dim("?"),
+            _ => theme.span("NO !", Tone::Warn),
         },
         theme.plain(end),
         theme.plain(text_or(behind.map(format::count), "-")),

@@ -12,8 +12,8 @@ use crate::snapshot::Reachability;
 use crate::state::ClusterState;
 use crate::state::history::last_attempt;
 
-pub use partition::{blast, explain, findings, next_failure};
-pub use quorum::{margin, no_failover};
+pub use partition::{explain, findings, next_failure};
+pub use quorum::{keeps_quorum, margin, no_failover};
 
 /// Explanation of a problem with its evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]

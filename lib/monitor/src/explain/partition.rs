@@ -13,7 +13,7 @@ use super::{Confidence, Evidence, Explanation, no_failover, reach_of};
 use crate::event::scope::Scope;
 use crate::event::{Change, Event, EventKind};
 use crate::format;
-use crate::format::words::ids;
+use crate::format::words::{ids, text_or};
 use crate::snapshot::{Partition, Source};
 use crate::state::ClusterState;
 use crate::state::health::Health;
@@ -74,7 +74,7 @@ fn facts(
     id: NodeId,
 ) -> ReplicaFacts {
     let rate = |node: NodeId| current_rate(cluster, topic_partition, node);
-    let of_leader = partition.leader.and_then(rate).unwrap_or(0.0);
+    let of_leader = partition.leader.and_then(rate);
     let own = rate(id);
     let failed_disk = cluster.causes().iter().find(|cause| {
         cause.kind == CauseKind::DiskFailed
@@ -89,7 +89,7 @@ fn facts(
         throttle: None,
         is_offline: partition.offline.contains(&id),
         behind: current_lag(cluster, topic_partition, id),
-        gain: own.map(|own| own - of_leader),
+        gain: own.zip(of_leader).map(|(own, of_leader)| own - of_leader),
         is_copying: own.is_some_and(|own| own > 0.01),
     }
 }
@@ -244,7 +244,7 @@ fn lagging(
             "it is {} behind and grows by {}/s, the leader by {}/s",
             format::counted(behind, "record"),
             format::rate(own),
-            format::rate(partition.leader.and_then(rate).unwrap_or(0.0))
+            text_or(partition.leader.and_then(rate).map(format::rate), "?")
         ),
     }));
     evidence
@@ -317,19 +317,18 @@ fn observed_fence(
 /// Returns evidence if all under-replicated partitions lack the same broker.
 fn common_cause(cluster: &ClusterState, id: NodeId) -> Option<Evidence> {
     let total = cluster.counts.under_replicated;
-    if total <= 1 {
+    if total <= 1 || !cluster.are_isrs_current() {
         return None;
     }
 
-    let lagging_here = cluster.loads.get(&id).map_or(0, |load| load.lagging);
+    let lagging_here = cluster.broker_tallies(id).lagging;
     let affected_brokers = cluster.loads.values().filter(|load| load.lagging > 0).count();
     let count = format::count(total as i64);
     Some(Evidence::now(if affected_brokers == 1 {
         format!("in all {count} under-replicated partitions, only broker {id} is out of sync")
     } else {
         format!(
-            "broker {id} is out of sync in {} of {count} under-replicated partitions; {affected_brokers} brokers are affected",
-            format::count(lagging_here)
+            "broker {id} is out of sync in {lagging_here} of {count} under-replicated partitions; {affected_brokers} brokers are affected"
         )
     }))
 }
@@ -381,26 +380,6 @@ fn not_preferred(
     let id = preferred.map_or("none".to_owned(), |id| id.to_string());
     evidence.push(Evidence::now(format!("the preferred leader, broker {id}, is in the ISR")));
     evidence
-}
-
-/// Number of partitions that the loss of a broker would affect.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct BrokerLossImpact {
-    /// Partitions that would get a new leader.
-    pub leaders: i64,
-    /// Partitions that would fall below their minimum ISR.
-    pub under_min: i64,
-    /// Partitions that would go offline.
-    pub offline: i64,
-    /// Partitions whose minimum is unknown.
-    pub unknown: i64,
-}
-
-/// Returns the effect of losing a broker now, with the current ISRs and without unclean elections.
-pub fn blast(cluster: &ClusterState, id: NodeId) -> BrokerLossImpact {
-    let load = cluster.loads.get(&id).copied().unwrap_or_default();
-    let leaders = load.leads - load.alone;
-    BrokerLossImpact { leaders, under_min: load.at_min, offline: load.alone, unknown: load.unknown_min }
 }
 
 /// Describes the effect of one more failure on a partition, or of those that have already happened.

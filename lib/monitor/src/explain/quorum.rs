@@ -1,10 +1,10 @@
 //! Fault tolerance of the quorum according to the displayed data.
 
-use kr_health::FaultTolerance;
+use kr_health::{FaultTolerance, StopEffect};
 use kr_wire::ids::NodeId;
 
 use crate::format::words::ids;
-use crate::snapshot::QuorumReplica;
+use crate::snapshot::{QuorumReplica, UnknownReason};
 use crate::state::ClusterState;
 use crate::state::quorum::fault_tolerance;
 
@@ -16,6 +16,15 @@ pub fn margin(cluster: &ClusterState) -> Option<FaultTolerance> {
         return None;
     }
     Some(fault_tolerance(cluster, quorum))
+}
+
+/// Returns false if the quorum loses its majority with a node, or `None` if that is unknown.
+pub fn keeps_quorum(cluster: &ClusterState, failed: NodeId) -> Option<bool> {
+    if matches!(cluster.quorum.as_ref()?.value, Err(UnknownReason::Unsupported(_))) {
+        return Some(true);
+    }
+    let voters: Vec<NodeId> = cluster.working_quorum()?.voters.iter().map(|voter| voter.id).collect();
+    Some(StopEffect::on_quorum(&voters, &margin(cluster)?, &[failed].into()).is_none())
 }
 
 /// Returns the reason why the failure of one of these brokers would not be followed by elections and smaller ISRs. A

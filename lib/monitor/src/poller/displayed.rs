@@ -11,6 +11,8 @@ pub struct DisplayedContent {
     pub topics: Vec<Arc<str>>,
     /// Partitions with displayed rows. Requires the end offsets of all replicas, and the ELR.
     pub partitions: Vec<TopicPartition>,
+    /// True if the effect of a broker's failure is displayed. Requires `min.insync.replicas` of all topics.
+    pub failure_effect: bool,
     /// True if the list of groups is shown.
     pub group_list: bool,
     /// Groups with displayed rows. Requires their members and offsets.
@@ -19,6 +21,8 @@ pub struct DisplayedContent {
     pub sizes: bool,
     /// True if reassignments are displayed.
     pub moves: bool,
+    /// True if the progress of a reassignment is displayed. Requires the sizes of its replicas.
+    pub move_sizes: bool,
     /// True if alarms are displayed. Requires the polls of all groups, transactions and nodes.
     pub alarms: bool,
     /// True if the nodes of the development cluster are displayed.

@@ -544,7 +544,7 @@ impl Poller {
             PollTask::Ends | PollTask::Throughput | PollTask::Readers | PollTask::TransactionList => {
                 brokers.saturating_mul(2).min(20)
             }
-            PollTask::GroupList | PollTask::Nodes => brokers.min(20),
+            PollTask::GroupList | PollTask::Nodes | PollTask::MoveSizes => brokers.min(20),
             PollTask::GroupDetails | PollTask::OtherGroups => 3,
             PollTask::Shape => 2,
             _ => 1,
@@ -565,6 +565,7 @@ impl Poller {
         want(PollTask::Ends, !focus.partitions.is_empty());
         want(PollTask::Elr, !focus.partitions.is_empty());
         want(PollTask::Moves, focus.moves && !self.follows_log);
+        want(PollTask::MoveSizes, focus.move_sizes);
 
         let watches_groups = focus.alarms && self.detector.known_state().has_all_topics;
         want(PollTask::GroupList, (focus.group_list || watches_groups) && self.groups.is_ready_to_list());
@@ -606,6 +607,7 @@ impl Poller {
                     }
                 }
                 self.schedule_polls();
+                self.want_minimums();
                 true
             }
             PollerCommand::Ask(DataRequest::Everything) => {

@@ -217,9 +217,9 @@ impl Poller {
         }
     }
 
-    /// Requests `min.insync.replicas` of unhealthy topics if it is unknown, because it determines whether writes are
-    /// rejected.
-    fn want_minimums(&mut self) {
+    /// Requests `min.insync.replicas` of the topics for which it is needed and unknown.
+    pub(super) fn want_minimums(&mut self) {
+        self.configs.shows_all = self.focus.failure_effect;
         let wanted = self.configs.wanted(self.now());
         if !wanted.is_empty() {
             self.ask(DataRequest::Minimums(wanted));
@@ -298,6 +298,7 @@ fn subject(poll_task: PollTask) -> (Purpose, Option<NodeId>) {
         | PollTask::EffectiveConfigs
         | PollTask::Readers
         | PollTask::TransactionList
+        | PollTask::MoveSizes
         | PollTask::Acls => (Purpose::Other, None),
         PollTask::Pulse(id) => (Purpose::Broker(id), Some(id)),
         PollTask::Shape => (Purpose::Brokers, None),

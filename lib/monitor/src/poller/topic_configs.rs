@@ -2,7 +2,8 @@
 //! valid, and which changes from the metadata log brokers have not applied yet. Pure.
 //!
 //! The minimum is needed for all topics with missing in-sync replicas, even if they are not displayed, because it
-//! determines whether writes are rejected. Other topics are asked only before Kafka 3.7, where a full ISR can be too small.
+//! determines whether writes are rejected. Other topics are asked only before Kafka 3.7, where a full ISR can be too small,
+//! and while the effect of a broker's failure is displayed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,6 +39,8 @@ pub struct TopicConfigs {
     all: BTreeSet<Arc<str>>,
     /// True if even a full ISR can be below the minimum.
     pub needs_all: bool,
+    /// True while the screen shows a count that depends on the minimum of every topic.
+    pub shows_all: bool,
     /// Topics with a known minimum or a reason why it is unknown, and the time until which that is valid.
     known: BTreeMap<Arc<str>, Mono>,
     /// Responses with all configs. Responses with only the minimum are completed from them.
@@ -177,7 +180,7 @@ impl TopicConfigs {
     /// Returns the topics whose minimum should be requested next.
     pub fn wanted(&self, now: Mono) -> Vec<Arc<str>> {
         let is_known = |topic: &&Arc<str>| self.known.get(*topic).is_some_and(|until| now < *until);
-        let healthy = self.needs_all.then(|| self.all.difference(&self.ill));
+        let healthy = (self.needs_all || self.shows_all).then(|| self.all.difference(&self.ill));
         self.ill
             .iter()
             .chain(healthy.into_iter().flatten())

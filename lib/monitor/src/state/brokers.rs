@@ -57,6 +57,17 @@ impl ClusterState {
         self.lost_since().is_none() && is_leader_lost(self.has_no_controller(), || self.broker_state(id))
     }
 
+    /// Returns false if the metadata may wrongly list a broker as a leader or as in sync.
+    pub fn are_roles_known(&self, id: NodeId) -> bool {
+        self.lost_since().is_none() && !self.is_leader_lost(id)
+    }
+
+    /// Returns the brokers that do not respond although they are not fenced.
+    pub fn silent_brokers(&self) -> impl Iterator<Item = NodeId> {
+        let in_service = self.brokers().iter().filter(|broker| !broker.is_fenced);
+        in_service.map(|broker| broker.id).filter(|id| self.is_silent(*id))
+    }
+
     /// Returns true if the broker did not respond to the last request.
     pub fn is_silent(&self, id: NodeId) -> bool {
         self.pulses
@@ -66,7 +77,6 @@ impl ClusterState {
 
     /// Returns the number of partitions whose leaders do not respond although their brokers are not fenced.
     pub fn led_by_silent(&self) -> i64 {
-        let silent = self.brokers().iter().filter(|broker| !broker.is_fenced && self.is_silent(broker.id));
-        silent.filter_map(|broker| self.loads.get(&broker.id)).map(|load| load.leads).sum()
+        self.silent_brokers().filter_map(|id| self.loads.get(&id)).map(|load| load.leads).sum()
     }
 }

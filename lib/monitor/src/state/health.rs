@@ -117,6 +117,11 @@ pub struct Counts {
 }
 
 impl Counts {
+    /// Returns the number of partitions that have a leader and are below min ISR. The metric also counts the offline ones.
+    pub fn online_below_min(self) -> usize {
+        self.under_min.saturating_sub(self.offline)
+    }
+
     /// Adds a partition to the counts.
     pub fn add(&mut self, partition: &Partition<'_>, criteria: &Criteria<'_>) {
         let replication = criteria.replication(partition);

@@ -16,11 +16,14 @@ mod groups;
 pub mod health;
 pub(crate) mod history;
 pub mod lag;
+pub mod last_answer;
 mod leader_term;
 pub mod migration;
+mod move_progress;
 pub mod partition_columns;
 pub mod quorum;
 pub mod samples;
+pub mod tally;
 mod terms;
 pub mod topic_summary;
 mod verdicts;
@@ -42,6 +45,7 @@ use crate::event::{BrokerChange, Change, Event, EventTime};
 use crate::format::Zone;
 use crate::lab::{Fault, InjectedFault, Lab};
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
+use crate::snapshot::external::{External, ExternalObservation};
 use crate::snapshot::shared::Shared;
 use crate::snapshot::unrecorded::{Unrecorded, UnrecordedObservation};
 use crate::snapshot::{
@@ -56,6 +60,7 @@ use event_groups::EventGroup;
 use event_index::EventIndex;
 use event_summary::EventSummary;
 use health::Counts;
+use last_answer::LastAnswers;
 use migration::MigrationState;
 use partition_columns::PartitionColumns;
 use samples::Samples;
@@ -90,7 +95,7 @@ pub struct ClusterState {
     /// Time zone of displayed times.
     #[serde(skip)]
     pub zone: Zone,
-    /// Leaders and replicas per broker; updated by [`ClusterState::settle`].
+    /// Leaders and replicas per broker; updated by [`ClusterState::settle`]. See [`ClusterState::broker_tallies`].
     #[serde(skip)]
     pub loads: BTreeMap<NodeId, BrokerLoad>,
     /// Number of partitions in each state; updated by [`ClusterState::settle`].
@@ -118,6 +123,9 @@ pub struct ClusterState {
     pub pulses: BTreeMap<NodeId, ObservedValue<BrokerPulse>>,
     /// Results of connection attempts to brokers.
     pub reach: BTreeMap<NodeId, ObservedValue<Reachability>>,
+    /// Time of the last answer of each broker.
+    #[serde(skip)]
+    pub last_answers: LastAnswers,
     /// Topics in the order of their names.
     pub topics: Shared<Vec<TopicEntry>>,
     /// Time of the last observation of all topics.
@@ -179,6 +187,9 @@ pub struct ClusterState {
     /// Data that recordings do not contain.
     #[serde(skip)]
     pub unrecorded: Unrecorded,
+    /// Inputs of the diagnosis that do not come from the brokers. Recordings store them after a base frame.
+    #[serde(skip)]
+    pub external: External,
 }
 
 impl ClusterState {
@@ -192,14 +203,21 @@ impl ClusterState {
 
     /// Updates the snapshot with data that recordings do not contain.
     pub fn observe_unrecorded(&mut self, at: Time, observation: UnrecordedObservation) {
-        self.outdate_causes();
         self.unrecorded.observe(at, observation);
+        self.forget_ended_moves();
+    }
+
+    /// Updates an input of the diagnosis that does not come from the brokers.
+    pub fn observe_external(&mut self, observation: ExternalObservation) {
+        self.outdate_causes();
+        self.external.observe(observation);
     }
 
     /// Updates the snapshot with an observation, and clears the failures of the requests that it shows to work again.
     pub fn observe(&mut self, observation: Observation) {
         self.outdate_causes();
         self.failures.retain(|purpose, _| !purpose.is_fulfilled_by(&observation));
+        self.note_answers(&observation);
 
         match observation {
             Observation::Cluster(seen) => self.observe_cluster(seen),
@@ -238,7 +256,10 @@ impl ClusterState {
                 self.epochs.insert(seen.value.topic_partition.clone(), seen);
                 bound(&mut self.epochs, ENDS_MAX, |seen| seen.as_of);
             }
-            Observation::OngoingReassignment(seen) => self.observe_moving(seen),
+            Observation::OngoingReassignment(seen) => {
+                self.observe_moving(seen);
+                self.forget_ended_moves();
+            }
             Observation::LeaderTerm(seen) => {
                 let (leader, epoch) = seen.value;
                 self.record_election(leader, epoch, EventTime::At(seen.as_of));
@@ -517,7 +538,7 @@ impl ClusterState {
 
     /// Returns false if the reported leader does not answer and no successor can be elected or seen.
     pub fn is_leader_known(&self, partition: &Partition<'_>) -> bool {
-        self.lost_since().is_none() && !partition.leader.is_some_and(|id| self.is_leader_lost(id))
+        partition.leader.map_or(self.lost_since().is_none(), |id| self.are_roles_known(id))
     }
 
     /// Returns the time of the last response of a lost quorum, or `None` if the quorum responds or never did.
@@ -560,6 +581,11 @@ impl ClusterState {
     /// Returns the quorum, if it is known.
     pub fn known_quorum(&self) -> Option<&Quorum> {
         self.quorum.as_ref().and_then(|seen| seen.value.as_ref().ok())
+    }
+
+    /// Returns the quorum while it has a leader that answers. Lags and rates mean nothing otherwise.
+    pub fn working_quorum(&self) -> Option<&Quorum> {
+        self.controller().and(self.known_quorum())
     }
 
     /// Returns the active controller according to the quorum, the status of a migration, or a broker in ZooKeeper mode.
@@ -642,6 +668,18 @@ impl ClusterState {
             replicas[first..].iter().take_while(|(partition, _)| *partition.topic == *topic)
         });
         sizes.map(|(_, bytes)| *bytes).reduce(|sum, bytes| sum + bytes)
+    }
+
+    /// Returns true if a broker with a replica of the topic has not reported all its log directories.
+    pub fn is_topic_size_partial(&self, topic: &TopicColumns) -> bool {
+        let mut unread = self.loads.keys().filter(|id| !self.are_disks_read(**id));
+        unread.any(|id| topic.partitions().any(|(_, partition)| partition.replicas.contains(id)))
+    }
+
+    /// Returns true if a broker has reported the content of all its log directories.
+    pub fn are_disks_read(&self, id: NodeId) -> bool {
+        let directories = self.disks.get(&id).and_then(|disks| disks.value.directories.as_ref().ok());
+        directories.is_some_and(|all| all.iter().all(|directory| directory.error.is_none()))
     }
 }
 

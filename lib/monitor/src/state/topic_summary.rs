@@ -196,27 +196,34 @@ pub fn update_summaries(
     (summaries, partition_columns)
 }
 
-/// Number of leaders and replicas on a broker.
+/// Number of leaders and replicas on a broker, among the topics that have been read. The screen gets them only through
+/// [`super::ClusterState::broker_tallies`], which knows whether that is all of them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BrokerLoad {
     /// Partitions that the broker leads.
-    pub leads: i64,
+    pub(crate) leads: i64,
     /// Replicas on the broker.
-    pub replicas: i64,
+    pub(crate) replicas: i64,
     /// Replicas that are not in the ISR, except those that a reassignment adds.
-    pub lagging: i64,
+    pub(crate) lagging: i64,
     /// Partitions whose preferred leader is the broker.
-    pub preferred: i64,
-    /// Partitions it leads as the only in-sync replica. They go offline if the broker fails.
-    pub alone: i64,
-    /// Partitions with exactly `min.insync.replicas` in-sync replicas, including this broker. If it fails, they reject
-    /// writes with acks=all.
-    pub at_min: i64,
-    /// Partitions for which the broker is in sync and the minimum is unknown.
-    pub unknown_min: i64,
+    pub(crate) preferred: i64,
+    /// Partitions that it leads while another replica is in sync.
+    pub(crate) replaceable: i64,
+    /// Partitions whose only in-sync replica it has.
+    pub(crate) alone: i64,
+    /// Other partitions with the broker in an ISR of at most `min.insync.replicas`.
+    pub(crate) without_spare: i64,
+    /// Other partitions with the broker in the ISR whose minimum is unknown.
+    pub(crate) unknown_min: i64,
 }
 
 impl BrokerLoad {
+    /// Returns the leaders, the replicas and the replicas out of sync as the metadata lists them, for JSON and metrics.
+    pub fn for_metrics(self) -> (i64, i64, i64) {
+        (self.leads, self.replicas, self.lagging)
+    }
+
     /// Adds a partition to the counts of its brokers, or removes it if `by` is -1.
     pub fn put(
         loads: &mut BTreeMap<NodeId, Self>,
@@ -237,13 +244,21 @@ impl BrokerLoad {
         for replica in replication.missing() {
             loads.entry(replica).or_default().lagging += by;
         }
-        let in_sync = partition.isr.len();
-        let is_at_min = partition.leader.is_some() && replication.is_at_min(criteria.min_isr) == Some(true);
+
+        // This is `StopEffect::on_partition` without its allocations, because it runs for every partition.
+        let in_sync = partition.isr.len() as i64;
+        let required = criteria.min_isr.map(|min| i64::from(min.of(partition.replicas.len())));
         for replica in partition.isr {
             let load = loads.entry(*replica).or_default();
-            load.alone += if in_sync == 1 && partition.leader == Some(*replica) { by } else { 0 };
-            load.at_min += if is_at_min { by } else { 0 };
-            load.unknown_min += if criteria.min_isr.is_none() { by } else { 0 };
+            match required {
+                _ if in_sync == 1 => load.alone += by,
+                Some(required) if in_sync <= required => load.without_spare += by,
+                Some(_) => {}
+                None => load.unknown_min += by,
+            }
+            if in_sync > 1 && partition.leader == Some(*replica) {
+                load.replaceable += by;
+            }
         }
     }
 }

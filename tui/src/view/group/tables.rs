@@ -9,7 +9,9 @@ use kr_health::{Since, is_rebalancing};
 use kr_maps::CollectMap;
 use kr_monitor::format;
 use kr_monitor::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
+use kr_monitor::state::tally::Tally;
 use kr_monitor::state::{GroupTrack, lag};
+use kr_text::list::and_more;
 use ratatui::text::Span;
 
 use super::lasting;
@@ -57,6 +59,12 @@ impl<'a> GroupTables<'a> {
             GroupTable::Partitions => self.partitions.len(),
             GroupTable::Members => self.members().len(),
         }
+    }
+
+    /// Returns the title of a table with its number of rows. Without offsets, only the assigned partitions are known.
+    pub fn title(&self, table: GroupTable) -> String {
+        let is_complete = table == GroupTable::Members || self.track.latest.value.offsets.is_ok();
+        format!("{}: {}", table.title(), Tally::new(self.len(table) as i64, is_complete))
     }
 
     /// Returns some rows of a table.
@@ -107,8 +115,7 @@ impl<'a> GroupTables<'a> {
             Some((owner, member)) => {
                 let remark = match partition.owners.len() - 1 {
                     0 if owner.is_former => " (former)".to_owned(),
-                    0 => String::new(),
-                    others => format!(" and {others} more"),
+                    others => and_more("", others),
                 };
                 let owned_for = match self.track.report() {
                     Some(_) => theme.plain(lasting(owner.since, as_of)),
@@ -155,6 +162,9 @@ impl<'a> GroupTables<'a> {
             }
         }
 
+        // Some brokers hide the assignments of a classic group while it rebalances.
+        let hides_assignments = is_rebalancing(&self.track.latest.value.state)
+            && self.members().iter().all(|member| member.assigned.is_empty());
         let row = |(index, member): &(usize, &GroupMember)| {
             let lag: TotalLag = lags_by_member.get(index).into_iter().flatten().copied().collect();
             let partitions = match member.target.as_ref().filter(|target| **target != member.assigned) {
@@ -163,6 +173,7 @@ impl<'a> GroupTables<'a> {
                         format!("{} {} {}", member.assigned.len(), theme.symbols().arrow, target.len());
                     theme.span(text, Tone::Warn)
                 }
+                None if member.assigned.is_empty() && hides_assignments => theme.dim("?"),
                 None => theme.plain(member.assigned.len().to_string()),
             };
             let mut cells = vec![

@@ -66,8 +66,8 @@ fn offline_partitions_do_not_count_as_moved_leaders() {
     let mut cluster = ClusterState::default();
     cluster.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
     cluster.settle();
-    let blast = blast(&cluster, NodeId(1));
-    assert_eq!((blast.leaders, blast.offline), (2, 1));
+    let effect = cluster.failure_tallies(NodeId(1));
+    assert_eq!((effect.new_leaders.at_least(), effect.offline.at_least()), (Some(2), Some(1)));
 }
 
 /// An unclean election loses records needlessly if an eligible replica could be started instead.
