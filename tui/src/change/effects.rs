@@ -1,7 +1,7 @@
 //! Effects of a preferred election, which has no dry run. All other changes show the review that their dry run prints.
 
-use kr_monitor::format::words::count_more;
 use kr_monitor::state::ClusterState;
+use kr_text::list::first_lines;
 use kr_wire::ids::NodeId;
 
 use super::ChangeRequest;
@@ -13,7 +13,8 @@ impl ChangeRequest {
         let one = |id: Option<NodeId>| id.map_or("none".to_owned(), |id| id.to_string());
         let mut lines =
             vec!["each partition gets a new leader; clients switch to it by themselves".to_owned()];
-        lines.extend(partitions.iter().take(6).filter_map(|topic_partition| {
+        let (listed, more) = first_lines(partitions, 6);
+        lines.extend(listed.iter().filter_map(|topic_partition| {
             let partition = cluster.partition(topic_partition)?;
             Some(format!(
                 "{topic_partition}: {} > {}",
@@ -21,9 +22,7 @@ impl ChangeRequest {
                 one(partition.replicas.first().copied())
             ))
         }));
-        if partitions.len() > 6 {
-            lines.push(count_more(partitions.len() - 6));
-        }
+        lines.extend(more);
         lines
     }
 }

@@ -15,8 +15,9 @@ pub mod form;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_monitor::format::words::{count_more, ids};
+use kr_monitor::format::words::ids;
 use kr_monitor::lab::Fault;
+use kr_text::list::first_few;
 use kr_text::shell::{quoted, word};
 use kr_wire::ids::{NodeId, Offset};
 
@@ -219,10 +220,7 @@ impl ChangeRequest {
     pub fn request(&self) -> String {
         match self {
             Self::ElectPreferred(partitions) => {
-                let names: Vec<String> = partitions.iter().take(3).map(ToString::to_string).collect();
-                let rest = partitions.len().saturating_sub(names.len());
-                let rest = if rest > 0 { format!(" and {}", count_more(rest)) } else { String::new() };
-                format!("ElectLeaders PREFERRED for {}{rest}", names.join(", "))
+                format!("ElectLeaders PREFERRED for {}", first_few(partitions.iter(), 3))
             }
             Self::ElectUnclean(partition) => format!("ElectLeaders UNCLEAN for {partition}"),
             Self::Reassign(partition, to) => format!("AlterPartitionReassignments {partition}: {}", ids(to)),

@@ -1,7 +1,7 @@
 //! Causes of problems with their evidence and next steps: the list of alarms, and the top of each explanation.
 
 use kr_health::{Cause, Subject};
-use kr_monitor::format::words::count_more;
+use kr_text::list::remainder;
 use ratatui::Frame;
 use ratatui::text::Line;
 
@@ -78,8 +78,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, top: usize) {
         all.extend(lines(model, cause, area.width));
         all.push(Line::default());
     }
-    if causes.len() > LISTED_MAX {
-        all.push(theme.line(count_more(causes.len() - LISTED_MAX), Tone::Dim));
+    if let Some(more) = remainder(causes.len().saturating_sub(LISTED_MAX)) {
+        all.push(theme.line(more, Tone::Dim));
     }
 
     for gap in cluster.gaps().iter() {

@@ -13,12 +13,13 @@ use std::time::Duration;
 use kr_client::admin::{ConfigSource, TotalLag};
 use kr_monitor::event::scope::Scope;
 use kr_monitor::format;
-use kr_monitor::format::words::{count_more, text_or};
+use kr_monitor::format::words::text_or;
 use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::snapshot::unrecorded::EffectiveConfig;
 use kr_monitor::snapshot::{GroupOffset, UnknownReason};
 use kr_monitor::state::health::Health;
 use kr_monitor::state::topic_summary::TopicEntry;
+use kr_text::list::remainder;
 use kr_text::size::human_bytes;
 use kr_wire::ids::PartitionId;
 use ratatui::Frame;
@@ -216,10 +217,10 @@ fn readers(model: &Model, topic: &str, width: u16) -> Vec<Line<'static>> {
         lines.push(theme.line("none", Tone::Dim));
     }
 
-    if all.len() > READERS_MAX {
+    if let Some(more) = remainder(all.len().saturating_sub(READERS_MAX)) {
         let advice = format!("see `kr topic groups {}`", kr_text::shell::operand(topic));
         let advice = crate::cli_equivalent::in_advice(model, &advice);
-        lines.push(theme.line(format!("{}: {advice}", count_more(all.len() - READERS_MAX)), Tone::Dim));
+        lines.push(theme.line(format!("{more}: {advice}"), Tone::Dim));
     }
     lines.extend(gap.into_iter().flat_map(|gap| wrap(theme.span(gap, Tone::Warn), width, 0)));
     lines
@@ -375,8 +376,7 @@ fn partition_table(model: &Model, topic: &TopicEntry, width: u16) -> Vec<Line<'s
     let rows = rows.iter().take(PARTITIONS_MAX).map(cells);
 
     let mut lines = DataTable::new(theme, headings, rows.collect()).into_lines(width);
-    if topic.columns.len() > PARTITIONS_MAX {
-        let more = count_more(topic.columns.len() - PARTITIONS_MAX);
+    if let Some(more) = remainder(topic.columns.len().saturating_sub(PARTITIONS_MAX)) {
         lines.push(theme.line(format!("{more}: enter lists all"), Tone::Dim));
     }
     lines

@@ -4,6 +4,7 @@ use kr_client::admin::{TransactionDescription, is_open_transaction};
 use kr_health::BlockingTransaction;
 use kr_monitor::format;
 use kr_monitor::snapshot::Time;
+use kr_text::list::first_few;
 use ratatui::text::Line;
 
 use super::text::{labelled, section, wrap};
@@ -73,10 +74,9 @@ fn finding(model: &Model, found: &BlockingTransaction, width: u16) -> Vec<Line<'
 
 fn partitions(model: &Model, found: &TransactionDescription, width: u16) -> Vec<Line<'static>> {
     let theme = model.theme;
-    let names: Vec<String> = found.partitions.iter().take(PARTITIONS_MAX).map(ToString::to_string).collect();
     let mut lines =
         vec![section(theme, format!("Partitions: {}", format::count(found.partitions.len() as i64)), width)];
-    lines.extend(wrap(theme.plain(names.join(", ")), width, 0));
+    lines.extend(wrap(theme.plain(first_few(&found.partitions, PARTITIONS_MAX)), width, 0));
     lines.extend(wrap(
         theme.dim("read_committed consumers of these partitions wait until it ends"),
         width,

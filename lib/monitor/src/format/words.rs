@@ -2,8 +2,6 @@
 
 use kr_wire::ids::NodeId;
 
-use crate::format;
-
 /// Formats node ids, separated by commas.
 pub fn ids(nodes: &[NodeId]) -> String {
     if nodes.is_empty() {
@@ -20,9 +18,4 @@ pub fn text_or(value: Option<impl ToString>, missing: &str) -> String {
 /// Returns the nodes of `from` that are not in `to`.
 pub fn missing(from: &[NodeId], to: &[NodeId]) -> Vec<NodeId> {
     from.iter().filter(|node| !to.contains(node)).copied().collect()
-}
-
-/// Formats a number as `3 more`.
-pub fn count_more(count: usize) -> String {
-    format!("{} more", format::count(count as i64))
 }
