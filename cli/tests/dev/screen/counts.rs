@@ -4,13 +4,16 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::frame::{Frame, Page, Pane, require};
+use super::frame::{Frame, Page, Pane, require, shows_count};
 use super::partitions::{self, DrawnPartition};
 
 static COUNT: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?:  |, )(\d+|none) (?:partitions? )?(offline|below min ISR|under-replicated|in sync)")
+    Regex::new(r"(?:  |, )(\d+|none) (?:partitions? )?(offline|below min ISR|under-replicated|in sync)(?: \((\d+) internal\))?")
         .unwrap()
 });
+
+/// States that a verdict counts.
+pub const PROBLEMS: [&str; 3] = ["offline", "below min ISR", "under-replicated"];
 
 /// Headings of the counts of a topic, with the state that each counts.
 const TOPIC_COUNTS: [(&str, &str); 3] =
@@ -22,7 +25,7 @@ pub fn check(frame: &Frame) -> Result<(), String> {
 
     title(main)?;
     topics(main, &partitions)?;
-    if main.title.starts_with(&Page::Overview.title()) {
+    if frame.shows(Page::Overview) {
         summary(&frame.head, &partitions)?;
         map_totals(main, &partitions)?;
     }
@@ -42,18 +45,31 @@ fn rows_in(state: &str, partitions: &[DrawnPartition]) -> usize {
 }
 
 fn compare(count: &str, subject: &str, rows: usize) -> Result<(), String> {
-    let is_equal = count == "?" || count.replace("none", "0").parse() == Ok(rows);
-    require(is_equal, || format!("the frame counts {count} {subject}, but has {rows} such rows"))
+    require(shows_count(count, rows, true), || {
+        format!("the frame counts {count} {subject}, but has {rows} such rows")
+    })
+}
+
+/// Returns the numbers of the phrases about a state, such as `3 partitions offline`.
+pub fn stated(text: &str, state: &str) -> impl Iterator<Item = usize> {
+    COUNT.captures_iter(text).filter(move |found| found[2] == *state).map(|found| number(&found[1]))
+}
+
+fn number(word: &str) -> usize {
+    word.replace("none", "0").parse().expect("a count")
 }
 
 /// Checks phrases such as `3 partitions offline, 9 under-replicated`.
 pub fn summary(text: &str, partitions: &[DrawnPartition]) -> Result<(), String> {
     for found in COUNT.captures_iter(text) {
-        compare(&found[1], &found[2], rows_in(&found[2], partitions))?;
+        let folded = found.get(3).map_or(0, |internal| number(internal.as_str()));
+        compare(&(number(&found[1]) - folded).to_string(), &found[2], rows_in(&found[2], partitions))?;
     }
 
     let has_problems = rows_in("in sync", partitions) < partitions.len();
-    require(!(has_problems && text.contains("Healthy")), || "a healthy cluster has problems".to_owned())?;
+    require(!(has_problems && text.to_lowercase().contains(" healthy")), || {
+        "a healthy cluster has problems".to_owned()
+    })?;
     let omits_offline = rows_in("offline", partitions) > 0 && !text.contains("offline");
     require(!omits_offline, || "offline rows are not counted".to_owned())
 }

@@ -2,17 +2,19 @@
 
 use std::collections::BTreeMap;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Page {
     Overview = 1,
     Quorum,
     Brokers,
     Topics,
     Partitions,
+    Groups,
 }
 
 impl Page {
-    pub const ALL: [Self; 5] = [Self::Overview, Self::Quorum, Self::Brokers, Self::Topics, Self::Partitions];
+    pub const ALL: [Self; 6] =
+        [Self::Overview, Self::Quorum, Self::Brokers, Self::Topics, Self::Partitions, Self::Groups];
 
     pub fn key(self) -> String {
         (self as u8).to_string()
@@ -36,6 +38,18 @@ pub struct Pane {
 }
 
 impl Pane {
+    /// Returns the words of all lines, separated by single spaces.
+    pub fn text(&self) -> String {
+        Vec::from_iter(self.lines.iter().flat_map(|line| line.split_whitespace())).join(" ")
+    }
+
+    /// Returns the value that follows a label. A lower bound is returned as `>3`.
+    pub fn word_after(&self, label: &str) -> Result<String, String> {
+        let text = self.text().replace("at least ", ">");
+        let word = text.split(' ').skip_while(|word| *word != label).nth(1);
+        word.map(str::to_owned).ok_or_else(|| format!("{} lacks {label}", self.title))
+    }
+
     /// Returns the rows of the table that has this heading.
     pub fn rows(&self, heading: &str) -> Vec<TableRow<'_>> {
         let mut lines = self.lines.iter().map(|line| cells(line));
@@ -63,6 +77,15 @@ impl Frame {
             }
         }
         Self { head: text.chars().take_while(|symbol| *symbol != '╭').collect(), panes }
+    }
+
+    pub fn shows(&self, page: Page) -> bool {
+        self.panes.first().is_some_and(|pane| pane.title.starts_with(&page.title()))
+    }
+
+    /// Returns the first line of the verdict, which follows the header and the tabs.
+    pub fn first_line(&self) -> &str {
+        self.head.lines().nth(2).unwrap_or_default().trim()
     }
 
     /// Returns the rows of all tables that have this heading.
@@ -102,6 +125,16 @@ impl Drawn {
         let mut values = cell.rsplit('→').map(|part| part.trim_matches([' ', '?', '!']).parse().ok());
         let value = values.next().flatten();
         Self { before: values.next(), value, is_unknown: cell.contains('?') }
+    }
+}
+
+/// Returns true if a cell has this count. With `allows_unknown`, it may have a lower bound or no number instead.
+pub fn shows_count(cell: &str, count: usize, allows_unknown: bool) -> bool {
+    let without_age = cell.split(" (").next().unwrap_or_default().replace("at least ", ">");
+    match (without_age.as_str(), without_age.strip_prefix('>')) {
+        ("?" | "-" | "unknown", _) => allows_unknown,
+        (_, Some(bound)) => allows_unknown && bound.parse().is_ok_and(|bound: usize| bound <= count),
+        (exact, None) => exact.parse() == Ok(count),
     }
 }
 

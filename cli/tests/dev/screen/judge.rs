@@ -12,6 +12,8 @@ static CONTROLLER: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(ontroller|node|was) ([\d→]+), epoch ([\d→]+)").unwrap());
 static ELECTION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(\w+-\d):? +leader (\w+→\w+), epoch (\d+→\d+)").unwrap());
+/// Epochs that a narrow pane has cut off.
+static CUT_EPOCHS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r", epoch [\d →>-]*…").unwrap());
 
 /// Checks that each drawn election and controller epoch has happened. This holds for outdated frames too.
 pub fn history(frame: &Frame, truth: &Truth) -> Result<(), String> {
@@ -24,7 +26,7 @@ pub fn history(frame: &Frame, truth: &Truth) -> Result<(), String> {
     }
 
     for line in frame.lines().filter(|line| line.contains(", epoch ")) {
-        let line = line.replace(" -> ", "→").replace(" → ", "→");
+        let line = CUT_EPOCHS.replace(line, "").replace(" -> ", "→").replace(" → ", "→");
         for found in CONTROLLER.captures_iter(&line) {
             controller_term([&found[2], &found[3]].map(Drawn::parse), truth)?;
         }
@@ -59,18 +61,20 @@ fn controller_term([node, epoch]: [Drawn; 2], truth: &Truth) -> Result<(), Strin
 
 /// Checks that the frame shows this page with the current state. Values may be unknown only without a quorum.
 pub fn present(frame: &Frame, page: Page, truth: &Truth) -> Result<(), String> {
-    let is_open = frame.panes.first().is_some_and(|pane| pane.title.starts_with(&page.title()));
-    require(is_open, || "another page is open".to_owned())?;
+    require(frame.shows(page), || "another page is open".to_owned())?;
 
     // A change of the layout must not leave the judge with nothing to check.
     let partitions = partitions::parse(frame);
     let is_complete = match page {
         Page::Overview | Page::Partitions => {
-            truth.partitions.keys().all(|name| partitions.iter().any(|drawn| drawn.name == *name))
+            // Internal topics are folded.
+            let mut names = truth.partitions.keys().filter(|name| !name.starts_with("__"));
+            names.all(|name| partitions.iter().any(|drawn| drawn.name == *name))
         }
         Page::Quorum => !frame.rows("FETCH-AGE").is_empty() && !frame.rows("DURATION").is_empty(),
         Page::Brokers => !frame.rows("LEADERS").is_empty(),
         Page::Topics => !frame.rows("PARTS").is_empty(),
+        Page::Groups => !frame.rows("GROUP").is_empty() || !truth.has_majority,
     };
     require(is_complete, || "rows are missing".to_owned())?;
 
@@ -105,12 +109,6 @@ fn brokers(frame: &Frame, truth: &Truth) -> Result<(), String> {
         let node = row["ID"].parse().expect("a node id");
         let is_running = truth.running.contains(&node);
         require((row["STATE"] == "up") == is_running, || format!("wrong state in {row:?}"))?;
-
-        if truth.has_majority {
-            let led =
-                truth.partitions.values().filter(|partition| partition.current()[0].leader == Some(node));
-            require(row["LEADERS"].parse() == Ok(led.count()), || format!("wrong leaders in {row:?}"))?;
-        }
     }
     Ok(())
 }

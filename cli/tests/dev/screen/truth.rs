@@ -21,6 +21,8 @@ pub struct PartitionState {
 #[derive(Debug)]
 pub struct Partition {
     pub replicas: BTreeSet<u64>,
+    pub preferred: u64,
+    pub min_isr: usize,
     /// All states, oldest first.
     pub history: Vec<PartitionState>,
     /// Index of the newest state that is known to be committed.
@@ -118,8 +120,14 @@ fn replay(records: &str, committed_end: u64) -> BTreeMap<String, Partition> {
         if record["type"] == "PartitionRecord" {
             let first =
                 PartitionState { leader: value["leader"].as_u64(), epoch: 0, isr: ids(&value["isr"]) };
-            let replicas = ids(&value["replicas"]);
-            partitions.insert(name, Partition { replicas, history: vec![first], committed: 0 });
+            let partition = Partition {
+                replicas: ids(&value["replicas"]),
+                preferred: value["replicas"][0].as_u64().expect("a first replica"),
+                min_isr: super::workload::min_isr(&name),
+                history: vec![first],
+                committed: 0,
+            };
+            partitions.insert(name, partition);
         } else if record["type"] == "PartitionChangeRecord" {
             let partition = partitions.get_mut(&name).expect("the partition exists");
             let next = changed(partition.history.last().expect("a first state").clone(), value);
