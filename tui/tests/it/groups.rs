@@ -244,7 +244,7 @@ fn advice_to_edit_a_context_does_not_get_the_options_of_the_screen() {
     }
 
     let text = watch.robot.press("6 e").expect("--max-lag").text();
-    let (before, _) = text.split_once("context edit").unwrap();
+    let (before, _) = text.split_once("--max-lag").unwrap();
     let (earlier_advice, options) = before.rsplit_once("`kr").unwrap();
     assert!(earlier_advice.contains("tunnel") && !options.contains("tunnel"), "{text}");
 }
