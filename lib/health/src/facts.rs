@@ -10,13 +10,14 @@ use kr_kafka::profile::ClusterProfile;
 use kr_kafka::throttle_keys::RATES;
 use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, PartitionId};
+use serde::{Deserialize, Serialize};
 
 use crate::broker::{BrokerEvidence, is_leader_lost};
 use crate::data::Data;
 use crate::fact::{Fact, Missing};
 use crate::group::GroupSummary;
 use crate::history::History;
-use crate::nodes::{NodeFacts, Settings};
+use crate::nodes::{NodeFacts, Process, Settings};
 use crate::partition::{self, BrokerState, MinIsr, PartitionFinding, ReplicaFacts, Replication};
 use crate::quorum::FaultTolerance;
 use crate::throttle_needs::StandingThrottles;
@@ -27,7 +28,7 @@ const LEADER_RATE: &str = RATES[0];
 const FOLLOWER_RATE: &str = RATES[1];
 
 /// Facts about Kafka Connect. Empty without workers.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConnectFacts {
     /// Connectors by name.
     pub connectors: Vec<kr_connect::Summary>,
@@ -289,6 +290,17 @@ impl Facts {
     /// Returns true if a partition with this reported leader is offline.
     pub fn is_offline(&self, leader: Option<NodeId>) -> bool {
         leader.is_none_or(|id| is_leader_lost(self.is_quorum_lost(), || self.broker_state(id)))
+    }
+
+    /// Returns true if a node is stopped, and the cluster does not need it: it has no vote, and all replicas are on other
+    /// brokers. A broker that leads nothing skips the controlled shutdown, so the metadata log cannot show why it has stopped.
+    pub(crate) fn is_retired(&self, id: NodeId) -> bool {
+        let has_process = matches!(self.nodes.processes.get(&id), Some(Process::Running | Process::Frozen));
+        let is_stopped = !has_process && self.in_service().all(|broker| broker.id != id);
+        let is_voter = self.quorum.iter().flat_map(|quorum| &quorum.voters).any(|voter| voter.id == id);
+        let is_drained = self.topics.if_complete().is_some_and(|topics| !topics.is_empty())
+            && self.partitions().all(|(_, partition)| !partition.replicas.contains(&id));
+        is_stopped && is_drained && !is_voter
     }
 
     /// Returns the brokers that are not fenced.

@@ -20,15 +20,7 @@ pub const CHECKS: &[Check] = &[
         severity: Severity::Error,
         title: "broker is fenced",
         fix: "the broker is registered but not active: check its log, start it, or remove it with `kr broker unregister ID`",
-        rule: Rule {
-            needs: &[],
-            judge: |facts| {
-                let fenced = facts.brokers.iter().filter(|broker| broker.is_fenced == Some(true));
-                fenced
-                    .map(|broker| Symptom::about(Target::Broker(broker.id), broker.address.to_string()))
-                    .collect()
-            },
-        },
+        rule: Rule { needs: &[], judge: fenced_brokers },
     },
     Check {
         id: CheckId::UnreachableBroker,
@@ -102,6 +94,22 @@ pub(crate) fn of_dirs(facts: &Facts, seen: impl Fn(&Disk) -> Option<String>) -> 
     .collect()
 }
 
+/// Reports the fenced brokers. One that was drained and then stopped is only a note.
+fn fenced_brokers(facts: &Facts) -> Vec<Symptom> {
+    let mut symptoms = Vec::new();
+    for broker in facts.brokers.iter().filter(|broker| broker.is_fenced == Some(true)) {
+        let mut symptom = Symptom::about(Target::Broker(broker.id), broker.address.to_string());
+        if facts.is_retired(broker.id) {
+            symptom.add("it is stopped, and has no replicas");
+            symptom = symptom
+                .at(Severity::Information)
+                .with_fix("if it will not return, remove it with `kr broker unregister ID`");
+        }
+        symptoms.push(symptom);
+    }
+    symptoms
+}
+
 fn mixed_versions(facts: &Facts) -> Vec<Symptom> {
     let mut ranges: BTreeMap<&str, BTreeSet<(i16, i16)>> = BTreeMap::new();
     for feature in facts.features.values().flatten() {
@@ -134,4 +142,44 @@ fn outdated_feature_levels(facts: &Facts) -> Vec<Symptom> {
         ))
     });
     below.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checks::tests::{healthy, orders, partition};
+    use crate::diagnose::tests::fence;
+    use crate::nodes::Process;
+
+    /// Drains and stops broker 3, which is only an observer. Returns the findings about it after a further `change`.
+    fn findings_after(change: fn(&mut Facts)) -> Vec<(CheckId, Severity)> {
+        let mut facts = healthy();
+        for topic in facts.topics.iter_mut() {
+            topic.partitions = vec![partition(0, &[1, 2])];
+        }
+        fence(&mut facts, 3, Process::Down);
+        let quorum = facts.quorum.as_mut().unwrap();
+        quorum.observers = quorum.voters.split_off(2);
+        quorum.observers[0].last_fetch_ms = Some(0);
+        change(&mut facts);
+
+        let mut findings = crate::checks::run(&facts, &Vec::from_iter(crate::checks::checks()));
+        findings.retain(|found| [CheckId::FencedBroker, CheckId::ObserverBehind].contains(&found.check.id));
+        findings.iter().map(|found| (found.check.id, found.severity())).collect()
+    }
+
+    #[test]
+    fn stopped_broker_is_an_error_unless_it_was_drained() {
+        assert_eq!(findings_after(|_| ()), [(CheckId::FencedBroker, Severity::Information)]);
+        assert_eq!(findings_after(|facts| facts.brokers.truncate(2)), [], "unregistered");
+
+        let failed = [(CheckId::FencedBroker, Severity::Error), (CheckId::ObserverBehind, Severity::Warning)];
+        assert_eq!(
+            findings_after(|facts| facts.nodes.processes = [(NodeId(3), Process::Frozen)].into()),
+            failed
+        );
+        assert_eq!(findings_after(|facts| facts.topics.clear()), failed, "new cluster");
+        assert_eq!(findings_after(|facts| orders(facts).partitions[0] = partition(0, &[1, 3])), failed);
+        assert_eq!(findings_after(|facts| facts.mark_missing(Data::Topics, crate::Missing::NotRead)), failed);
+    }
 }

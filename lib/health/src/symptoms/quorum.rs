@@ -218,6 +218,8 @@ fn behind(
             ReplicaState::Behind => {
                 format!("{} behind the leader", counted(progress.lag.unwrap_or(0), "record"))
             }
+            // The leader lists an observer for five minutes after its last fetch.
+            ReplicaState::Silent if facts.is_retired(replica.id) => return None,
             ReplicaState::Silent => match progress.fetch_age {
                 Some(age) => format!("last fetch {} ago", show_duration(age)),
                 None => "has not fetched from the leader".to_owned(),
