@@ -172,6 +172,30 @@ impl GroupObservation {
         orphaned
     }
 
+    /// Returns the partitions that were probably added after a group without members was set up: in each topic, those after
+    /// the last one with a committed offset. A group that also skips an earlier partition reads only some on purpose.
+    pub(crate) fn added_partitions(&self) -> BTreeSet<&TopicPartition> {
+        let mut added = BTreeSet::new();
+        if !self.group.members.is_empty() {
+            return added;
+        }
+
+        let positions = Vec::from_iter(&self.positions);
+        for topic in positions.chunk_by(|(one, _), (other, _)| one.topic == other.topic) {
+            let Some(last) = topic.iter().rposition(|(_, position)| position.committed.is_some()) else {
+                continue;
+            };
+            let (earlier, later) = topic.split_at(last + 1);
+            let skips_records = earlier
+                .iter()
+                .any(|(_, position)| position.committed.is_none() && position.log.start < position.log.end);
+            if !skips_records {
+                added.extend(later.iter().map(|(partition, _)| *partition));
+            }
+        }
+        added
+    }
+
     /// Returns the ids of the members.
     pub fn member_ids(&self) -> BTreeSet<&str> {
         self.group.members.iter().map(|member| member.id.as_str()).collect()

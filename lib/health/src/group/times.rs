@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use kr_maps::CollectMap;
 use kr_text::duration::{millis, show_seconds};
-use kr_wire::ids::Offset;
+use kr_wire::ids::{Offset, PartitionId};
 use serde::{Deserialize, Serialize};
 
 use super::arrivals::{Arrival, Arrivals};
@@ -170,6 +170,7 @@ impl GroupTimes {
         let in_same_state = previous.filter(|previous| is_same_state(previous, now));
         let assigned = now.assigned();
         let members = now.member_ids();
+        let added = now.added_partitions();
 
         let partition_times = |(partition, position): (&TopicPartition, &Position)| {
             let times_before = previous.and_then(|previous| previous.times.partitions.get(partition));
@@ -182,7 +183,13 @@ impl GroupTimes {
             };
 
             let earlier = previous.and_then(|previous| Earlier::of(previous, partition));
-            (partition.clone(), PartitionTimes { owners, ..progress(now.at_ms, position, earlier) })
+            let is_added = added.contains(partition);
+            let is_expected = is_added || !owners_before.is_empty();
+            let mut times = PartitionTimes { owners, ..progress(now.at_ms, position, earlier, is_expected) };
+            if let Some(previous) = previous.filter(|_| is_added && earlier.is_none()) {
+                times.arrivals = first_arrivals(previous, now, partition);
+            }
+            (partition.clone(), times)
         };
 
         let mut membership = previous.map(|previous| previous.times.membership).unwrap_or_default();
@@ -201,6 +208,24 @@ impl GroupTimes {
             partitions: now.positions.iter().map(partition_times).collect_map(),
         }
     }
+}
+
+/// Returns the arrivals in a partition that the `previous` observation lacks. If that has its topic, all records are new.
+fn first_arrivals(
+    previous: &GroupObservation,
+    now: &GroupObservation,
+    partition: &TopicPartition,
+) -> Arrivals {
+    let mut arrivals = Arrivals::default();
+    let first_of_topic = TopicPartition::new(Arc::clone(&partition.topic), PartitionId(0));
+    let log = now.log(partition);
+    if let (Some(start), Some(end)) = (log.start, log.end)
+        && previous.log(&first_of_topic).end.is_some()
+    {
+        arrivals.observe(start, previous.at_ms);
+        arrivals.observe(end, now.at_ms);
+    }
+    arrivals
 }
 
 /// Returns the members to which a partition is assigned. Those that did not have it before own it since `start`.
@@ -260,12 +285,17 @@ impl<'a> Earlier<'a> {
 }
 
 /// Returns the times of the last commit and of the oldest unread record. Keeps the `earlier` result of reading that record
-/// while it is valid.
-fn progress(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> PartitionTimes {
+/// while it is valid. `is_expected` is true if the group should read the partition even without a committed offset.
+fn progress(
+    at_ms: i64,
+    position: &Position,
+    earlier: Option<Earlier<'_>>,
+    is_expected: bool,
+) -> PartitionTimes {
     let has_lag = position.lag() > Some(0);
     let mut times = PartitionTimes {
         committed: Since { at_ms, is_exact: false },
-        ..follow_arrivals(at_ms, position, earlier)
+        ..follow_arrivals(at_ms, position, earlier, is_expected)
     };
     let Some(earlier) = earlier else { return times };
 
@@ -306,16 +336,21 @@ fn may_be_aborted(record: &RecordTime, before: &Position, now: &Position) -> boo
 }
 
 /// Returns the arrivals of the unread records, and the time of the oldest. This needs no request and no right to read.
-fn follow_arrivals(at_ms: i64, position: &Position, earlier: Option<Earlier<'_>>) -> PartitionTimes {
+fn follow_arrivals(
+    at_ms: i64,
+    position: &Position,
+    earlier: Option<Earlier<'_>>,
+    is_expected: bool,
+) -> PartitionTimes {
     if position.lag() == Some(0) {
         return PartitionTimes::default();
     }
 
     let mut arrivals = Arrivals::default();
     let mut first_unread = position.next_offset();
-    // Without a committed offset, members may have started at the end. Only what arrives while they have the partition counts.
+    // Without a committed offset, consumers may have started at the end. Only what is seen to arrive counts.
     if let Some(earlier) = earlier
-        && (first_unread.is_some() || !earlier.times.owners.is_empty())
+        && (first_unread.is_some() || is_expected)
     {
         arrivals = earlier.times.arrivals.clone();
         if let (None, Some(end)) = (arrivals.first_offset(), earlier.position.log.end) {

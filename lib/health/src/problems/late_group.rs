@@ -146,8 +146,12 @@ fn waited_ms(seen: &GroupObservation, partition: &TopicPartition) -> Option<i64>
 }
 
 fn waiting_longer_than(case: &GroupEvidence, limit_ms: i64) -> impl Iterator<Item = &TopicPartition> {
+    // Only a declared limit covers the partitions that a group without members has never read.
+    let is_declared = case.expectations.max_lag_of(&case.second.group.id).is_some();
+    let uncovered = if is_declared { BTreeSet::new() } else { case.second.added_partitions() };
     case.read_partitions().filter(move |partition| {
         waited_ms(&case.second, partition) > Some(limit_ms)
+            && !uncovered.contains(partition)
             && !case.expectations.ignores_topic(&partition.topic)
     })
 }
@@ -500,5 +504,37 @@ mod tests {
                 }
             }
         }
+    }
+
+    /// Watches a job without members that keeps up in partition `read` of a topic. `ends` has the end of each partition at
+    /// a second. Returns the first second with an alarm.
+    fn first_alarm_of_job(limit_of: &str, read: i32, ends: fn(i64) -> Vec<i64>) -> Option<i64> {
+        let max_lag = [(limit_of.to_owned(), Duration::from_secs(60))].into();
+        let expectations = Arc::new(crate::Expectations { max_lag, ..Default::default() });
+        let mut history = crate::GroupHistory::default();
+        (0..900).step_by(5).find(|&second| {
+            let mut now = observation(second * 1_000, None, 0, 0, 0);
+            now.group.members.clear();
+            for (id, end) in (0..).zip(ends(second)) {
+                let position = observation(0, (id == read).then_some(end), 0, end, end).positions.pop_first();
+                now.positions.insert(topic_partition(id), position.unwrap().1);
+            }
+
+            let seen = history.observe(now.at_ms, now.group, now.positions);
+            let case = history.add(seen, &expectations);
+            history.summarize(&case).is_late()
+        })
+    }
+
+    #[test]
+    fn declared_limit_covers_new_records_in_the_added_partitions_of_a_job() {
+        let burst = |second| if second < 100 { vec![second] } else { vec![second, 3] };
+        assert_eq!(first_alarm_of_job("g", 0, burst), Some(160));
+        assert_eq!(first_alarm_of_job("g", 0, |second| vec![second, 9 + second]), Some(65), "added earlier");
+
+        assert_eq!(first_alarm_of_job("other", 0, burst), None, "no limit");
+        assert_eq!(first_alarm_of_job("g", 0, |second| vec![second, 0]), None, "empty");
+        assert_eq!(first_alarm_of_job("g", 0, |second| vec![second, 9]), None, "started at the end");
+        assert_eq!(first_alarm_of_job("g", 1, |second| vec![second; 3]), None, "reads one on purpose");
     }
 }
