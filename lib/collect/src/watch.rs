@@ -16,8 +16,8 @@ use super::groups::{
 };
 use super::overdue::find_overdue_records;
 use kr_health::{
-    COMMITTED_WITHIN_MS, Expectations, GroupEvidence, GroupObservation, GroupSummary, LEFT_BEHIND_AFTER_MS,
-    Since, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
+    COMMITTED_WITHIN_MS, CauseKind, Expectations, GroupEvidence, GroupObservation, GroupSummary,
+    LEFT_BEHIND_AFTER_MS, Limit, Since, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
 };
 
 /// Limits for reading the first unread record of partitions with lag.
@@ -74,17 +74,25 @@ impl<'a> GroupSurvey<'a> {
 
     /// Judges one group by several observations. Returns `None` if it cannot be read.
     pub async fn watch_one(&mut self, id: &str) -> Result<Option<GroupSummary>, Error> {
-        Ok(self.examine(&[id.to_owned()], INTERVAL).await?.first().map(GroupEvidence::summary))
+        let case = self.examine(&[id.to_owned()], INTERVAL).await?.pop();
+        let hidden = self.client.hidden_topic_of(id).map(|hidden| hidden.to_string());
+        Ok(case.map(|case| GroupEvidence { hidden, ..case }.summary()))
     }
 
-    /// Judges listed groups. Returns at once unless one is rebalancing, or is more than a commit behind.
+    /// Judges listed groups. Returns at once unless one is rebalancing, or should be running and is more than a commit behind.
     pub async fn summarize(&mut self, names: &[String]) -> Result<Vec<GroupSummary>, Error> {
         let mut summaries = Vec::new();
         let mut suspects = Vec::new();
         for names in names.chunks(BATCH) {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
             // Suspects are watched after the last batch. The other groups are judged from this one observation.
-            suspects.extend(self.take_suspects(&mut seen).await);
+            let (stopped, running): (Vec<_>, Vec<_>) =
+                self.take_suspects(&mut seen).await.into_iter().partition(|seen| self.may_stay_stopped(seen));
+            suspects.extend(running);
+            let with_new_records: BTreeSet<String> =
+                stopped.iter().map(|seen| seen.group.id.clone()).collect();
+            seen.extend(stopped);
+
             let has_limit =
                 |seen: &&mut GroupObservation| self.expectations.max_lag_of(&seen.group.id).is_some();
             let mut with_limit: Vec<_> = seen.iter_mut().filter(has_limit).collect();
@@ -99,13 +107,27 @@ impl<'a> GroupSurvey<'a> {
                 })
                 .collect();
             add_group_facts(self.client, &mut cases).await;
-            summaries.extend(cases.iter().map(GroupEvidence::summary));
+            for case in cases {
+                let summary = case.summary();
+                if with_new_records.contains(&*summary.id) && may_hide_alarm(&case, &summary) {
+                    suspects.push(case.second);
+                } else {
+                    summaries.push(summary);
+                }
+            }
         }
 
         summaries.extend(self.watch(suspects, INTERVAL).await?.iter().map(GroupEvidence::summary));
         // These were deleted since they were listed.
         self.unread.retain(|(_, error)| error.code() != Some(ErrorCode::GROUP_ID_NOT_FOUND));
         Ok(summaries)
+    }
+
+    /// Returns true if a group has neither members nor a declared limit.
+    fn may_stay_stopped(&self, seen: &GroupObservation) -> bool {
+        seen.group.members.is_empty()
+            && !is_unsettled(seen)
+            && self.expectations.max_lag_of(&seen.group.id).is_none()
     }
 
     /// Removes and returns the groups that one observation cannot clear. To tell how old the unread records are, looks up
@@ -283,6 +305,17 @@ fn is_suspect(seen: &GroupObservation, recent: &FirstOffsets) -> bool {
         return lagging.any(|(partition, _)| first(partition).is_some());
     }
     lagging.any(|(partition, at)| first(partition).is_none_or(|first| at.offset() < Some(first)))
+}
+
+/// Returns true if a group that seems stopped is worth watching: it loses records unless it is forgotten, or it is late
+/// and its consumers seem to be restarting.
+fn may_hide_alarm(case: &GroupEvidence, summary: &GroupSummary) -> bool {
+    let loses_records = summary
+        .problems()
+        .any(|problem| matches!(problem.kind, CauseKind::LostRecords | CauseKind::ExpiringRecords));
+    let is_overdue =
+        summary.unread_since().is_some_and(|since| summary.at_ms - since.at_ms > Limit::WithMembers.ms());
+    loses_records || (is_overdue && may_be_restarting(case))
 }
 
 fn is_unsettled(seen: &GroupObservation) -> bool {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
 use kr_text::count::counted;
+use kr_text::list::remainder;
 use kr_wire::ids::{NodeId, PartitionId};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -26,6 +27,9 @@ pub struct Effects {
     pub under_min_isr: usize,
     /// Partitions with a leader that lack in-sync replicas.
     pub under_replicated: usize,
+    /// Offline partitions that lack in-sync replicas. Text counts them as under-replicated, like the totals of the cluster.
+    #[serde(skip)]
+    pub offline_under_replicated: usize,
     /// Reassignments that cannot finish.
     pub stalled_reassignments: usize,
     /// Groups that cannot read or commit.
@@ -44,7 +48,7 @@ impl Effects {
             (self.offline, "partition", "offline"),
             (self.silent_leader, "partition", "led by brokers that do not answer"),
             (self.under_min_isr, "partition", "below min ISR"),
-            (self.under_replicated, "partition", "under-replicated"),
+            (self.under_replicated + self.offline_under_replicated, "partition", "under-replicated"),
             (self.stalled_reassignments, "reassignment", "stalled"),
             (self.blocked_groups, "group", "blocked"),
         ];
@@ -110,6 +114,8 @@ pub struct Cause {
     pub severity: Severity,
     /// Short statement.
     pub title: String,
+    /// Words for the first line of a verdict, if the cause is a group that is late or stands still.
+    pub delay: Option<String>,
     /// Observations, and other explanations that fit them.
     pub evidence: Vec<String>,
     /// Numbers of affected objects.
@@ -122,15 +128,23 @@ pub struct Cause {
     pub scope: Scope,
 }
 
+/// Names the first group that is late or stands still, and counts the others. Every verdict has this in its first line.
+pub fn describe_delayed_groups(causes: &[Cause]) -> Option<String> {
+    let mut delays = causes.iter().filter_map(|cause| cause.delay.as_deref());
+    let first = delays.next()?;
+    Some(remainder(delays.count()).map_or_else(|| first.to_owned(), |others| format!("{first}, {others}")))
+}
+
 impl Cause {
     /// Creates a warning without evidence.
-    pub(crate) fn new(kind: CauseKind, target: impl Into<String>, title: impl Into<String>) -> Self {
+    pub fn new(kind: CauseKind, target: impl Into<String>, title: impl Into<String>) -> Self {
         Self {
             kind,
             explanation: None,
             target: target.into(),
             severity: Severity::Warning,
             title: title.into(),
+            delay: None,
             evidence: Vec::new(),
             effects: Effects::default(),
             next: Vec::new(),

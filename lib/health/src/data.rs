@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+
 kr_text::named_enum! {
     /// Kind of data that checks need.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
     pub enum Data {
         /// List of all topics.
         Topics = "topics",
@@ -70,8 +72,6 @@ pub struct Excused {
     pub not_visible: BTreeSet<Data>,
     /// Reason why recent events were not read. Many healthy clusters close their controllers to clients.
     pub unread_history: Option<String>,
-    /// Groups that only a running view can judge.
-    pub unclear_waits: crate::UnclearWaits,
 }
 
 impl Excused {
@@ -95,12 +95,6 @@ impl Excused {
             .unread_history
             .iter()
             .map(|why| format!("not checked: recent failures and elections: {why}"));
-        reasons
-            .into_iter()
-            .filter(|(_, data)| !data.is_empty())
-            .map(sentence)
-            .chain(of_history)
-            .chain(self.unclear_waits.describe())
-            .collect()
+        reasons.into_iter().filter(|(_, data)| !data.is_empty()).map(sentence).chain(of_history).collect()
     }
 }

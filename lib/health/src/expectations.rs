@@ -8,6 +8,7 @@ use kr_text::count::counted;
 use kr_text::duration::show_duration;
 use kr_text::shell::option;
 use kr_text::wildcard::matches;
+use serde::{Deserialize, Serialize};
 
 use crate::cause::Subject;
 use crate::data::Data;
@@ -22,9 +23,11 @@ pub struct ContextCommand {
 }
 
 /// Expectations of a context. In their patterns, `*` stands for any text.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Expectations {
     /// Command that changes these expectations.
+    #[serde(skip)]
     pub context: Option<ContextCommand>,
     /// Patterns of groups that cause no finding.
     pub ignored_groups: Vec<String>,
@@ -117,7 +120,7 @@ impl Expectations {
         let start = self.context.as_ref().map_or("kr context edit NAME", |command| &command.start);
         let afterwards = self.context.as_ref().map_or("", |command| &command.afterwards);
         let limit = option("--max-lag", &format!("{group}=15m"));
-        format!("to say how long its records may wait: `{start} {limit}`{afterwards}")
+        format!("to get an alarm, declare a limit: `{start} {limit}`{afterwards}")
     }
 }
 

@@ -19,6 +19,7 @@ mod fact;
 mod facts;
 mod group;
 mod history;
+pub mod json_only;
 mod kind;
 mod lag_episodes;
 mod links;
@@ -36,7 +37,7 @@ mod throttle_shortfall;
 mod transaction;
 
 pub use broker::{BrokerEvidence, is_leader_lost};
-pub use cause::{Cause, Effects, Scope, Subject};
+pub use cause::{Cause, Effects, Scope, Subject, describe_delayed_groups};
 pub use check_id::CheckId;
 pub use data::{Data, Excused};
 pub use diagnose::{causes_of, diagnose};
@@ -48,8 +49,7 @@ pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
     GroupProblem, GroupSummary, GroupTimes, GroupVerdict, LEFT_BEHIND_AFTER_MS, LagSample, Limit,
     MARKERS_MAX, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance,
-    TopicLag, UnclearWaits, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
-    stays_blocked,
+    TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
 };
 pub use history::{BrokerEvent, BrokerStep, Handover, History, PastEvent, RepeatedLag};
 pub use kind::{CauseKind, Family};

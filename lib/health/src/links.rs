@@ -81,6 +81,8 @@ impl JudgedPartition<'_> {
             }
         } else {
             cause.effects.offline += 1;
+            cause.effects.offline_under_replicated +=
+                usize::from(replication.is_under_replicated() && self.may_lack_replicas_due_to(cause));
         }
         if self.reassignment_waits_for(&cause.scope.nodes, facts) {
             cause.effects.stalled_reassignments += 1;

@@ -1,6 +1,6 @@
 //! Facts that nodes report about themselves, or that a connection attempt shows.
 //!
-//! Recordings of the screen store these types, so new fields need `#[serde(skip)]`, and new variants belong at the end.
+//! Recordings of the screen store these types, so new fields need [`json_only`], and new variants belong at the end.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +8,7 @@ use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 
 use crate::data::Data;
+use crate::json_only;
 use crate::throttle_shortfall::ThrottleShortfall;
 
 /// State of a node's process, as seen from this machine.
@@ -109,7 +110,7 @@ pub struct Disk {
 }
 
 /// Certificate that a broker presents.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Certificate {
     /// Subject.
     pub subject: String,
@@ -147,24 +148,24 @@ pub struct NodeFacts {
     /// Throttled followers of some topics that lack replicas, if a broker has a throttle.
     pub throttled: BTreeMap<String, String>,
     /// Throttled leaders of the same topics.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub throttled_leaders: BTreeMap<String, String>,
     /// Throttle that keeps a reassignment from finishing.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub throttle_shortfall: Option<ThrottleShortfall>,
     /// Brokers whose log directories are all cordoned.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub cordoned: BTreeSet<NodeId>,
     /// Brokers at whose address another one answers, with the error.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub misrouted: BTreeMap<NodeId, String>,
     /// Certificate in the chain of each broker that expires first.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub certificates: BTreeMap<NodeId, Certificate>,
     /// A broker that answers other requests, but not those that need ZooKeeper.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub waits_for_zookeeper: Option<NodeId>,
     /// Data that the cluster does not offer.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub not_offered: BTreeSet<Data>,
 }

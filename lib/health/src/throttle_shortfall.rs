@@ -9,12 +9,13 @@ use kr_text::duration::show_seconds;
 use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
+use serde::{Deserialize, Serialize};
 
 /// Maximum number of brokers that get their own command in the advice.
 const COMMANDS_MAX: usize = 4;
 
 /// New replicas that fall behind, with the measurement of the most overloaded throttle. Rates are bytes per second.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThrottleShortfall {
     /// Partitions whose new replicas depend on an overloaded throttle.
     pub partitions: BTreeSet<TopicPartition>,
@@ -29,7 +30,7 @@ pub struct ThrottleShortfall {
     /// Rate that is enough for all brokers: a power of two, and at least 1 KiB.
     pub advised_rate: u64,
     /// Configs of each broker that need the advised rate.
-    pub to_raise: BTreeMap<NodeId, Vec<&'static str>>,
+    pub to_raise: BTreeMap<NodeId, Vec<String>>,
 }
 
 impl ThrottleShortfall {
@@ -78,7 +79,7 @@ impl ThrottleShortfall {
         ]
     }
 
-    fn config_command(&self, broker: NodeId, keys: &[&str]) -> String {
+    fn config_command(&self, broker: NodeId, keys: &[String]) -> String {
         let pairs: Vec<String> = keys.iter().map(|key| format!("{key}={}", self.advised_rate)).collect();
         format!("`kr broker config set {broker} {}`", pairs.join(" "))
     }

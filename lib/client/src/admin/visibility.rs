@@ -164,11 +164,15 @@ impl Client {
 
     /// Returns the reason why the positions that were read for a group may lack some topics.
     pub async fn hidden_offsets_of(&self, group: &str) -> Option<Hidden> {
-        let of_members = self.visibility().of_groups.get(group).cloned();
-        match of_members {
+        match self.hidden_topic_of(group) {
             Some(hidden) => Some(hidden),
             None => self.hidden_offsets().await,
         }
+    }
+
+    /// Returns the gap if the members of a described group read a topic that this user cannot see.
+    pub fn hidden_topic_of(&self, group: &str) -> Option<Hidden> {
+        self.visibility().of_groups.get(group).cloned()
     }
 
     /// Returns the reason why committed offsets may be hidden. For named groups, that needs evidence: a user with rights on

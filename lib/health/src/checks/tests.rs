@@ -301,7 +301,7 @@ pub(crate) fn group(kind: CauseKind) -> GroupSummary {
         problem,
         other_problems: Vec::new(),
         unknown_lateness: None,
-        unclear_wait: None,
+        findings: Vec::new(),
     }
 }
 

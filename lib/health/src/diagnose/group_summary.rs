@@ -7,10 +7,11 @@ use kr_client::admin::{Position, TopicPartition, TotalLag};
 use crate::group::alarms::LateAlarm;
 use crate::group::progress::left_behind;
 use crate::group::{
-    FindingId, GroupAlarms, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, OffsetSums, Since,
-    TopicLag,
+    FindingId, GroupAlarms, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, Limit, OffsetSums,
+    Since, TopicLag,
 };
 use crate::kind::CauseKind;
+use crate::problems::late_group;
 
 /// Number of lines of evidence that a problem takes from each finding.
 const EVIDENCE_PER_FINDING: usize = 2;
@@ -31,7 +32,9 @@ fn distinct_evidence<'a>(findings: impl Iterator<Item = &'a GroupFinding>) -> Ve
 impl GroupEvidence {
     /// Judges the group for a command, which does not know its past.
     pub fn summary(&self) -> GroupSummary {
-        GroupSummary { unclear_wait: self.unclear_wait().cloned(), ..self.summary_and_alarms().0 }
+        let (mut summary, _) = self.summary_and_alarms();
+        summary.findings.extend(self.unclear_wait_note());
+        summary
     }
 
     pub(crate) fn summary_and_alarms(&self) -> (GroupSummary, GroupAlarms) {
@@ -52,6 +55,10 @@ impl GroupEvidence {
             self.explain(late, alarm, explanation.take());
         }
         problems.extend(explanation);
+        for problem in &mut problems {
+            problem.waiting_since = judged.longest_wait(&problem.stalled);
+            problem.limit_ms = late_group::limit(&judged).map(Limit::ms);
+        }
 
         let mut problems = problems.into_iter();
         let summary = GroupSummary {
@@ -64,10 +71,18 @@ impl GroupEvidence {
             problem: problems.next(),
             other_problems: problems.collect(),
             unknown_lateness: if alarms.late.is_some() { None } else { judged.unknown_lateness() },
-            unclear_wait: None,
+            findings,
             stuck,
         };
         (summary, alarms)
+    }
+
+    /// Returns the start of the longest wait in these partitions, or in all if none is given.
+    fn longest_wait(&self, partitions: &[TopicPartition]) -> Option<Since> {
+        // A list of the maximum length may have been shortened.
+        let are_all = partitions.is_empty() || partitions.len() == STALLED_MAX;
+        let affected = self.read_partitions().filter(|partition| are_all || partitions.contains(partition));
+        Since::earliest(affected.filter_map(|partition| self.second.unread_since(partition)))
     }
 
     /// Adds the explanation to the problem of a late group.
@@ -149,6 +164,13 @@ impl GroupEvidence {
             }),
             ..GroupProblem::new(kind, finding.is_alarm, evidence)
         })
+    }
+}
+
+impl GroupFinding {
+    /// Returns true if the diagnosis of the cluster reports this finding as part of a cause.
+    pub fn is_part_of_cause(&self) -> bool {
+        !ranked(std::slice::from_ref(self)).is_empty()
     }
 }
 

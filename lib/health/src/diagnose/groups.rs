@@ -43,7 +43,7 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         let blocker = if may_be_blocked { add_to_effects(facts, &topics, &delayed, causes) } else { None };
 
         for problem in group.problems() {
-            let Some(mut cause) = of_group(&group.id, problem) else { continue };
+            let Some(mut cause) = of_group(group, problem) else { continue };
             match &blocker {
                 // The advice would blame the members.
                 Some(blocker) if problem.kind == CauseKind::LateGroup => {
@@ -59,10 +59,13 @@ pub(super) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         add_to_effects(facts, &topics, &DelayedGroup { id, kind: None, stalled: Vec::new() }, causes);
     }
 
-    // Of the groups without members, the one that stopped last is the least likely to be forgotten.
+    // Of the groups without members, the one that stopped last is the least likely to be forgotten. Of those that
+    // stand still, the one with the oldest record is closest to an alarm.
     own_causes.sort_by_cached_key(|(group, cause)| {
+        let since_ms = group.unread_since().map(|since| since.at_ms);
         let is_stopped = cause.kind == CauseKind::StoppedGroup;
-        Reverse(if is_stopped { group.unread_since().map(|since| since.at_ms) } else { None })
+        let stands_still = cause.delay.is_some() && !cause.is_alarm();
+        (Reverse(since_ms.filter(|_| is_stopped)), since_ms.filter(|_| stands_still))
     });
     causes.extend(own_causes.into_iter().map(|(_, cause)| cause));
     causes.extend(missing_group::find(facts));
@@ -150,7 +153,8 @@ fn broken_partitions(
     stalled.iter().filter(is_unreadable).cloned().chain(unwritable).collect()
 }
 
-fn of_group(id: &Arc<str>, problem: &GroupProblem) -> Option<Cause> {
+fn of_group(group: &GroupSummary, problem: &GroupProblem) -> Option<Cause> {
+    let id = &group.id;
     let name = format!("group {id}");
     let title = (problem.kind.problem().group.as_ref()?.title)(&name, problem);
     // Recordings do not contain the advice.
@@ -159,6 +163,7 @@ fn of_group(id: &Arc<str>, problem: &GroupProblem) -> Option<Cause> {
     let mut cause =
         Cause::new(problem.kind, name, title).because(problem.evidence.iter().cloned()).then(next);
     cause.explanation = problem.explanation;
+    cause.delay = group.describe_delay(problem);
     cause.scope.checks.extend(problem.behaviour().problem().checks);
     cause.scope.groups.insert(Arc::clone(id));
     for partition in &problem.stalled {

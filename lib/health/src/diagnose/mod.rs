@@ -77,7 +77,9 @@ fn run_rules(facts: &Facts) -> Vec<Cause> {
 fn urgency(cause: &Cause) -> impl Ord + use<> {
     let is_note = !cause.is_alarm();
     // A group without members can be a service whose consumers have all died, and a stopped broker may not return.
-    let is_minor_note = is_note && !matches!(cause.kind, CauseKind::StoppedGroup | CauseKind::BrokerDown);
+    let is_minor_note = is_note
+        && cause.delay.is_none()
+        && !matches!(cause.kind, CauseKind::StoppedGroup | CauseKind::BrokerDown);
     // Past elections come after what is as bad now, which often has caused them.
     let is_past = cause.kind.family() == Family::Past;
     (is_note, is_minor_note, Reverse(cause.severity), is_past, cause.kind.problem().rank)

@@ -1,12 +1,13 @@
 //! Finds the waits that a command cannot judge. Pure.
 //!
 //! A running view has seen records arrive and members leave. A command has only timestamps and a few seconds of
-//! observations, so it must not clear a group for which that view could have an alarm.
+//! observations, so it tells a user who asks about a group if that view could have an alarm.
+
+use std::collections::BTreeSet;
 
 use kr_client::admin::TopicPartition;
 
 use crate::group::finding::note;
-use crate::group::unclear_wait::describe;
 use crate::group::{
     COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, Limit, NextRecord,
     rarely_committed_within_ms,
@@ -15,17 +16,21 @@ use crate::problems::late_group;
 
 impl GroupEvidence {
     /// Returns a note if only a running view can tell whether the group is late.
-    pub fn unclear_wait_note(&self) -> Option<GroupFinding> {
+    pub(super) fn unclear_wait_note(&self) -> Option<GroupFinding> {
         note(
             FindingId::NeedsWatching,
-            describe(&self.second.group.id, self.unclear_wait()?),
+            format!(
+                "one look cannot tell whether group {} is late in {}",
+                self.second.group.id,
+                self.unclear_wait()?
+            ),
             vec!["this command cannot see how long the group has stood still or been behind".to_owned()],
             "if `kr tui` or the exporter has an alarm for the group, trust that alarm",
         )
     }
 
     /// Returns a partition in which the group may be late without an alarm. Prefers one that stands still.
-    pub(crate) fn unclear_wait(&self) -> Option<&TopicPartition> {
+    fn unclear_wait(&self) -> Option<&TopicPartition> {
         let seen = &self.second;
         if self.expectations.ignores_group(&seen.group.id) || late_group::alarm(self).is_some() {
             return None;
@@ -42,8 +47,11 @@ impl GroupEvidence {
         if self.is_provisional {
             return None;
         }
+        let has_limit = self.expectations.max_lag_of(&seen.group.id).is_some();
+        let mut added = if has_limit { seen.added_partitions() } else { BTreeSet::new() };
+        added.retain(|partition| seen.log(partition).start < seen.log(partition).end);
         partitions
-            .filter(|partition| self.may_be_late_in(partition))
+            .filter(|partition| added.contains(partition) || self.may_be_late_in(partition))
             .min_by_key(|partition| self.has_moved(partition))
     }
 

@@ -1,6 +1,7 @@
 //! One finding about a group.
 
 use kr_client::admin::GroupMember;
+use kr_text::list::{first_few, remainder};
 
 /// Maximum number of partitions in the evidence of a finding.
 const EVIDENCE_MAX: usize = 10;
@@ -134,13 +135,11 @@ pub(crate) fn note(
 pub(crate) fn truncate_evidence(mut evidence: Vec<String>) -> Vec<String> {
     let more = evidence.len().saturating_sub(EVIDENCE_MAX);
     evidence.truncate(EVIDENCE_MAX);
-    if more > 0 {
-        evidence.push(format!("and {more} more"));
-    }
+    evidence.extend(remainder(more));
     evidence
 }
 
 /// Joins the names of members.
 pub(crate) fn names(members: &[&GroupMember]) -> String {
-    truncate_evidence(members.iter().map(|member| member.describe()).collect()).join(", ")
+    first_few(members.iter().map(|member| member.describe()), EVIDENCE_MAX)
 }

@@ -123,7 +123,7 @@ impl GroupHistory {
     pub fn summarize(&mut self, case: &GroupEvidence) -> Arc<GroupSummary> {
         let (summary, alarms) = case.summary_and_alarms();
         self.alarms = alarms;
-        Arc::new(summary)
+        Arc::new(GroupSummary { findings: Vec::new(), ..summary })
     }
 
     /// Stores a copy of the times. Those of the partitions are stored packed, so they are taken out while the others are

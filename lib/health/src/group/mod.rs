@@ -16,6 +16,7 @@ mod evidence;
 pub(crate) mod finding;
 #[cfg(test)]
 mod generated;
+mod headline;
 mod history;
 mod membership;
 mod packed;
@@ -26,13 +27,13 @@ pub(crate) mod rebalance;
 pub(crate) mod scenarios;
 mod summary;
 mod times;
-pub(crate) mod unclear_wait;
 pub(crate) mod unread;
 mod verdict;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kr_text::list::first_few;
 use kr_text::shell::operand;
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +47,6 @@ pub use history::GroupHistory;
 pub use progress::stays_blocked;
 pub use summary::{GroupProblem, GroupSummary, OffsetSums, TopicLag};
 pub use times::{AfterCommit, GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
-pub use unclear_wait::UnclearWaits;
 pub use verdict::GroupVerdict;
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.
@@ -120,7 +120,7 @@ impl StuckRebalance {
 
     /// Describes what the rebalance waits for.
     pub fn describe(&self) -> String {
-        let named = self.waits_for[..self.waits_for.len().min(NAMED_MAX)].join(", ");
+        let named = first_few(&self.waits_for, NAMED_MAX);
         match (self.state.as_str(), self.waits_for.len()) {
             ("PreparingRebalance", 0) => {
                 "it waits for members to rejoin; Kafka does not report which ones".to_owned()
@@ -128,7 +128,6 @@ impl StuckRebalance {
             ("PreparingRebalance", _) => format!("it waits for members to rejoin, probably for {named}"),
             ("CompletingRebalance", _) => "it waits for the assignment from the group's leader".to_owned(),
             (_, 0) => "it waits for a heartbeat of a member".to_owned(),
-            (_, count) if count > NAMED_MAX => format!("it waits for {named} and {} more", count - NAMED_MAX),
             _ => format!("it waits for {named}"),
         }
     }

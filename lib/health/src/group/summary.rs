@@ -1,13 +1,14 @@
 //! Result of watching a group, small enough to keep for every group of a cluster. Pure.
 //!
-//! Recordings of the screen store these types, so new fields need `#[serde(skip)]`.
+//! Recordings of the screen store these types, so new fields need [`json_only`].
 
 use std::sync::Arc;
 
 use kr_client::admin::{Position, TopicPartition, TotalLag};
 use serde::{Deserialize, Serialize};
 
-use super::{GroupVerdict, Since, StuckRebalance};
+use super::{GroupFinding, GroupVerdict, Since, StuckRebalance};
+use crate::json_only;
 use crate::kind::CauseKind;
 
 /// State, lag and most important problem of a group.
@@ -30,14 +31,14 @@ pub struct GroupSummary {
     /// Most important problem.
     pub problem: Option<GroupProblem>,
     /// Further problems, each of another kind.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub other_problems: Vec<GroupProblem>,
     /// Sentence about a failed request that leaves open whether the group is late.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub unknown_lateness: Option<String>,
-    /// Partition in which a running view could find the group late, although this command does not.
+    /// All findings, for a user who asks about this group. A running view leaves them out.
     #[serde(skip)]
-    pub unclear_wait: Option<TopicPartition>,
+    pub findings: Vec<GroupFinding>,
 }
 
 /// Lag of a group in a topic.
@@ -89,14 +90,20 @@ pub struct GroupProblem {
     /// Some of the partitions in which the group makes no progress.
     pub stalled: Vec<TopicPartition>,
     /// Kind of problem that explains why the group is late.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub explanation: Option<CauseKind>,
     /// Explanation in a few words, if there is evidence for one.
-    #[serde(skip)]
+    #[serde(default, with = "json_only")]
     pub reason: Option<String>,
     /// Recommended step.
     #[serde(skip)]
     pub advice: Option<String>,
+    /// Start of the longest wait of a record in the affected partitions.
+    #[serde(default, with = "json_only")]
+    pub waiting_since: Option<Since>,
+    /// Wait in milliseconds from which the group is late, if it has a limit.
+    #[serde(default, with = "json_only")]
+    pub limit_ms: Option<i64>,
 }
 
 impl GroupProblem {
@@ -107,7 +114,17 @@ impl GroupProblem {
 
     /// Creates a problem without partitions, a reason or advice.
     pub fn new(kind: CauseKind, is_alarm: bool, evidence: Vec<String>) -> Self {
-        Self { kind, is_alarm, evidence, stalled: Vec::new(), explanation: None, reason: None, advice: None }
+        Self {
+            kind,
+            is_alarm,
+            evidence,
+            stalled: Vec::new(),
+            explanation: None,
+            reason: None,
+            advice: None,
+            waiting_since: None,
+            limit_ms: None,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! A transaction hangs, or may hang.
 
 use kr_kafka::finding::Severity;
+use kr_text::list::and_more;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
@@ -50,9 +51,8 @@ pub(crate) fn find(facts: &Facts) -> impl Iterator<Item = Cause> {
 
 fn of_all(found: &[&BlockingTransaction], what: &str) -> Option<Cause> {
     let first = found.first()?;
-    let more = if found.len() > 1 { format!(" and {} more", found.len() - 1) } else { String::new() };
     let target = format!("producer {} in {}", first.producer_id, first.topic_partition);
-    let title = format!("{what} {}{more}", first.topic_partition);
+    let title = and_more(&format!("{what} {}", first.topic_partition), found.len() - 1);
 
     let mut cause = Cause::new(CauseKind::HangingTransaction, target, title)
         .because([first.describe(), first.effect()])

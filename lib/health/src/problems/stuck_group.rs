@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
 use kr_kafka::finding::Severity;
 use kr_text::count::counted;
+use kr_text::list::and_more;
 use kr_text::shell::option;
 
 use super::declaration::{GroupRule, Problem};
@@ -66,12 +67,8 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         evidence.insert(0, quota.evidence());
         (Some(quota.reason()), ReadQuota::advice())
     } else if let Some(first) = stalled.iter().find(|stalled| left_behind.contains(stalled.partition)) {
-        let more = if left_behind.len() > 1 {
-            format!(" and {} more", left_behind.len() - 1)
-        } else {
-            String::new()
-        };
-        (Some(format!("it leaves {}{more} behind", first.partition)), advice_for(case, first))
+        let partitions = and_more(&first.partition.to_string(), left_behind.len() - 1);
+        (Some(format!("it leaves {partitions} behind")), advice_for(case, first))
     } else {
         // A quota that is only possible comes second, after the first stalled partition.
         evidence.splice(1..1, possible_quota(case, &owners));

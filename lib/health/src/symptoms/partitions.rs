@@ -10,6 +10,7 @@ use kr_kafka::finding::Severity;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
+use kr_text::list::remainder;
 use kr_wire::ids::NodeId;
 
 use super::check::{Check, Rule, Symptom};
@@ -199,8 +200,8 @@ fn of_partitions(
         if let Some(finding) = findings.iter().find(|finding| finding.cause != Reason::Unknown) {
             seen.push_str(&format!("; {}", finding.describe()));
         }
-        if rest > 0 {
-            seen.push_str(&format!("; and {rest} more partitions"));
+        if let Some(rest) = remainder(rest) {
+            seen.push_str(&format!("; {rest} partitions"));
         }
         symptoms.push(Symptom::about(Target::Topic(topic.name.clone()), seen));
     }

@@ -126,7 +126,7 @@ impl ThrottleHistory {
             *too_low.iter().max_by_key(|(id, limit)| needed(id).saturating_sub(limit.rate))?;
 
         // A throttle that is barely enough would be the next to hold the move back.
-        let mut to_raise: BTreeMap<NodeId, Vec<&str>> = BTreeMap::new();
+        let mut to_raise: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
         let mut enough_for_all = 1024;
         for (id @ (broker, key), limit) in &self.limits {
             // The average is too low if the writes have just risen.
@@ -134,7 +134,7 @@ impl ThrottleHistory {
             let enough = needed(id).max(recent).saturating_mul(HEADROOM);
             enough_for_all = enough.max(enough_for_all);
             if limit.rate < enough {
-                to_raise.entry(*broker).or_default().push(*key);
+                to_raise.entry(*broker).or_default().push((*key).to_owned());
             }
         }
 

@@ -6,7 +6,7 @@ use kr_client::Client;
 use kr_client::admin::Listing;
 use kr_health::checks::Check;
 use kr_health::{CheckId, Data, Excused, Facts, Missing};
-use kr_text::list::comma_separated;
+use kr_text::list::{comma_separated, remainder};
 
 use crate::error::Kind;
 use crate::report::{Failure, hidden_failure};
@@ -97,8 +97,7 @@ impl Gaps {
                 continue;
             }
 
-            let more =
-                if *count > 1 { format!(" (and {} more like this)", count - 1) } else { String::new() };
+            let more = remainder(count - 1).map(|more| format!(" ({more} like this)")).unwrap_or_default();
             let message =
                 format!("{}{more}; skipped or incomplete: {}", failure.message, comma_separated(&ids));
             failures.push(Failure { message, ..failure.clone() });

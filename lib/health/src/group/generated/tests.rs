@@ -136,8 +136,8 @@ fn watch(seed: u64, polls: &mut BTreeMap<Outcome, usize>) -> Result<(), String> 
 
 /// Checks that a command never clears a late group, and always clears one without lag.
 fn check_command(summary: &GroupSummary, workload: &Workload, outcome: Outcome) -> Result<(), String> {
-    let is_all_clear =
-        !summary.is_late() && summary.unclear_wait.is_none() && summary.lag().exact().is_some();
+    let has_doubt = summary.findings.iter().any(|finding| finding.id == crate::FindingId::NeedsWatching);
+    let is_all_clear = !summary.is_late() && !has_doubt && summary.lag().exact().is_some();
     let is_caught_up =
         workload.has_leader(0) && workload.logs.iter().all(|log| log.committed == log.entries.len());
     let is_wrong = if is_all_clear {
