@@ -18,7 +18,7 @@ use kr_monitor::poller::PollerCommand;
 use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::{self, PollOptions};
 use kr_monitor::requests::Purpose;
-use kr_monitor::snapshot::unrecorded::{ConnectionAdvice, UnrecordedObservation};
+use kr_monitor::snapshot::external::{ConnectionAdvice, ExternalObservation};
 use kr_monitor::snapshot::{Observation, Source, UnknownReason};
 use kr_text::duration::parse_duration;
 use kr_text::local_time::show_exact_time;
@@ -284,7 +284,7 @@ impl Watch<'_> {
                     self.print(context)?;
                 }
             }
-            ClusterUpdate::Unrecorded(_, UnrecordedObservation::Advice(advice)) => self.advice = advice,
+            ClusterUpdate::External(ExternalObservation::Advice(advice)) => self.advice = advice,
             // Problems are compared by their advice. The error text changes with the order in which brokers were asked.
             ClusterUpdate::Failed(failure)
                 if failure.is_total && self.last_problem.as_ref() != Some(&self.advice) =>

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::undo::TargetState;
 use kr_maps::CollectMap;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use crate::config::Config;
 use crate::trace::{is_failed_conversion, root_cause};
 
 kr_text::named_enum! {
     /// State of a connector with all its tasks.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
     pub enum State {
         /// The connector and all its tasks run.
         Running = "running",
@@ -97,8 +97,8 @@ pub struct Connector {
     pub tasks: Vec<Instance>,
 }
 
-/// Facts about a connector that lists and the diagnosis need.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Facts about a connector that lists and the diagnosis need. Recordings of the screen store them by name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Summary {
     /// Name.
     pub name: String,
@@ -118,7 +118,8 @@ pub struct Summary {
     pub running_tasks: usize,
     /// Numbers of those that have failed.
     pub failed_tasks: Vec<i32>,
-    /// First line of the root cause of the first failure.
+    /// First line of the root cause of the first failure. It can quote a record, so it is not recorded.
+    #[serde(skip)]
     pub cause: Option<String>,
     /// True if that failure is a record that the converter of a sink cannot read.
     pub has_unreadable_record: bool,

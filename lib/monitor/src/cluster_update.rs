@@ -9,6 +9,7 @@ use crate::event::Event;
 use crate::lab::report::Report;
 use crate::lab::{Fault, Node};
 use crate::requests::{Failure, TrafficSummary};
+use crate::snapshot::external::ExternalObservation;
 use crate::snapshot::unrecorded::UnrecordedObservation;
 use crate::snapshot::{Observation, Time};
 
@@ -27,6 +28,8 @@ pub enum ClusterUpdate {
     Past(Vec<PastState>),
     /// Data that recordings do not contain was observed at this time.
     Unrecorded(Time, UnrecordedObservation),
+    /// An input of the diagnosis that does not come from the brokers has changed.
+    External(ExternalObservation),
     /// A fault is being injected into a node of the development cluster, or undone, since this time. `None` stands for
     /// all nodes.
     FaultInjected(Time, Fault, Option<NodeId>),

@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use clap::ArgMatches;
 use kr_client::Options;
-use kr_health::{Cause, CauseKind, Effects, Scope};
-use kr_kafka::finding::Severity;
 use kr_migrate::phase::{Assessment, Facts, Trouble, assess};
 use kr_migrate::timeline::Phase;
 use kr_monitor::poller::REQUEST_WAIT;
+use kr_monitor::snapshot::external::MigrationOutage;
 use kr_monitor::snapshot::migration::{MigrationStatus, RegisteredController};
 use kr_monitor::snapshot::{Known, UnknownReason};
 use kr_text::causes::with_causes;
@@ -92,7 +91,7 @@ fn with_short_timeout(options: Options) -> Options {
 async fn poll(
     mut reader: StatePoller<'_>,
     status_sender: &watch::Sender<Known<MigrationStatus>>,
-    alarm_sender: &watch::Sender<Vec<Cause>>,
+    alarm_sender: &watch::Sender<Vec<MigrationOutage>>,
     context: &mut Context,
 ) {
     loop {
@@ -112,23 +111,16 @@ async fn poll(
     }
 }
 
-/// Returns the alarms about brokers that serve no metadata. To the poller, their cluster looks healthy or empty.
-fn outages(assessment: &Assessment) -> Vec<Cause> {
-    assessment.alarms().filter(|alarm| alarm.is_outage()).map(outage_cause).collect()
+/// Returns the alarms about brokers that serve no metadata.
+fn outages(assessment: &Assessment) -> Vec<MigrationOutage> {
+    assessment.alarms().filter(|alarm| alarm.is_outage()).map(outage).collect()
 }
 
-fn outage_cause(trouble: &Trouble) -> Cause {
-    Cause {
-        kind: CauseKind::BrokerCutOff,
-        explanation: None,
-        target: trouble.check.to_owned(),
-        severity: Severity::Error,
-        title: format!("brokers serve no metadata ({})", trouble.check),
-        evidence: vec![trouble.what.clone()],
-        effects: Effects::default(),
-        next: vec![trouble.remedy.to_owned()],
-        proposal: None,
-        scope: Scope::default(),
+fn outage(trouble: &Trouble) -> MigrationOutage {
+    MigrationOutage {
+        check: trouble.check.to_owned(),
+        evidence: trouble.what.clone(),
+        remedy: trouble.remedy.to_owned(),
     }
 }
 

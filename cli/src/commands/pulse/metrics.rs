@@ -96,7 +96,7 @@ pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
         &|_, topic| topic.sums.map(|sums| sums.end as f64),
     );
     add(("members", "Members of the group."), &|group, _| Some(group.members as f64));
-    let expectations = &state.unrecorded.expectations;
+    let expectations = &state.external.expectations;
     add(("ignored", "1 if the context ignores the group or the topic."), &|group, topic| {
         (expectations.ignores_group(&group.id) || expectations.ignores_topic(&topic.topic)).then_some(1.0)
     });
@@ -194,7 +194,7 @@ fn add_nodes(metrics: &mut Metrics, nodes: &NodeFacts) {
 }
 
 fn add_connectors(metrics: &mut Metrics, state: &ClusterState) {
-    let Some(connect) = &state.unrecorded.connect else { return };
+    let Some(connect) = &state.external.connect else { return };
     metrics
         .gauge("connect_up", "1 if a worker of Kafka Connect lists the connectors.")
         .sample(&[], Some(u8::from(connect.is_ok())));
@@ -213,7 +213,7 @@ fn add_connectors(metrics: &mut Metrics, state: &ClusterState) {
 }
 
 fn add_ignored(metrics: &mut Metrics, state: &ClusterState) {
-    let expectations = &state.unrecorded.expectations;
+    let expectations = &state.external.expectations;
     let groups = state
         .groups
         .iter()

@@ -62,7 +62,7 @@ pub(super) async fn run(
     kr_os::heap::release_regularly();
 
     let exporter = Arc::new(Exporter::default());
-    exporter.state().unrecorded.expectations = Arc::clone(&context.config.expectations);
+    exporter.state().external.expectations = Arc::clone(&context.config.expectations);
     let (sender, updates) = mpsc::channel(256);
     let (commands, received) = mpsc::unbounded_channel();
     // Sending cannot fail, because the receiver exists.
@@ -91,7 +91,7 @@ async fn apply_updates(
         match &failure {
             Some(error) if !was_lost => {
                 context.warn(&format!("warning: {error}"));
-                let advice = Arc::clone(&exporter.state().unrecorded.advice);
+                let advice = Arc::clone(&exporter.state().external.advice);
                 for hint in &advice.hints {
                     context.warn(&format!("hint: {hint}"));
                 }
@@ -114,6 +114,7 @@ impl Exporter {
         match update {
             ClusterUpdate::Observed(seen) => state.observe(seen),
             ClusterUpdate::Failed(failure) => state.fail(failure),
+            ClusterUpdate::External(seen) => state.observe_external(seen),
             ClusterUpdate::Unrecorded(at, seen) => state.observe_unrecorded(at, seen),
             ClusterUpdate::Traffic(traffic) => state.record_traffic(traffic),
             ClusterUpdate::Events(mut events) => {
@@ -146,7 +147,7 @@ impl Exporter {
             Metrics::new("kr_pulse", pulse.cluster_id.clone())
         };
         let connection_facts =
-            Facts { no_answer, is_login_failed: state.unrecorded.advice.is_login, ..Facts::unread() };
+            Facts { no_answer, is_login_failed: state.external.advice.is_login, ..Facts::unread() };
         if !is_up {
             let mut causes = diagnose(&connection_facts);
             causes.extend(state.alarms().iter().filter(|alarm| alarm.kind.is_of_group()).cloned());

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use kr_client::Error;
 
-use crate::clock::system_time;
 use crate::cluster_update::ClusterUpdate;
-use crate::snapshot::unrecorded::{ConnectionAdvice, UnrecordedObservation};
+use crate::snapshot::external::{ConnectionAdvice, ExternalObservation};
 
 type Hints = dyn Fn(&Error) -> Vec<String> + Send + Sync;
 
@@ -24,7 +23,7 @@ impl Adviser {
     /// Returns the update that precedes a failure to reach any broker.
     pub(super) fn update(&self, error: &Error) -> ClusterUpdate {
         let advice = ConnectionAdvice { hints: self.0(error), is_login: error.is_failed_login() };
-        ClusterUpdate::Unrecorded(system_time(), UnrecordedObservation::Advice(advice))
+        ClusterUpdate::External(ExternalObservation::Advice(advice))
     }
 }
 

@@ -6,18 +6,17 @@ use kr_client::Client;
 use kr_connect::Connect;
 use tokio::sync::mpsc;
 
-use crate::clock::system_time;
 use crate::cluster_update::ClusterUpdate;
 use crate::snapshot::UnknownReason;
-use crate::snapshot::unrecorded::UnrecordedObservation;
+use crate::snapshot::external::ExternalObservation;
 
 /// Pause between two polls.
 const PAUSE: Duration = Duration::from_secs(10);
 
 /// Reads the connectors once.
-pub async fn read(connect: &Connect, client: &Client) -> UnrecordedObservation {
+pub async fn read(connect: &Connect, client: &Client) -> ExternalObservation {
     let facts = kr_collect::connectors(connect, client).await;
-    UnrecordedObservation::Connectors(facts.map_err(|unread| {
+    ExternalObservation::Connectors(facts.map_err(|unread| {
         let why = unread.error.to_string().into();
         if unread.are_workers_down { UnknownReason::Unreachable(why) } else { UnknownReason::Failed(why) }
     }))
@@ -25,13 +24,13 @@ pub async fn read(connect: &Connect, client: &Client) -> UnrecordedObservation {
 
 /// Polls until the receiver is dropped.
 pub(super) async fn run(connect: Connect, client: Client, sender: mpsc::Sender<ClusterUpdate>) {
-    let mut seen = UnrecordedObservation::Connectors(Err(UnknownReason::NotAsked));
-    if sender.send(ClusterUpdate::Unrecorded(system_time(), seen)).await.is_err() {
+    let mut seen = ExternalObservation::Connectors(Err(UnknownReason::NotAsked));
+    if sender.send(ClusterUpdate::External(seen)).await.is_err() {
         return;
     }
     loop {
         seen = read(&connect, &client).await;
-        if sender.send(ClusterUpdate::Unrecorded(system_time(), seen)).await.is_err() {
+        if sender.send(ClusterUpdate::External(seen)).await.is_err() {
             return;
         }
         tokio::time::sleep(PAUSE).await;

@@ -129,7 +129,9 @@ pub async fn all_groups(
 pub async fn hidden(client: &Client) -> Observation {
     let (topics, groups) = tokio::join!(client.hidden(Listing::Topics), client.hidden(Listing::Groups));
     let [topics, groups] = [topics, groups].map(|hidden| hidden.map(|hidden| hidden.to_string().into()));
-    Observation::Hidden(ObservedValue::new(HiddenLists { topics, groups }, system_time(), Source::Metadata))
+    let sees_only_own_topics = topics.is_some() && client.sees_only_own_topics().await;
+    let lists = HiddenLists { topics, groups, sees_only_own_topics };
+    Observation::Hidden(ObservedValue::new(lists, system_time(), Source::Metadata))
 }
 
 fn search<T>(survey: Survey<T>, gap: Option<UnknownReason>) -> Search<T> {

@@ -74,7 +74,8 @@ impl GroupWatch {
                 self.complete_list(groups, !gaps.is_empty(), silent);
             }
             Observation::Hidden(seen) => {
-                self.hidden.clone_from(&seen.value.topics);
+                // A user with rights on some topics usually has them on the topics of its own groups.
+                self.hidden = seen.value.topics.clone().filter(|_| !seen.value.sees_only_own_topics);
                 self.has_checked_rights = true;
             }
             _ => {}
@@ -313,7 +314,9 @@ impl GroupRequest {
         for observation in observations {
             let history = histories.entry(observation.group.id.as_str().into()).or_default();
             let mut evidence = history.add(observation, &expectations);
-            evidence.hidden = hidden.as_deref().map(str::to_owned);
+            let of_members =
+                client.hidden_topic_of(&evidence.second.group.id).map(|hidden| hidden.to_string());
+            evidence.hidden = hidden.as_deref().map(str::to_owned).or(of_members);
             evidence_by_group.push(evidence);
         }
         kr_collect::add_group_facts(client, &mut evidence_by_group).await;

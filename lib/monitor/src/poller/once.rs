@@ -69,7 +69,7 @@ pub async fn read(
     let connectors = async { Some(connectors::read(connect.as_ref()?, &client).await) };
     let ((), connectors) = tokio::join!(search(&client, &mut cluster, early_groups), connectors);
     if let Some(seen) = connectors {
-        cluster.observe_unrecorded(cluster.now, seen);
+        cluster.observe_external(seen);
     }
     cluster.settle();
     Ok(cluster)
@@ -164,7 +164,7 @@ async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: J
         match early_groups.join_next().await {
             Some(Ok(groups)) => groups,
             _ => {
-                diagnosis::all_groups(client, cluster.brokers(), &silent, &cluster.unrecorded.expectations)
+                diagnosis::all_groups(client, cluster.brokers(), &silent, &cluster.external.expectations)
                     .await
             }
         }
@@ -197,7 +197,7 @@ async fn poll_until_complete(
     let poller = tokio::spawn(poller::run(options, command_receiver, sender));
 
     let mut progress = PollProgress::default();
-    progress.cluster.unrecorded.expectations = expectations;
+    progress.cluster.external.expectations = expectations;
     let deadline = Instant::now() + time_limit;
     while !progress.has_all_data() {
         let received = tokio::time::timeout_at(progress.wait_until(deadline), messages.recv()).await;

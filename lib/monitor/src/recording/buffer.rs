@@ -216,7 +216,7 @@ impl RecordingBuffer {
             self.begin(at);
         }
         self.scratch.clear();
-        stored::write(&(at.0 - self.clock.0, entry), &mut self.scratch);
+        stored::write_entry(at.0 - self.clock.0, entry, &mut self.scratch);
         self.clock = at;
         self.write();
         self.state.fold(msg.clone());
@@ -239,8 +239,9 @@ impl RecordingBuffer {
 
         let cluster_state = &self.state.cluster_state;
         // Each entry starts with the time since the previous one, which is 0 within a base.
-        let mut add = |entry: RecordedEntry| stored::write(&(0_i64, entry), &mut self.scratch);
+        let mut add = |entry: RecordedEntry| stored::write_entry(0, entry, &mut self.scratch);
         add(RecordedEntry::Base(Box::new(self.state.clone())));
+        add(RecordedEntry::ExternalState(Box::new(cluster_state.external.clone())));
         if cluster_state.lab != Lab::default() {
             add(RecordedEntry::Lab(Box::new(cluster_state.lab.clone())));
         }
@@ -252,6 +253,9 @@ impl RecordingBuffer {
         }
         if *cluster_state.migration != MigrationState::default() {
             add(RecordedEntry::Migration(Box::new((*cluster_state.migration).clone())));
+        }
+        if !cluster_state.last_answers.is_empty() {
+            add(RecordedEntry::LastAnswers(cluster_state.last_answers.clone()));
         }
         let analyses = cluster_state.group_analyses();
         if !analyses.is_empty() {

@@ -33,8 +33,10 @@ use crate::event::Event;
 use crate::lab::report::Report;
 use crate::lab::{Fault, Lab, Node};
 use crate::requests::{Failure, TrafficSummary};
+use crate::snapshot::external::{External, ExternalObservation};
 use crate::snapshot::{Observation, ObservedValue, Time, TopicColumns, Topics};
 use crate::state::diagnosis::{Diagnosis, Watched};
+use crate::state::last_answer::LastAnswers;
 use crate::state::migration::MigrationState;
 use crate::state::topic_summary::TopicEntry;
 use crate::state::{ClusterState, GroupAnalysis};
@@ -99,6 +101,7 @@ impl RecordedState {
             ClusterUpdate::FaultInjected(at, fault, node) => cluster.inject_fault(at, fault, node),
             ClusterUpdate::Nodes(at, nodes) => cluster.lab.observe(at, nodes),
             ClusterUpdate::Probe(report) => cluster.lab.probe = Some(*report),
+            ClusterUpdate::External(seen) => cluster.observe_external(seen),
             ClusterUpdate::Past(_) | ClusterUpdate::Unrecorded(..) => {}
         }
     }
@@ -160,6 +163,13 @@ enum RecordedEntry {
     Watched(Watched),
     /// State of a migration; follows a base frame if it is not empty.
     Migration(Box<MigrationState>),
+    /// Another entry as JSON ([`stored::write_entry`]).
+    Json(String),
+    /// External inputs of the diagnosis; follows every base frame since release 0.9.
+    ExternalState(Box<External>),
+    External(ExternalObservation),
+    /// Last answers of brokers; follows a base frame if there are any.
+    LastAnswers(LastAnswers),
 }
 
 impl RecordedEntry {
@@ -189,6 +199,7 @@ impl RecordedEntry {
             ClusterUpdate::FaultInjected(time, fault, node) => Self::FaultInjected(*time, *fault, *node),
             ClusterUpdate::Nodes(time, nodes) => Self::Nodes(*time, nodes.clone()),
             ClusterUpdate::Probe(report) => Self::Probe(report.clone()),
+            ClusterUpdate::External(seen) => Self::External(seen.clone()),
             ClusterUpdate::Unrecorded(..) => return None,
         })
     }
@@ -202,7 +213,10 @@ impl RecordedEntry {
             | Self::Diagnosis(_)
             | Self::GroupAnalyses(_)
             | Self::Watched(_)
-            | Self::Migration(_) => {
+            | Self::LastAnswers(_)
+            | Self::Migration(_)
+            | Self::Json(_)
+            | Self::ExternalState(_) => {
                 return None;
             }
             Self::Tick(time) => return Some(RecordedMessage::Tick(time)),
@@ -225,6 +239,7 @@ impl RecordedEntry {
             Self::Past(past) => ClusterUpdate::Past(past),
             Self::FaultInjected(time, fault, node) => ClusterUpdate::FaultInjected(time, fault, node),
             Self::Nodes(time, nodes) => ClusterUpdate::Nodes(time, nodes),
+            Self::External(seen) => ClusterUpdate::External(seen),
             Self::Probe(report) => ClusterUpdate::Probe(report),
         };
         Some(RecordedMessage::Cluster(update))

@@ -118,13 +118,17 @@ impl RecordingReader {
                     self.has_begun = true;
                     self.clock = at;
                     self.state = *state;
+                    // In a newer recording, the next entry replaces this.
+                    self.state.cluster_state.external.is_missing = true;
                 }
                 // These parts of the state follow a base as entries of their own.
+                RecordedEntry::ExternalState(external) => self.state.cluster_state.external = *external,
                 RecordedEntry::Lab(lab) => self.state.cluster_state.lab = *lab,
                 RecordedEntry::Diagnosis(diagnosis) => {
                     self.state.cluster_state.diagnosis = (*diagnosis).into()
                 }
                 RecordedEntry::Watched(watched) => self.state.cluster_state.watched = watched,
+                RecordedEntry::LastAnswers(answers) => self.state.cluster_state.last_answers = answers,
                 RecordedEntry::Migration(migration) => {
                     self.state.cluster_state.migration = (*migration).into()
                 }
@@ -168,7 +172,7 @@ impl RecordingReader {
         let mut at = frame.first;
         let mut is_first = true;
         while !input.is_empty() {
-            let (since_previous_ms, mut entry): (i64, RecordedEntry) = stored::read(&mut input)?;
+            let (since_previous_ms, mut entry) = stored::read_entry(&mut input)?;
             if let RecordedEntry::Base(state) = &mut entry {
                 state.cluster_state.rebuild_event_groups();
             }

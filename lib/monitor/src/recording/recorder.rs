@@ -79,7 +79,7 @@ impl Recorder {
     ) -> std::io::Result<Self> {
         Self::start(sender, move |mut work| {
             work.buffer = buffer;
-            work.past = past_of(&work.buffer, &RecordedState::default());
+            work.past = past_of(&work.buffer);
             work.speed = speed;
             work.shown = from;
             work.play();
@@ -206,10 +206,7 @@ impl RecorderThread {
 
     fn record_message(&mut self, at: Time, msg: &RecordedMessage) {
         if let RecordedMessage::Cluster(ClusterUpdate::Past(past)) = msg {
-            let settings = self.buffer.state().settings.clone();
-            let buffer = self.past.get_or_insert_with(|| {
-                RecordingBuffer::new(PAST_BYTES, RecordedState { settings, ..RecordedState::default() })
-            });
+            let buffer = self.past.get_or_insert_with(|| past_buffer(self.buffer.state()));
             record_past(buffer, past);
         }
         self.buffer.record(at, msg);
@@ -333,6 +330,13 @@ impl RecorderThread {
     }
 }
 
+/// Creates the buffer for the time before the start. It takes only the settings and the expectations of a later state.
+fn past_buffer(later: &RecordedState) -> RecordingBuffer {
+    let mut state = RecordedState { settings: later.settings.clone(), ..RecordedState::default() };
+    state.cluster_state.external.expectations = Arc::clone(&later.cluster_state.external.expectations);
+    RecordingBuffer::new(PAST_BYTES, state)
+}
+
 /// Records the state before the start in a separate buffer, with its own clock.
 fn record_past(buffer: &mut RecordingBuffer, past: &[PastState]) {
     for moment in past {
@@ -347,7 +351,7 @@ fn record_past(buffer: &mut RecordingBuffer, past: &[PastState]) {
 }
 
 /// Extracts the state before a buffer, which is near its start.
-fn past_of(buffer: &RecordingBuffer, state: &RecordedState) -> Option<RecordingBuffer> {
+fn past_of(buffer: &RecordingBuffer) -> Option<RecordingBuffer> {
     /// Number of messages that are searched.
     const SEARCHED_MESSAGES: usize = 2_000;
     let mut past: Option<RecordingBuffer> = None;
@@ -355,10 +359,7 @@ fn past_of(buffer: &RecordingBuffer, state: &RecordedState) -> Option<RecordingB
     for _ in 0..SEARCHED_MESSAGES {
         match head.read(buffer) {
             Ok(Some((_, RecordedMessage::Cluster(ClusterUpdate::Past(moments))))) => {
-                record_past(
-                    past.get_or_insert_with(|| RecordingBuffer::new(PAST_BYTES, state.clone())),
-                    &moments,
-                );
+                record_past(past.get_or_insert_with(|| past_buffer(&head.state)), &moments);
             }
             Ok(Some(_)) => {}
             _ => break,

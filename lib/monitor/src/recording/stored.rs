@@ -3,6 +3,9 @@
 //! The format contains no names: fields are stored in the order of their declaration, and enum variants by their
 //! position. In all types of this crate that derive `Serialize`, new variants must therefore come last, and new fields
 //! need `#[serde(skip)]` or a new file version. A test reads stored entries of every kind.
+//!
+//! The inputs of the diagnosis get new fields often, so their entries are stored as JSON instead. There, names must stay,
+//! and new fields need [`kr_health::json_only`].
 
 use std::sync::Arc;
 
@@ -11,7 +14,8 @@ use postcard::ser_flavors::Flavor;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::snapshot::{Partition, TopicColumns};
+use super::RecordedEntry;
+use crate::snapshot::{Observation, Partition, TopicColumns};
 
 /// Reason why a recording cannot be shown.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -31,8 +35,37 @@ pub enum RecordingError {
     },
 }
 
+/// Appends an entry, with the milliseconds since the previous one.
+pub(super) fn write_entry(since_previous_ms: i64, mut entry: RecordedEntry, out: &mut Vec<u8>) {
+    let needs_names = matches!(
+        entry,
+        RecordedEntry::Observed(
+            Observation::GroupSummaries(_) | Observation::Nodes(_) | Observation::Hidden(_)
+        ) | RecordedEntry::Diagnosis(_)
+            | RecordedEntry::Watched(_)
+            | RecordedEntry::ExternalState(_)
+            | RecordedEntry::External(_)
+    );
+    if needs_names {
+        entry = RecordedEntry::Json(
+            serde_json::to_string(&entry).expect("the keys of all maps are names or numbers"),
+        );
+    }
+    write(&(since_previous_ms, entry), out);
+}
+
+/// Reads the output of [`write_entry`], and removes its bytes from the input.
+pub(super) fn read_entry(input: &mut &[u8]) -> Result<(i64, RecordedEntry), RecordingError> {
+    match read(input)? {
+        (since_previous_ms, RecordedEntry::Json(text)) => {
+            Ok((since_previous_ms, serde_json::from_str(&text).map_err(|_| RecordingError::Bytes)?))
+        }
+        binary => Ok(binary),
+    }
+}
+
 /// Appends a value.
-pub(super) fn write(value: &impl Serialize, out: &mut Vec<u8>) {
+fn write(value: &impl Serialize, out: &mut Vec<u8>) {
     let written = postcard::serialize_with_flavor(value, Appender(out));
     written.expect("every value of an entry can be serialized");
 }
@@ -63,7 +96,7 @@ impl Flavor for Appender<'_> {
 }
 
 /// Reads a value and removes its bytes from the input.
-pub(super) fn read<T: DeserializeOwned>(input: &mut &[u8]) -> Result<T, RecordingError> {
+fn read<T: DeserializeOwned>(input: &mut &[u8]) -> Result<T, RecordingError> {
     let (value, rest) = postcard::take_from_bytes(input).map_err(|_| RecordingError::Bytes)?;
     *input = rest;
     Ok(value)
@@ -119,7 +152,6 @@ mod tests {
     use kr_wire::ids::PartitionId;
 
     use super::*;
-    use crate::recording::RecordedEntry;
     use crate::snapshot::unrecorded::Unrecorded;
     use crate::snapshot::{
         GroupReport, HiddenLists, PartitionReport, ReportedFinding, ReportedOwner, Search, UnknownReason,
@@ -134,17 +166,23 @@ mod tests {
     fn entries_of_release_0_1_are_read_and_written_unchanged() {
         let (mut input, mut written, mut lines) = (ENTRIES, Vec::new(), Vec::new());
         let unrecorded = format!(
-            ", watched: {:?}, migration: {:?}, event_summary: {:?}, derived: {:?}, unrecorded: {:?}",
+            ", watched: {:?}, migration: {:?}, event_summary: {:?}, derived: {:?}, unrecorded: {:?}, external: {:?}",
             Watched::default(),
             ClusterState::default().migration,
             ClusterState::default().event_summary,
             Derived::default(),
-            Unrecorded::default()
+            Unrecorded::default(),
+            ClusterState::default().external
         );
         while !input.is_empty() {
             let entry: RecordedEntry = read(&mut input).unwrap();
             write(&entry, &mut written);
-            lines.push(format!("{entry:?}").replace(&unrecorded, "").replace(", defect: None", ""));
+            let line = format!("{entry:?}").replace(", last_answers: {}", "");
+            lines.push(
+                line.replace(&unrecorded, "")
+                    .replace(", defect: None", "")
+                    .replace(", sees_only_own_topics: false", ""),
+            );
         }
         assert!(written == ENTRIES, "the entries are written differently");
         insta::assert_snapshot!(lines.join("\n"));
@@ -164,7 +202,7 @@ mod tests {
         let diagnosis = Diagnosis {
             transactions: Search { found: vec![transaction], gap: None },
             rebalances: Search { found: vec![stuck], gap: Some(UnknownReason::NotAsked) },
-            hidden: HiddenLists { topics: Some("h".into()), groups: None },
+            hidden: HiddenLists { topics: Some("h".into()), groups: None, sees_only_own_topics: false },
             undescribed: [("u".into(), UnknownReason::NotAsked)].into(),
         };
         let mut written = Vec::new();

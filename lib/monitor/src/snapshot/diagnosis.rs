@@ -28,4 +28,7 @@ pub struct HiddenLists {
     pub topics: Option<Arc<str>>,
     /// Groups.
     pub groups: Option<Arc<str>>,
+    /// True if the user has rights on some topics only, as with a prefix. The verdict then concerns what it can see.
+    #[serde(default, with = "kr_health::json_only")]
+    pub sees_only_own_topics: bool,
 }

@@ -10,8 +10,10 @@
 mod columns;
 mod configs;
 mod diagnosis;
+pub mod external;
 mod groups;
 pub mod migration;
+pub mod move_sizes;
 pub mod scan_counter;
 pub mod shared;
 pub mod throughput;

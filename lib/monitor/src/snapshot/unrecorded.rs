@@ -1,12 +1,12 @@
-//! Data that is polled only for the pages that show it, and that recordings do not contain: write rates, the readers
-//! and all configs of a topic, transactional ids, ACLs, connectors, and advice. A state from a recording has none of it.
+//! Data that is polled only for the pages that show it, and that recordings do not contain: write rates, the sizes of moving
+//! replicas, the readers and all configs of a topic, transactional ids, and ACLs. The diagnosis must not depend on it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, ConfigSource, TransactionDescription, TransactionListing};
-use kr_health::{ConnectFacts, Expectations};
 
+use super::move_sizes::{MoveProgress, MoveSizes};
 use super::shared::Shared;
 use super::throughput::{Throughput, TopicMeasurement};
 use crate::snapshot::{Known, Time, UnknownReason};
@@ -24,19 +24,8 @@ pub enum UnrecordedObservation {
     Transactions(Known<TransactionList>),
     /// All ACLs.
     Acls(Known<AclList>),
-    /// Connectors of Kafka Connect.
-    Connectors(Known<ConnectFacts>),
-    /// Advice for the failure that follows.
-    Advice(ConnectionAdvice),
-}
-
-/// Advice for a failure to connect to any broker.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ConnectionAdvice {
-    /// Hints as a command prints them, not escaped.
-    pub hints: Vec<String>,
-    /// True if the login has failed.
-    pub is_login: bool,
+    /// Sizes of all partitions that are being reassigned.
+    MoveSizes(Known<Vec<MoveProgress>>),
 }
 
 /// Groups that read each topic or have committed offsets in it.
@@ -102,12 +91,7 @@ pub struct Unrecorded {
     pub transactions: Polled<Known<TransactionList>>,
     /// ACLs.
     pub acls: Polled<Known<AclList>>,
-    /// Connectors; absent if the context names no workers.
-    pub connect: Option<Known<Arc<ConnectFacts>>>,
-    /// Advice for the latest failure to connect, which may be over.
-    pub advice: Arc<ConnectionAdvice>,
-    /// Expectations of the context for groups and topics.
-    pub expectations: Arc<Expectations>,
+    pub(crate) move_sizes: Shared<MoveSizes>,
 }
 
 impl Unrecorded {
@@ -126,8 +110,7 @@ impl Unrecorded {
             UnrecordedObservation::Readers(readers) => self.readers = Some((at, Arc::new(readers))),
             UnrecordedObservation::Configs(configs) => self.configs = Some((at, Arc::new(configs))),
             UnrecordedObservation::Transactions(list) => self.transactions = Some((at, Arc::new(list))),
-            UnrecordedObservation::Connectors(facts) => self.connect = Some(facts.map(Arc::new)),
-            UnrecordedObservation::Advice(advice) => self.advice = Arc::new(advice),
+            UnrecordedObservation::MoveSizes(rows) => self.move_sizes.observe(at, rows),
             UnrecordedObservation::Acls(list) => self.acls = Some((at, Arc::new(list))),
         }
     }

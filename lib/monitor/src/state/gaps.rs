@@ -10,6 +10,9 @@ use super::diagnosis::{Diagnosis, GroupOverview};
 use crate::format::counted;
 use crate::snapshot::{Known, UnknownReason};
 
+const OLDER_RECORDING: &str =
+    "this older recording lacks connectors, declared groups, certificates and some checks of brokers";
+
 /// Data that could not be read.
 struct Gap {
     data: Data,
@@ -43,13 +46,25 @@ impl From<&UnknownReason> for Missing {
 impl ClusterState {
     /// Returns a sentence for each reason why alarms may be missing, except those that are [`Self::excused`].
     pub fn gaps(&self) -> Vec<String> {
-        let open = self.all_gaps().into_iter().filter(|gap| !self.is_excused(gap.data, &gap.reason));
+        self.gaps_except(|data, reason| self.is_excused(data, reason))
+    }
+
+    /// Returns the gaps that make the verdict unknown. A user with rights on its own topics gets a verdict about those, so
+    /// the denial of other data does not count.
+    pub fn verdict_gaps(&self) -> Vec<String> {
+        let is_limited = self.diagnosis.hidden.sees_only_own_topics;
+        self.gaps_except(|data, reason| {
+            self.is_excused(data, reason) || (is_limited && matches!(reason, UnknownReason::Denied(_)))
+        })
+    }
+
+    fn gaps_except(&self, is_excused: impl Fn(Data, &UnknownReason) -> bool) -> Vec<String> {
+        let open = self.all_gaps().into_iter().filter(|gap| !is_excused(gap.data, &gap.reason));
         let undescribed = self.diagnosis.undescribed.values();
-        let excused_groups =
-            undescribed.filter(|reason| self.is_excused(Data::GroupProgress, reason)).count();
+        let excused_groups = undescribed.filter(|reason| is_excused(Data::GroupProgress, reason)).count();
         let of_groups = if self.unmeasured_groups() > excused_groups { self.group_gap() } else { None };
 
-        let connect = self.unrecorded.connect.iter().flatten();
+        let connect = self.external.connect.iter().flatten();
         let other_cluster = connect.filter_map(|facts| facts.other_cluster.as_ref());
         let of_workers =
             other_cluster.map(|id| format!("the Connect workers belong to another Kafka cluster, {id}"));
@@ -58,6 +73,7 @@ impl ClusterState {
             .chain(self.unknown_lateness())
             .chain(of_workers)
             .chain(self.migration_gap())
+            .chain(self.external.is_missing.then(|| OLDER_RECORDING.to_owned()))
             .collect()
     }
 
@@ -76,7 +92,7 @@ impl ClusterState {
         if self.diagnosis.undescribed.values().any(|reason| matches!(reason, UnknownReason::Unsupported(_))) {
             not_offered.insert(Data::GroupProgress);
         }
-        if let Some(why) = self.unrecorded.expectations.unchecked_limits(&not_offered) {
+        if let Some(why) = self.external.expectations.unchecked_limits(&not_offered) {
             return Some(why.to_owned());
         }
 
@@ -88,11 +104,10 @@ impl ClusterState {
     pub fn excused(&self) -> Excused {
         let mut not_offered =
             self.watched.nodes.as_ref().map(|seen| seen.value.0.not_offered.clone()).unwrap_or_default();
-        if self.counts.partitions > 0 && self.is_counted && self.loads.values().all(|load| load.replicas == 0)
-        {
+        if self.is_counted && !self.lists_replicas() {
             not_offered.insert(Data::Replicas);
         }
-        let denied = &self.denied() & &self.unrecorded.expectations.denied;
+        let denied = &self.denied() & &self.external.expectations.denied;
         // Without the metadata log, a running view finds events by its polls.
         Excused { not_offered, denied, ..Excused::default() }
     }
@@ -126,7 +141,7 @@ impl ClusterState {
     fn is_excused(&self, data: Data, reason: &UnknownReason) -> bool {
         match reason {
             UnknownReason::Unsupported(_) => true,
-            UnknownReason::Denied(_) => self.unrecorded.expectations.denied.contains(&data),
+            UnknownReason::Denied(_) => self.external.expectations.denied.contains(&data),
             UnknownReason::NotAsked | UnknownReason::Unreachable(_) | UnknownReason::Failed(_) => false,
         }
     }
@@ -142,7 +157,7 @@ impl ClusterState {
         let reassignments_gap = self.moving.as_ref().and_then(|seen| denial(&seen.value));
         let mut min_isr_gaps = self.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
         let min_isr_gap = min_isr_gaps.find(|reason| **reason != UnknownReason::NotAsked).cloned();
-        let connectors_gap = self.unrecorded.connect.clone().and_then(Result::err);
+        let connectors_gap = self.external.connect.clone().and_then(Result::err);
 
         let reasons = [
             (Data::Topics, "", hidden.topics.clone().map(UnknownReason::Denied)),

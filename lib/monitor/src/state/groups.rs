@@ -178,7 +178,7 @@ impl ClusterState {
             problem: Some(problem),
             other_problems: Vec::new(),
             unknown_lateness: None,
-            unclear_wait: None,
+            findings: Vec::new(),
         })
     }
 
@@ -305,7 +305,7 @@ mod tests {
             problem: Some(problem.clone()),
             other_problems: Vec::new(),
             unknown_lateness: None,
-            unclear_wait: None,
+            findings: Vec::new(),
         })
     }
 

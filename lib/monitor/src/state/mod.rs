@@ -20,6 +20,7 @@ pub mod last_answer;
 mod leader_term;
 pub mod migration;
 mod move_progress;
+pub mod outage;
 pub mod partition_columns;
 pub mod quorum;
 pub mod samples;
@@ -222,12 +223,7 @@ impl ClusterState {
         match observation {
             Observation::Cluster(seen) => self.observe_cluster(seen),
             Observation::Quorum(seen) => self.observe_quorum(seen),
-            Observation::Pulses(seen) => {
-                for pulse in seen.value {
-                    self.mark_reachable(&pulse, seen.as_of, seen.source);
-                    self.pulses.insert(pulse.id, ObservedValue::new(pulse, seen.as_of, seen.source));
-                }
-            }
+            Observation::Pulses(seen) => self.observe_pulses(seen),
             Observation::Reach(seen) => {
                 let (id, reach) = seen.value;
                 self.reach.insert(id, ObservedValue::new(reach, seen.as_of, seen.source));
@@ -289,6 +285,13 @@ impl ClusterState {
             Observation::UndescribedGroups(seen) => self.observe_undescribed(seen.value),
         }
         self.update_controller_loss();
+    }
+
+    fn observe_pulses(&mut self, seen: ObservedValue<Vec<BrokerPulse>>) {
+        for pulse in seen.value {
+            self.mark_reachable(&pulse, seen.as_of, seen.source);
+            self.pulses.insert(pulse.id, ObservedValue::new(pulse, seen.as_of, seen.source));
+        }
     }
 
     /// Marks a broker as reachable if it responded after the last failed connection attempt.

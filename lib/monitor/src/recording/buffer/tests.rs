@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
+use kr_health::nodes::{Certificate, NodeFacts};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 use proptest::prelude::*;
 
@@ -11,6 +12,7 @@ use crate::cluster_update::ClusterUpdate;
 use crate::event::{Change, Event, EventTime};
 use crate::recording::playback::PlaybackPosition;
 use crate::requests::TrafficSummary;
+use crate::snapshot::external::ExternalObservation;
 use crate::snapshot::unrecorded::{Readers, UnrecordedObservation};
 use crate::snapshot::{
     Broker, BrokerPulse, Cluster, HiddenLists, Observation, ObservedValue, Partition, PartitionEnds, Quorum,
@@ -111,7 +113,8 @@ fn event(at: i64, batch: u64) -> RecordedMessage {
 }
 
 fn hidden(at: i64, value: i32) -> RecordedMessage {
-    let hidden = HiddenLists { topics: Some(value.to_string().into()), groups: None };
+    let hidden =
+        HiddenLists { topics: Some(value.to_string().into()), groups: None, sees_only_own_topics: false };
     RecordedMessage::Cluster(ClusterUpdate::Observed(Observation::Hidden(ObservedValue::new(
         hidden,
         Time(at),
@@ -311,4 +314,49 @@ proptest! {
         state.cluster_state.settle();
         prop_assert!(*shown.cluster_state == state.cluster_state || moment < first && shown.cluster_state.cluster.is_none());
     }
+}
+
+#[test]
+fn replay_has_the_alarms_of_the_context_the_workers_and_the_nodes() {
+    let mut state = RecordedState::default();
+    let expectations = Arc::make_mut(&mut state.cluster_state.external.expectations);
+    expectations.max_lag.insert("billing".to_owned(), Duration::from_secs(60));
+    let expired = Certificate { subject: "CN=kafka".to_owned(), from_ms: 0, until_ms: 1 };
+    let nodes = NodeFacts { certificates: [(NodeId(1), expired)].into(), ..NodeFacts::default() };
+    let updates = [
+        ClusterUpdate::External(ExternalObservation::Connectors(Err(UnknownReason::Unreachable(
+            "refused".into(),
+        )))),
+        ClusterUpdate::Observed(Observation::Nodes(Box::new(ObservedValue::new(
+            (nodes, None),
+            Time(10),
+            Source::Probe,
+        )))),
+    ];
+    let mut buffer = RecordingBuffer::new(usize::MAX, state);
+    for update in updates {
+        buffer.record(Time(10), &RecordedMessage::Cluster(update));
+    }
+    // The second moment is restored from a new base.
+    buffer.keep_fresh(true);
+    buffer.record(Time(20), &RecordedMessage::Tick(Time(20)));
+
+    for at in [10, 20] {
+        let replayed = buffer.state_at(PlaybackPosition::at(Time(at))).unwrap().cluster_state;
+        let kinds: Vec<_> = replayed.alarms().iter().map(|alarm| alarm.kind.name()).collect();
+        assert_eq!(kinds, ["connect-down", "expiring-certificate"]);
+        assert_eq!(replayed.external, buffer.state().cluster_state.external);
+    }
+}
+
+#[test]
+fn recording_without_external_inputs_says_what_it_lacks() {
+    let mut entries = Vec::new();
+    stored::write_entry(0, RecordedEntry::Base(Box::default()), &mut entries);
+    let bytes = zstd::encode_all(&entries[..], LEVEL).unwrap();
+    let frame = Frame { kind: FrameKind::Base, first: Time(0), last: Time(0), events: 0, bytes };
+
+    let replayed = RecordingBuffer::of_frames(vec![frame]).state_at(PlaybackPosition::at(Time(0))).unwrap();
+
+    assert!(replayed.cluster_state.verdict_gaps().concat().contains("lacks connectors, declared groups"));
 }

@@ -21,6 +21,7 @@ use kr_wire::ids::{DirectoryId, NodeId, PartitionId, parse_uuid_text};
 use super::diagnosis::ObservedNodes;
 use super::{ClusterState, history};
 use crate::requests::Purpose;
+use crate::snapshot::external::MigrationOutage;
 use crate::snapshot::{self, Broker, Quorum, QuorumReplica, TopicColumns, UnknownReason};
 
 /// Number of healthy partitions in the facts. They show between which brokers replication works.
@@ -35,7 +36,10 @@ const NODES_CURRENT: Duration = Duration::from_secs(120);
 impl ClusterState {
     /// Returns the causes of all problems, the most urgent first.
     pub fn causes(&self) -> &[Cause] {
-        self.derived.causes.get_or_init(|| diagnose(&self.facts()).into())
+        self.derived.causes.get_or_init(|| {
+            let outages = self.external.migration_outages.iter().map(MigrationOutage::to_cause);
+            outages.chain(diagnose(&self.facts())).collect()
+        })
     }
 
     /// Returns the causes that need attention.
@@ -57,7 +61,7 @@ impl ClusterState {
     pub fn ignored(&self) -> Option<String> {
         let groups = self.groups.iter().flat_map(|seen| &seen.value.0).map(|group| &*group.id);
         let topics = self.topics.iter().map(|topic| &*topic.columns.name);
-        self.unrecorded.expectations.describe_ignored(groups, topics)
+        self.external.expectations.describe_ignored(groups, topics)
     }
 
     /// Returns the facts that causes depend on. Most healthy topics, all healthy groups and what is ignored are left out.
@@ -67,9 +71,9 @@ impl ClusterState {
         self.mark_gaps(&mut facts);
         if self.is_group_list_complete() && self.diagnosis.hidden.groups.is_none() {
             facts.missing_groups =
-                self.unrecorded.expectations.missing_groups(&facts, |id| self.listed_group(id).is_some());
+                self.external.expectations.missing_groups(&facts, |id| self.listed_group(id).is_some());
         }
-        self.unrecorded.expectations.apply(&mut facts);
+        self.external.expectations.apply(&mut facts);
         facts
     }
 
@@ -98,7 +102,7 @@ impl ClusterState {
 
     /// Returns the facts about the nodes of the snapshot, together with these topics and groups.
     fn facts_with(&self, topics: Vec<Topic>, groups: Vec<Arc<GroupSummary>>) -> Facts {
-        let connect = match &self.unrecorded.connect {
+        let connect = match &self.external.connect {
             Some(Ok(facts)) => Fact::complete(Arc::clone(facts)),
             Some(Err(UnknownReason::Unreachable(why))) => Fact::missing(Missing::NoAnswer(why.to_string())),
             Some(Err(_)) | None => Fact::unread(),
@@ -106,7 +110,7 @@ impl ClusterState {
 
         Facts {
             no_answer: self.connection_error(),
-            is_login_failed: self.unrecorded.advice.is_login,
+            is_login_failed: self.external.advice.is_login,
             brokers: polled(self.brokers().iter().map(Broker::node).collect(), self.cluster.is_some()),
             unreachable: polled(self.unreachable(), !self.pulses.is_empty()),
             nodes: polled(self.node_facts(), self.current_nodes().is_some()),
