@@ -15,12 +15,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Options;
-use kr_health::Cause;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::lab::Node;
 use kr_monitor::poller::{self, Adviser, PollOptions, PollerCommand};
 use kr_monitor::probe;
+use kr_monitor::snapshot::external::{ExternalObservation, MigrationOutage};
 use kr_records::search::ConfiguredRegistry;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
@@ -62,14 +62,16 @@ pub struct MigrationFeed {
     /// Phase and controllers, for the poller.
     pub status: poller::MigrationSource,
     /// Alarms that need ZooKeeper or the controllers, so that the poller cannot find them.
-    pub alarms: watch::Receiver<Vec<Cause>>,
+    pub alarms: watch::Receiver<Vec<MigrationOutage>>,
 }
 
 /// Reports every change of the alarms, until one of the channels is closed.
-async fn forward_alarms(mut alarms: watch::Receiver<Vec<Cause>>, sender: mpsc::Sender<Msg>) {
+async fn forward_alarms(mut alarms: watch::Receiver<Vec<MigrationOutage>>, sender: mpsc::Sender<Msg>) {
     loop {
-        let latest = alarms.borrow_and_update().clone();
-        if sender.send(Msg::MigrationAlarms(latest)).await.is_err() || alarms.changed().await.is_err() {
+        let latest = ExternalObservation::MigrationOutages(alarms.borrow_and_update().clone());
+        if sender.send(Msg::Cluster(ClusterUpdate::External(latest))).await.is_err()
+            || alarms.changed().await.is_err()
+        {
             return;
         }
     }

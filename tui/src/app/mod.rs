@@ -92,7 +92,7 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
     let (session, contexts, store) = match options.show {
         ScreenSource::Live { access, contexts, store } => {
             model.settings = access.settings.clone();
-            Arc::make_mut(&mut model.live).unrecorded.expectations = Arc::clone(&model.settings.expectations);
+            Arc::make_mut(&mut model.live).external.expectations = Arc::clone(&model.settings.expectations);
             (Session::live(&model, *access, store.clone())?, Some(contexts), store)
         }
         ScreenSource::Replay { settings, buffer, from, speed } => {

@@ -7,8 +7,8 @@ use kr_monitor::recording::{RecordedState, RecordingBuffer, RecordingError};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 
-use crate::model::Model;
 use crate::model::msg::{Cmd, Msg};
+use crate::model::{Model, Settings};
 use crate::theme::Theme;
 use crate::update::update;
 
@@ -77,7 +77,9 @@ fn begin(recorded_state: RecordedState, still: &FrameOptions) -> Model {
     let cluster = ClusterState { zone: still.zone.clone(), ..recorded_state.cluster_state };
     let now = cluster.now;
     let (columns, rows) = still.size.unwrap_or(recorded_state.size);
-    let mut model = Model::new(recorded_state.settings.into(), still.theme, cluster);
+    let expectations = cluster.external.expectations.clone();
+    let mut model =
+        Model::new(Settings { expectations, ..recorded_state.settings.into() }, still.theme, cluster);
     // Lists are filtered and scrolled as after any other message.
     update(&mut model, Msg::Resize { columns, rows });
     model.clock = now;

@@ -14,7 +14,6 @@ pub mod record_detail;
 pub mod records;
 pub mod verdict;
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -282,8 +281,6 @@ pub struct Model {
     pub live: Arc<ClusterState>,
     /// State of the cluster at the displayed time; absent if that is now.
     pub frozen: Option<Arc<ClusterState>>,
-    /// Current alarms of the migration that `--migration` names.
-    pub migration_alarms: Vec<Cause>,
     /// Displayed time and playback state.
     pub playback: Playback,
     /// Current time of the user, also while a recording is shown.
@@ -335,13 +332,12 @@ pub struct Model {
 impl Model {
     /// Creates the model of a new session.
     pub fn new(settings: Settings, theme: Theme, mut cluster: ClusterState) -> Self {
-        cluster.unrecorded.expectations = Arc::clone(&settings.expectations);
+        cluster.external.expectations = Arc::clone(&settings.expectations);
         let lists = Screen::ALL.into_iter().map(|screen| (screen, List::of(screen.table()))).collect_map();
         Self {
             settings,
             live: Arc::new(cluster),
             frozen: None,
-            migration_alarms: Vec::new(),
             playback: Playback::default(),
             clock: Time::default(),
             arrived: Time::default(),
@@ -408,27 +404,13 @@ impl Model {
     }
 
     /// Returns the causes of problems at the displayed time, worst first.
-    pub fn causes(&self) -> Cow<'_, [Cause]> {
-        match &self.frozen {
-            Some(past) => past.causes().into(),
-            None => self.after_migration_alarms(self.live.causes()),
-        }
+    pub fn causes(&self) -> &[Cause] {
+        self.cluster_state().causes()
     }
 
     /// Returns the alarms of the present, even if an earlier moment is shown. In a replay they are those of the recording.
-    pub fn current_alarms(&self) -> Cow<'_, [Cause]> {
-        if self.playback.replay.is_some() {
-            return self.cluster_state().alarms().into();
-        }
-        self.after_migration_alarms(self.live.alarms())
-    }
-
-    fn after_migration_alarms<'a>(&self, causes: &'a [Cause]) -> Cow<'a, [Cause]> {
-        if self.migration_alarms.is_empty() {
-            causes.into()
-        } else {
-            [&self.migration_alarms, causes].concat().into()
-        }
+    pub fn current_alarms(&self) -> &[Cause] {
+        if self.playback.replay.is_some() { self.cluster_state().alarms() } else { self.live.alarms() }
     }
 
     /// Returns true if the page can be written in this format.

@@ -8,7 +8,6 @@
 //!
 //! The core never waits: the result of a request arrives later as messages.
 
-use kr_health::Cause;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::PollerCommand;
 use kr_monitor::recording::RecordedMessage;
@@ -45,8 +44,6 @@ pub enum Msg {
     Tick(Time),
     /// New information about the cluster arrived.
     Cluster(ClusterUpdate),
-    /// Current alarms of the migration, which replace the previous ones.
-    MigrationAlarms(Vec<Cause>),
     /// The recorder found a moment, or its file changed.
     Recorder(RecorderUpdate),
     /// A command ended.
@@ -73,8 +70,6 @@ impl Msg {
             Self::Cluster(update) => RecordedMessage::Cluster(update.clone()),
             // The effects of commands are recorded as events. The content of topics must not be stored.
             Self::CommandEnded(..) | Self::Records(_) => return None,
-            // Recordings have no format for them.
-            Self::MigrationAlarms(_) => return None,
             Self::Recorder(_) | Self::Contexts(_) | Self::ContextFailed(_) | Self::Stop => return None,
         })
     }

@@ -1,7 +1,7 @@
 //! Verdict at the top of the overview: `Healthy` or the worst alarm, the numbers of partitions by state, and what is
-//! unknown. Notes are only counted.
+//! unknown. Notes are only counted, except for groups that stand still.
 
-use kr_health::{Cause, Data};
+use kr_health::{Cause, Data, describe_delayed_groups};
 use kr_monitor::format;
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Counts;
@@ -26,7 +26,7 @@ pub type Phrase = (String, Tone);
 pub enum Outcome {
     /// Everything was checked, and nothing is wrong.
     Healthy,
-    /// Some partitions have problems that raise no alarm.
+    /// Some partitions or groups have problems that raise no alarm.
     NoAlarms,
     /// There is no alarm, but data is missing or outdated.
     Unknown,
@@ -41,6 +41,8 @@ pub struct Verdict {
     pub outcome: Outcome,
     /// Name of the outcome, or the worst alarm.
     pub headline: Phrase,
+    /// Groups that stand still without an alarm. They follow the headline, however narrow the screen is.
+    pub standstill: Option<Phrase>,
     /// Numbers of brokers, partitions and notes, most important first.
     pub counts: Vec<Phrase>,
     /// Further alarms, and what is unknown. They have a line of their own.
@@ -54,6 +56,8 @@ impl Verdict {
         let causes = model.causes();
         let (alarms, notes) = causes.split_at(causes.partition_point(Cause::is_alarm));
         let unknown = unknown(model);
+        let mut standstill = describe_delayed_groups(notes).map(|groups| (groups, Tone::Warn));
+        let is_limited = cluster.diagnosis.hidden.topics.is_some();
 
         let (outcome, headline) = match alarms.first() {
             Some(worst) => (Outcome::Alarm, (worst.title.clone(), worst.severity.into())),
@@ -61,12 +65,20 @@ impl Verdict {
             None if has_problems(cluster.counts) => {
                 (Outcome::NoAlarms, ("No alarms".to_owned(), Tone::Plain))
             }
+            None if standstill.is_some() => {
+                let name = if is_limited { "Your topics are healthy" } else { "Brokers healthy" };
+                (Outcome::NoAlarms, (name.to_owned(), Tone::Plain))
+            }
+            None if is_limited => {
+                (Outcome::Healthy, ("Healthy: your topics and groups".to_owned(), Tone::Good))
+            }
             None => (Outcome::Healthy, ("Healthy".to_owned(), Tone::Good)),
         };
 
         let mut counts = Vec::new();
-        if alarms.is_empty() && cluster.cluster.is_some() {
-            counts.push((format::counted(cluster.brokers().len() as i64, "broker"), Tone::Plain));
+        if alarms.is_empty() && !is_limited && cluster.cluster.is_some() {
+            let in_service = cluster.brokers().iter().filter(|broker| !broker.is_fenced).count();
+            counts.push((format::counted(in_service as i64, "broker"), Tone::Plain));
         }
         if cluster.topics_as_of.is_some() {
             counts.extend(partition_counts(model));
@@ -82,11 +94,19 @@ impl Verdict {
             remarks.push(("no alarms".to_owned(), Tone::Plain));
         }
         remarks.extend(unknown);
-        Self { outcome, headline, counts, remarks }
+        // The effects of an alarm matter more.
+        if let Some(groups) = standstill.take_if(|_| outcome == Outcome::Alarm) {
+            remarks.insert((alarms.len() - 1).min(FURTHER_ALARMS_MAX), groups);
+        }
+        Self { outcome, headline, standstill, counts, remarks }
     }
 
     /// Returns the number of counts that fit beside the headline. The others continue in the second line.
     pub fn counts_in_first_line(&self, width: u16) -> usize {
+        if self.standstill.is_some() {
+            return 0;
+        }
+
         let mut used = FIRST_LINE_PADDING + self.headline.0.width();
         for (index, (text, _)) in self.counts.iter().enumerate() {
             if used + text.len() > usize::from(width) {
@@ -125,10 +145,10 @@ fn unknown(model: &Model) -> Option<Phrase> {
         return Some((format!("the data is {} old", format::span(age)), Tone::Warn));
     }
 
-    let gaps = cluster.gaps();
+    let gaps = cluster.verdict_gaps();
     let reason = if !gaps.is_empty() {
         format!("incomplete: {}", gaps.join("; "))
-    } else if !overview::are_states_certain(cluster) {
+    } else if cluster.silent_brokers().next().is_some() {
         "a broker does not answer".to_owned()
     } else if cluster.groups.is_none() {
         "the groups have not been read".to_owned()
@@ -151,7 +171,7 @@ fn partition_counts(model: &Model) -> Vec<Phrase> {
     let states = [
         (all.offline, folded.offline, "offline", Tone::Bad),
         (awaiting_failover(cluster), 0, "whose leader does not answer", Tone::Bad),
-        (online_below_min(all), online_below_min(folded), "below min ISR", Tone::Bad),
+        (all.online_below_min(), folded.online_below_min(), "below min ISR", Tone::Bad),
         (all.under_replicated, folded.under_replicated, "under-replicated", Tone::Plain),
         (all.unknown_min, folded.unknown_min, "with unknown min ISR", Tone::Plain),
     ];
@@ -185,9 +205,4 @@ fn awaiting_failover(cluster: &ClusterState) -> usize {
 
 fn internal_share(count: usize) -> String {
     if count == 0 { String::new() } else { format!(" ({} internal)", format::count(count as i64)) }
-}
-
-/// Returns the number of rows that are marked as below min ISR. The metric also counts the offline ones.
-fn online_below_min(counts: Counts) -> usize {
-    counts.under_min.saturating_sub(counts.offline)
 }

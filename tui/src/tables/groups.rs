@@ -185,12 +185,13 @@ pub struct GroupStatus {
     pub tone: Tone,
     /// Position in a sorted list; the worst status has the highest.
     pub rank: u8,
+    is_alarm: bool,
 }
 
 impl GroupStatus {
     /// Returns the label on the screen. Alarms have a mark, so that colour is not needed.
     pub fn label(self) -> String {
-        let mark = if matches!(self.tone, Tone::Warn | Tone::Bad) { " !" } else { "" };
+        let mark = if self.is_alarm { " !" } else { "" };
         format!("{}{mark}", self.name)
     }
 }
@@ -235,7 +236,7 @@ fn status_with_alarm(kind: CauseKind, verdict: GroupVerdict) -> GroupStatus {
         GroupVerdict::Dead => (7, "dead !"),
         _ => (6, verdict.name()),
     };
-    GroupStatus { word, name, tone: Tone::Warn, rank }
+    GroupStatus { word, name, tone: Tone::Warn, rank, is_alarm: true }
 }
 
 /// Returns the status of a group, or `None` without an alarm or a current report.
@@ -247,18 +248,15 @@ pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
 
     let verdict = verdict?;
     let (rank, tone) = match verdict {
-        GroupVerdict::Stuck
-        | GroupVerdict::Blocked
-        | GroupVerdict::Slow
-        | GroupVerdict::Dead
-        | GroupVerdict::Rebalancing => (5, Tone::Note),
+        GroupVerdict::Stuck | GroupVerdict::Blocked => (5, Tone::Warn),
+        GroupVerdict::Slow | GroupVerdict::Dead | GroupVerdict::Rebalancing => (5, Tone::Note),
         GroupVerdict::Unknown => (4, Tone::Plain),
         GroupVerdict::Measuring => (3, Tone::Dim),
         GroupVerdict::Working => (2, Tone::Good),
         GroupVerdict::CaughtUp => (1, Tone::Good),
         GroupVerdict::Empty => (0, Tone::Dim),
     };
-    Some(GroupStatus { word: verdict.name(), name: verdict.label(), tone, rank })
+    Some(GroupStatus { word: verdict.name(), name: verdict.label(), tone, rank, is_alarm: false })
 }
 
 /// Returns the tone of a state that a coordinator reports. Only the status says whether a stable group is healthy.

@@ -72,7 +72,6 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
         }
         Msg::Tick(now) => tick(model, now),
         Msg::Cluster(update) => return apply_update(model, update),
-        Msg::MigrationAlarms(alarms) => model.migration_alarms = alarms,
         Msg::Recorder(RecorderUpdate::Shown(shown)) => time_travel::show_state(model, shown),
         Msg::Recorder(RecorderUpdate::Recording(recording)) => {
             if let Some(error) = &recording.error {
@@ -125,6 +124,7 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
                 live_state(model).lab.probe = Some(*report);
             }
         }
+        ClusterUpdate::External(seen) => live_state(model).observe_external(seen),
         ClusterUpdate::Unrecorded(at, seen) => {
             model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
             model.is_stale |= model.shows_overview() && overview::measures_all(&model.live);
@@ -453,8 +453,7 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
         Page::Detail(_) => None,
         Page::List { .. } => match model.subject().cloned() {
             Some(Entity::Topic(name)) if model.shows_overview() => {
-                let cluster = model.shared_cluster_state();
-                model.map.toggle(&cluster, name);
+                model.map.toggle(name);
                 model.rebuild();
                 return Vec::new();
             }

@@ -172,7 +172,6 @@ pub fn show_state(model: &mut Model, shown: PlaybackState) {
 
     let shown = Arc::make_mut(&mut cluster_state);
     shown.zone = model.live.zone.clone();
-    shown.unrecorded.expectations = Arc::clone(&model.settings.expectations);
     model.frozen = Some(cluster_state);
     model.is_stale = true;
 }

@@ -16,7 +16,7 @@ use crate::theme::Tone;
 pub fn draw(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
     let theme = model.theme;
     let cluster = model.cluster_state();
-    let advice = &cluster.unrecorded.advice;
+    let advice = &cluster.external.advice;
     // The Lab works without a connection.
     let is_wanted = (advice.is_login || cluster.cluster.is_none()) && model.screen() != Screen::Lab;
     if !is_wanted {

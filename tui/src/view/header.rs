@@ -78,7 +78,7 @@ struct HeaderTexts {
 impl HeaderTexts {
     /// Gives the texts their room in the order of their importance. A number is never cut off.
     fn fit(model: &Model, width: u16) -> Self {
-        let alarms = &model.current_alarms();
+        let alarms = model.current_alarms();
         let full_name = name(model);
         let mut room = Room(usize::from(width) - logo(model).len() - 1);
 
@@ -119,7 +119,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     left.extend(texts.restrictions.iter().map(|text| toned(format!("  {text}"), Tone::Note)));
 
     let mut right = Line::default().right_aligned();
-    right.extend(texts.alarm.map(|text| theme.span(text, badge(&model.current_alarms()))));
+    right.extend(texts.alarm.map(|text| theme.span(text, badge(model.current_alarms()))));
     right.extend(texts.clock.map(|clock| toned(format!(" {clock} "), Tone::Plain)));
 
     if is_past {
@@ -168,7 +168,7 @@ pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
 
     let text = format!("terminal too small: {MIN_COLUMNS}x{MIN_ROWS} needed; ctrl-c quits");
     lines.push(theme.line(text, Tone::Plain));
-    let alarms = &model.current_alarms();
+    let alarms = model.current_alarms();
     lines.push(match alarms.first() {
         Some(worst) => theme.line(alarm_text(model, alarms, true).trim(), Tone::from(worst.severity)),
         None if model.live.topics_as_of.is_none() => theme.line("loading", Tone::Dim),

@@ -31,6 +31,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let width = usize::from(area.width);
 
     let mut lines = vec![Line::from(headline(theme, &verdict))];
+    lines[0].extend(joined(theme, verdict.standstill.as_slice()));
     lines[0].extend(joined(theme, beside));
     if !below.is_empty() {
         lines.push(joined(theme, below).into());

@@ -2,7 +2,7 @@
 
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::requests::{Failure, Purpose};
-use kr_monitor::snapshot::unrecorded::{ConnectionAdvice, UnrecordedObservation};
+use kr_monitor::snapshot::external::{ConnectionAdvice, ExternalObservation};
 use kr_tui::model::msg::Msg;
 use kr_tui::theme::Palette;
 
@@ -10,7 +10,7 @@ use crate::fixture::{NOW, Robot, script};
 
 fn fail(robot: &mut Robot, is_login: bool) {
     let advice = ConnectionAdvice { hints: vec!["run `kinit`".to_owned()], is_login };
-    robot.send(Msg::Cluster(ClusterUpdate::Unrecorded(NOW, UnrecordedObservation::Advice(advice))));
+    robot.send(Msg::Cluster(ClusterUpdate::External(ExternalObservation::Advice(advice))));
     let error = format!("{}root-cause", "cannot do this: ".repeat(8)).into();
     let failure = Failure { at: NOW, purpose: Purpose::Connect, node: None, error, is_total: true };
     robot.send(Msg::Cluster(ClusterUpdate::Failed(failure)));

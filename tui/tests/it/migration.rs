@@ -1,7 +1,7 @@
 //! Checks the states of a migration that a real one passes too quickly or too rarely.
 
-use kr_health::{Cause, CauseKind, Effects, Scope, Severity};
 use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::snapshot::external::{ExternalObservation, MigrationOutage};
 use kr_monitor::snapshot::migration::{MigrationObservation, MigrationStatus, RegisteredController};
 use kr_monitor::snapshot::{Observation, ObservedValue, Source, Time, UnknownReason};
 use kr_tui::model::msg::Msg;
@@ -61,24 +61,19 @@ fn silent_controllers_prevent_an_all_clear() {
 
 #[test]
 fn alarm_of_the_migration_is_shown_with_its_way_out_until_it_ends() {
-    let outage = Cause {
-        kind: CauseKind::BrokerCutOff,
-        explanation: None,
-        target: "M14".to_owned(),
-        severity: Severity::Error,
-        title: "brokers serve no metadata".to_owned(),
-        evidence: Vec::new(),
-        effects: Effects::default(),
-        next: vec!["restart them in KRaft mode".to_owned()],
-        proposal: None,
-        scope: Scope::default(),
+    let outage = MigrationOutage {
+        check: "M14".to_owned(),
+        evidence: String::new(),
+        remedy: "restart them in KRaft mode".to_owned(),
     };
+    let report =
+        |outages| Msg::Cluster(ClusterUpdate::External(ExternalObservation::MigrationOutages(outages)));
     let mut robot = screen(copying());
 
-    robot.send(Msg::MigrationAlarms(vec![outage]));
+    robot.send(report(vec![outage]));
     assert!(!robot.expect("brokers serve no metadata").text().contains("no alarms"));
     robot.press("A").expect("restart them in KRaft mode");
 
-    robot.send(Msg::MigrationAlarms(Vec::new()));
+    robot.send(report(Vec::new()));
     assert!(!robot.text().contains("serve no metadata"));
 }

@@ -171,7 +171,11 @@ fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
 #[test]
 fn lists_name_the_right_that_they_lack() {
     let mut robot = Robot::new(160, 48, Palette::Mono);
-    let hidden = HiddenLists { topics: Some("no topic right".into()), groups: Some("no group right".into()) };
+    let hidden = HiddenLists {
+        topics: Some("no topic right".into()),
+        groups: Some("no group right".into()),
+        sees_only_own_topics: false,
+    };
     robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Hidden(ObservedValue::new(
         hidden,
         NOW,

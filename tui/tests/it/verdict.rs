@@ -1,5 +1,6 @@
 //! Checks the verdict, the line of controller epochs and the events of the overview.
 
+use kr_health::{CauseKind, GroupProblem, GroupSummary, GroupVerdict, Since};
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::event::migration::MigrationChange;
 use kr_monitor::event::{BrokerChange, Change, Event, EventTime};
@@ -83,13 +84,61 @@ fn cluster_is_not_healthy_while_data_is_hidden_or_outdated() {
     observe(
         &mut hidden,
         Observation::Hidden,
-        HiddenLists { topics: None, groups: Some("no group right".into()) },
+        HiddenLists { topics: None, groups: Some("no group right".into()), sees_only_own_topics: false },
     );
     assert!(first_line(hidden.expect("no group right")).starts_with("? Health unknown"));
 
     let mut outdated = healthy();
     outdated.send(Msg::Tick(Time(NOW.0 + 300_000)));
     assert!(first_line(&outdated).starts_with("? Health unknown"));
+}
+
+#[test]
+fn user_with_rights_on_some_topics_gets_a_verdict_about_those() {
+    let mut robot = healthy();
+    let reason = Some("no right".into());
+    observe(
+        &mut robot,
+        Observation::Hidden,
+        HiddenLists { topics: reason.clone(), groups: reason, sees_only_own_topics: true },
+    );
+
+    assert!(first_line(&robot).starts_with("* Healthy: your topics and groups"), "{}", robot.text());
+}
+
+/// Returns the first line for three groups whose records have waited for five minutes.
+fn line_for_groups(kind: CauseKind, members: usize) -> String {
+    let problem = GroupProblem {
+        waiting_since: Some(Since { at_ms: NOW.0 - 300_000, is_exact: true }),
+        limit_ms: (members > 0).then_some(720_000),
+        ..GroupProblem::new(kind, false, Vec::new())
+    };
+    let summaries = ["analytics", "billing", "search"].map(|id| GroupSummary {
+        id: id.into(),
+        at_ms: NOW.0,
+        state: String::new(),
+        members,
+        verdict: GroupVerdict::Stuck,
+        topics: Vec::new(),
+        stuck: None,
+        problem: Some(problem.clone()),
+        other_problems: Vec::new(),
+        unknown_lateness: None,
+        findings: Vec::new(),
+    });
+
+    let mut robot = healthy();
+    observe(&mut robot, Observation::GroupSummaries, summaries.map(Into::into).into());
+    first_line(&robot)
+}
+
+#[test]
+fn stuck_groups_are_in_the_first_line_and_stopped_ones_leave_it_healthy() {
+    assert_eq!(
+        line_for_groups(CauseKind::StuckGroup, 1),
+        "* Brokers healthy  group analytics is stuck for 5m (alarm at 12m), and 2 more"
+    );
+    assert!(line_for_groups(CauseKind::StoppedGroup, 0).starts_with("* Healthy  3 brokers"));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use kr_monitor::format;
 use kr_monitor::state::ClusterState;
-use kr_monitor::state::last_answer::Outage;
+use kr_monitor::state::outage::Outage;
 use ratatui::layout::Rect;
 
 use super::painter::MapPainter;
