@@ -239,9 +239,10 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
 }
 
 /// Commands whose usual view is an answer. Their subcommands count too.
-const COMMANDS_WITH_ANSWER: [&str; 10] = [
+const COMMANDS_WITH_ANSWER: [&str; 11] = [
     "doctor",
     "explain",
+    "group explain",
     "migrate check",
     "migrate dry-run",
     "migrate gate",

@@ -2,7 +2,7 @@
 
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
-use kr_health::{Cause, Data, Facts, Subject, UnclearWaits, causes_of, diagnose};
+use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of, diagnose};
 use kr_kafka::profile::MetadataStore;
 use kr_ops::advice::{self, advise};
 use kr_ops::facts::{Reading, Wanted};
@@ -14,8 +14,9 @@ use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::context::warnings::{
     forget_expected_denials, hint_at_expected_denials, leave_denials_to_diagnosis,
 };
-use crate::output::diagnosis::{DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry};
-use crate::output::rows::cause::{self, CauseRow};
+use crate::output::answer::{Answer, sentence};
+use crate::output::diagnosis::{Checked, DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry, group_answer};
+use crate::output::rows::cause::CauseRow;
 
 declare!("explain", selects: Cluster, needs: [Quorum, Records]);
 
@@ -43,7 +44,9 @@ impl Item for CauseRow {
     const KIND: &'static str = "kr.explain/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        cause::write_all(items, page);
+        for cause in items.iter().filter(|cause| cause.explains.is_none()) {
+            cause.entry.block().write_alone(page);
+        }
         if items.is_empty() {
             page.line("no problems found");
         }
@@ -79,9 +82,13 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     if scope.can_be_limited(&reading.facts) && reading.limit_to_own_topics(&client).await {
         leave_denials_to_diagnosis(context);
     }
-    let Reading { facts, gaps, mut excused } = reading;
-    excused.unclear_waits =
-        UnclearWaits::from_groups(facts.groups.iter().filter(|group| scope.has_group(&group.id)));
+    let checked = match (&scope, Checked::from_reading(&reading)) {
+        (Scope::Cluster, visible @ Checked::Visible { .. }) => visible,
+        // Only `kr doctor` also checks the settings.
+        _ => Checked::Part,
+    };
+    let Reading { facts, gaps, excused } = reading;
+    let group = facts.groups.iter().find(|group| Some(&*group.id) == args.name.as_deref()).cloned();
     let (causes, ignored) = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
     if let Scope::UnknownName(name) = scope {
@@ -96,9 +103,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let result = DiagnosisAnswer {
         object: scope.describe(),
-        is_about_group: args.name.as_deref().is_some_and(|name| scope.has_group(name)),
-        // Only `kr doctor` also checks the settings.
-        cluster_size: None,
+        checked,
+        causes: &causes,
         entries: causes.iter().map(DiagnosisEntry::from_cause).collect(),
         detail: match scope {
             _ if context.wants_details() => DiagnosisDetail::Full,
@@ -110,8 +116,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         excused: &excused,
         ignored: ignored.as_deref(),
     };
-    let mut answer = result.to_answer();
-    answer.next = Some(scope.next_step(&causes));
+    let answer = scope.answer(result, group.as_deref());
 
     let exit =
         context.show_answer(&Report { failures, ..Report::of(CauseRow::from_causes(&causes)) }, &answer)?;
@@ -119,8 +124,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
     let condition = args.fail_on.or(ExitCondition::Alarm);
-    let is_complete =
-        exit == Exit::DONE && excused.not_visible.is_empty() && excused.unclear_waits.is_empty();
+    let is_complete = exit == Exit::DONE && excused.not_visible.is_empty();
     let exit = AlarmExit { alarms, condition, otherwise: exit, is_complete };
     if context.wants_answer() {
         return Ok(exit.code());
@@ -159,11 +163,23 @@ impl<'a> Scope<'a> {
         }
     }
 
-    fn has_group(&self, id: &str) -> bool {
-        match self {
-            Self::Cluster => true,
-            Self::Objects(subjects) => subjects.contains(&Subject::Group(id.into())),
-            Self::UnknownName(_) => false,
+    /// Returns the answer. A name that means only a `group` gets that of `kr group explain`.
+    fn answer(&self, result: DiagnosisAnswer<'_>, group: Option<&GroupSummary>) -> Answer {
+        let causes = result.causes;
+        let is_detailed = matches!(result.detail, DiagnosisDetail::Full);
+        let is_single = matches!(self, Self::Objects(subjects) if subjects.len() == 1);
+        match group.map(|group| group_answer(group, causes, is_detailed)) {
+            Some(mut answer) if is_single => {
+                answer.remarks.extend(result.ignored.map(sentence));
+                answer.not_checked = result.not_checked();
+                answer
+            }
+            of_group => {
+                let mut answer = result.into_answer();
+                answer.remarks.extend(of_group.into_iter().flat_map(|of_group| of_group.remarks));
+                answer.next = Some(self.next_step(causes));
+                answer
+            }
         }
     }
 
@@ -209,14 +225,17 @@ impl<'a> Scope<'a> {
     }
 }
 
-/// Watches the group that the user asks about even if it seems well, because one look can fall between two rebalances.
+/// Watches the group that the user asks about even if it seems well or stopped. One look can fall between two rebalances,
+/// and consumers that assign partitions themselves commit without being members.
 async fn watch_group(
     client: &Client,
     name: &str,
     facts: &mut Facts,
     context: &Context,
 ) -> Result<(), CliError> {
-    let seems_well = facts.groups.iter().any(|group| *group.id == *name && group.problem.is_none());
+    let listed = facts.groups.iter().find(|group| *group.id == *name);
+    let seems_well =
+        listed.is_some_and(|group| group.problem.is_none() || (group.members == 0 && !group.has_alarm()));
     // Event Hubs does not list groups without members.
     let may_be_unlisted =
         facts.profile.store == MetadataStore::Undisclosed && subjects(facts, name).is_empty();

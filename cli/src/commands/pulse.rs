@@ -8,7 +8,7 @@ mod serve;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_health::{Cause, CauseKind, Excused, FaultTolerance, UnclearWaits};
+use kr_health::{Cause, CauseKind, Excused, FaultTolerance};
 use kr_monitor::explain;
 use kr_monitor::format::line;
 use kr_monitor::poller::{PollOptions, once};
@@ -16,6 +16,7 @@ use kr_monitor::snapshot::{Source, Time};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
+use kr_text::list::remainder;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
@@ -95,12 +96,13 @@ struct Pulse {
     /// Number of groups and topics that the context ignores, as a sentence; null if there are none.
     ignored: Option<String>,
     /// Data that is not checked, because the cluster does not offer it, the context expects its denial, or only controllers
-    /// or running views have it.
+    /// have it.
     excused: Vec<String>,
     #[serde(skip)]
     margin: Option<FaultTolerance>,
+    /// The verdict and the causes for people.
     #[serde(skip)]
-    unclear_waits: UnclearWaits,
+    diagnosis: page::PulseDiagnosis,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -180,16 +182,12 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
         context.client().await?;
     }
     let cluster = once::read(options, context.client()).await?;
-    let excused = Excused {
-        unread_history: cluster.facts().unread_history(),
-        unclear_waits: UnclearWaits::from_groups(cluster.watched.groups.values()),
-        ..cluster.excused()
-    };
+    let excused = Excused { unread_history: cluster.facts().unread_history(), ..cluster.excused() };
     let report = Report::of(vec![Pulse {
         events: events(&cluster),
         worst: worst_partitions(&cluster),
         excused: excused.describe(),
-        unclear_waits: excused.unclear_waits,
+        diagnosis: page::PulseDiagnosis::new(&cluster, &excused),
         ..Pulse::of(&cluster)
     }]);
 
@@ -252,7 +250,7 @@ impl Pulse {
             ignored: state.ignored(),
             excused: state.excused().describe(),
             margin,
-            unclear_waits: UnclearWaits::default(),
+            diagnosis: page::PulseDiagnosis::default(),
         }
     }
 }
@@ -288,15 +286,15 @@ fn voters(cluster: &ClusterState) -> Vec<Voter> {
 }
 
 fn row_of(cluster: &ClusterState, id: NodeId, fenced: bool) -> Broker {
-    let load = cluster.loads.get(&id).copied().unwrap_or_default();
+    let (leads, replicas, lagging) = cluster.loads.get(&id).copied().unwrap_or_default().for_metrics();
     Broker {
         id: id.0,
         fenced,
         silent: cluster.broker_state(id).is_silent(),
         was_asked: cluster.pulses.contains_key(&id),
-        leads: load.leads,
-        replicas: load.replicas,
-        lagging: load.lagging,
+        leads,
+        replicas,
+        lagging,
         metadata_lag: metadata_lag(cluster, id),
     }
 }
@@ -340,8 +338,7 @@ fn events(cluster: &ClusterState) -> Vec<EventLine> {
         jiff::Timestamp::from_millisecond(at.0).map_or_else(|_| at.0.to_string(), |at| format!("{at:.3}"))
     };
     let row = |folded: &line::EventLine<'_>| {
-        let alike =
-            if folded.alike > 0 { format!(" and {} more like this", folded.alike) } else { String::new() };
+        let alike = remainder(folded.alike).map(|more| format!(" {more} like this")).unwrap_or_default();
         let text = format!(
             "{}  {}{alike}",
             folded.event.change.kind().label(),

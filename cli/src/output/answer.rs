@@ -75,7 +75,7 @@ impl Answer {
         }
         for block in &self.blocks {
             page.gap();
-            block.write(indent, page);
+            block.write(&block.lines, indent, page);
         }
 
         if !self.remarks.is_empty() || !self.not_checked.is_empty() || self.next.is_some() {
@@ -125,8 +125,19 @@ impl Block {
         self.lines.push(BlockLine::Command(command));
     }
 
-    fn write(&self, indent: usize, page: &mut Page) {
-        for (index, line) in self.lines.iter().enumerate() {
+    /// Writes the block outside an answer, after a blank line.
+    pub(crate) fn write_alone(&self, page: &mut Page) {
+        page.gap();
+        self.write(&self.lines, self.label.len() + 2, page);
+    }
+
+    /// Writes only the first line.
+    pub(crate) fn write_title(&self, page: &mut Page) {
+        self.write(&self.lines[..1], self.label.len() + 2, page);
+    }
+
+    fn write(&self, lines: &[BlockLine], indent: usize, page: &mut Page) {
+        for (index, line) in lines.iter().enumerate() {
             let (label, style) = if index == 0 { (&*self.label, self.style) } else { ("", TextStyle::Plain) };
             match line {
                 BlockLine::Prose(text) => page.paragraph(&format!("{label:indent$}"), style, text),

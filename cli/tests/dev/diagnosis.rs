@@ -1,6 +1,6 @@
 //! Tests of the diagnosis of failed nodes. The interop suite `diagnosis` has more incidents.
 
-use std::process::Child;
+use std::process::{Child, Stdio};
 use std::time::Duration;
 
 use kr_test_support::sample::sample;
@@ -40,13 +40,56 @@ fn healthy_cluster_with_many_topics_and_idle_groups_takes_at_most_five_lines() {
         let printed = until_printed(&user, "doctor", "Healthy: ");
         assert!(printed.starts_with("Healthy: ") && printed.contains("30 groups"), "{printed}");
 
-        // With unread records, each group could be a service that has died.
         user.produce_with(&["t0", "-T", "-1h"], 0..10);
+        user.produce("t0", 10..20);
         // On a busy machine, the metadata log can take longer than usual, and its absence would add a line.
-        let printed =
-            until_printed(&user, "doctor --timeout 10m", "for the cluster, except possibly 30 groups");
+        let printed = until_printed(
+            &user,
+            "doctor --timeout 10m",
+            "30 groups have unread records and no members: idle-",
+        );
+        assert!(printed.starts_with("Healthy: "), "{printed}");
         assert!(printed.lines().map(|line| line.len().div_ceil(80).max(1)).sum::<usize>() <= 5, "{printed}");
         assert_eq!(user.done(&words("doctor --all")).matches("[stopped-group]").count(), 30);
+        until_printed(&user, "pulse", "Healthy: ");
+    }
+}
+
+#[test]
+fn stopped_group_is_read_only_once_while_its_records_arrive() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1 --topic orders:1"));
+    user.done(&words("group create billing --topic orders --to earliest"));
+    let requests = |line: &str| text(&user.kr(&words(line)).stderr).matches("OffsetFetch").count();
+    let lines = ["doctor -vv", "explain -vv"];
+    let without_lag = lines.map(requests);
+
+    user.produce("orders", 0..1);
+
+    assert!(!without_lag.contains(&0));
+    assert_eq!(lines.map(requests), without_lag);
+}
+
+#[test]
+fn group_whose_members_stand_still_is_in_the_first_line_of_every_command() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1 --topic orders:1"));
+    user.produce_with(&["orders", "-T", "-1m"], 0..10);
+    user.done(&words("group create billing --topic orders --to earliest"));
+    let _member = Background(
+        user.command(&words("consume orders -F -g billing")).stdout(Stdio::null()).spawn().unwrap(),
+    );
+    until_printed(&user, "group describe billing", "Stable");
+
+    // Each command observes the group for seconds, so they run at once.
+    let commands =
+        ["doctor", "pulse", "explain", "explain orders", "explain billing", "group explain billing"];
+    for child in commands
+        .map(|line| user.command(&words(line)).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap())
+    {
+        let printed = text(&child.wait_with_output().unwrap().stdout);
+        let first = printed.lines().next().unwrap();
+        assert!(first.contains("billing is stuck") && first.ends_with("(alarm at 12m)"), "{printed}");
     }
 }
 

@@ -52,7 +52,9 @@ fn data_beyond_the_prefix_gets_no_all_clear() {
     let team = Team::new("-n 1 --topic team.orders:1 --topic other:1");
     team.admin.done(&words("group create team.stray -t other --to latest"));
 
-    team.expect("doctor", 0, "No problems in the visible data");
+    for line in ["doctor", "explain", "pulse"] {
+        team.expect(line, 0, "Healthy: the 1 topic and 1 group that this user can see");
+    }
     team.expect("doctor -o prometheus", 0, "kr_doctor_check_skipped");
     team.expect("doctor --only Q01", 5, "Health unknown");
     team.expect("wait --for isr-full", 5, "cannot confirm");

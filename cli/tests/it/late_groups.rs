@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use super::{Ran, Setting, run_in};
 
-const COMMANDS: [&str; 4] = ["doctor --all", "explain billing", "group explain billing", "pulse"];
+const COMMANDS: [&str; 4] = ["doctor --all", "explain billing", "group explain billing", "pulse -o wide"];
 
 /// Adds groups without members, whose unread records in the topic `orders` are years old.
 pub fn add_stopped_groups(cluster: &FakeCluster, ids: &[&str]) {
@@ -154,7 +154,7 @@ fn programs_get_a_late_group_also_under_the_id_of_its_explanation() {
 }
 
 #[test]
-fn shortened_pages_name_every_late_group_and_every_group_without_members() {
+fn shortened_pages_name_every_late_group() {
     let ids: Vec<String> =
         (10..40).flat_map(|number| [format!("app-{number}"), format!("job-{number}")]).collect();
     let operator = Operator::new(&ids.iter().map(String::as_str).collect::<Vec<_>>());
@@ -164,9 +164,9 @@ fn shortened_pages_name_every_late_group_and_every_group_without_members() {
     assert!(ids.iter().filter(|id| id.starts_with("app")).all(|id| page.contains(id)), "{page}");
     assert!(page.matches("[late-group]").count() == 4 && !page.contains("Note  "), "{page}");
 
-    for line in ["pulse", "pulse -o wide"] {
+    for (line, prefix) in [("pulse", "app"), ("pulse -o wide", "")] {
         let page = operator.diagnose(line, 0);
-        assert!(ids.iter().all(|id| page.contains(id)) && page.contains("--max-lag job-"), "{page}");
+        assert!(ids.iter().filter(|id| id.starts_with(prefix)).all(|id| page.contains(id)), "{page}");
         assert!(page.matches("Warning  ").count() <= 4, "{page}");
     }
 }
@@ -182,7 +182,7 @@ fn answer_with_two_findings_has_at_most_24_lines() {
 }
 
 #[test]
-fn no_command_clears_a_stopped_group_until_it_has_caught_up() {
+fn only_a_question_about_a_stopped_group_gets_the_limits_of_one_look() {
     let operator = Operator::new(&["billing"]);
     operator.run("context add prod -b ADDRESS");
     for (committed, lines) in [(0, 1), (3, 0)] {
@@ -196,7 +196,8 @@ fn no_command_clears_a_stopped_group_until_it_has_caught_up() {
             .insert(("orders".to_owned(), 0), committed);
         for line in COMMANDS {
             let page = operator.diagnose(&format!("{line} --fail-on alarm"), 0);
-            assert_eq!(page.matches("cannot tell whether group billing").count(), lines, "{page}");
+            let expected = if line.contains("billing") { lines } else { 0 };
+            assert_eq!(page.matches("cannot tell whether group billing").count(), expected, "{page}");
         }
     }
 }
@@ -218,5 +219,23 @@ fn missing_group_is_an_alarm_only_if_it_is_declared_by_name_and_groups_can_be_li
     operator.cluster.state().apis.remove(&(ApiKey::ListGroups as i16));
     for line in ["doctor", "explain", "pulse"] {
         operator.diagnose(&format!("{line} --fail-on alarm"), 1);
+    }
+}
+
+#[test]
+fn both_explanations_of_a_group_are_the_same() {
+    let operator = Operator::new(&["billing"]);
+    for (setting, verdict) in [
+        ("add prod -b ADDRESS", "Group billing is stopped: 3 records wait, the oldest for "),
+        ("edit prod --max-lag billing=5m", "Group billing is late: 3 records wait, the oldest for "),
+    ] {
+        operator.run(&format!("context {setting}"));
+
+        let pages = ["explain billing", "group explain billing"].map(|line| operator.run(line).stdout);
+
+        assert!(pages.iter().all(|page| page.starts_with(verdict)), "{pages:?}");
+        let titles =
+            pages.each_ref().map(|page| Vec::from_iter(page.lines().filter(|line| line.ends_with(']'))));
+        assert!(titles[0].len() == 1 && titles[0] == titles[1], "{pages:?}");
     }
 }

@@ -1,6 +1,5 @@
 //! Usual view of `kr doctor`: turns its causes and findings into an answer.
 
-use kr_health::Facts;
 use kr_health::checks::Finding;
 use kr_ops::facts::Reading;
 use kr_text::list::comma_separated;
@@ -10,7 +9,7 @@ use crate::commands::prelude::*;
 use crate::context::alarm_exit::{ExitCondition, FailOn};
 use crate::context::warnings::has_incomplete_data;
 use crate::output::answer::{Answer, sentence};
-use crate::output::diagnosis::{DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry};
+use crate::output::diagnosis::{Checked, DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry};
 
 impl Diagnosis {
     /// Returns the answer. It calls the cluster healthy only if all checks have run with all their data.
@@ -23,7 +22,11 @@ impl Diagnosis {
     ) -> Answer {
         let is_selection = !args.only.is_empty();
         let is_of_quorum = client.options().controllers && !is_selection;
-        let is_complete = !is_selection && !is_of_quorum && !has_incomplete_data(context);
+        let checked = match Checked::from_reading(reading) {
+            _ if is_selection || is_of_quorum => Checked::Part,
+            Checked::Cluster { .. } if has_incomplete_data(context) => Checked::Part,
+            checked => checked,
+        };
         let shows_all = args.all || is_selection || context.wants_details();
         let object = if is_selection {
             "the selected checks"
@@ -35,8 +38,8 @@ impl Diagnosis {
 
         let result = DiagnosisAnswer {
             object: object.to_owned(),
-            is_about_group: false,
-            cluster_size: is_complete.then(|| describe_size(&reading.facts)),
+            checked,
+            causes: &self.causes,
             entries: self.entries(args.fail_on, shows_all),
             detail: if shows_all { DiagnosisDetail::Full } else { DiagnosisDetail::WithoutNotes("--all") },
             needs: &self.needs,
@@ -44,7 +47,8 @@ impl Diagnosis {
             excused: &reading.excused,
             ignored: self.ignored.as_deref(),
         };
-        let mut answer = result.to_answer();
+        let needs_attention = result.needs_attention();
+        let mut answer = result.into_answer();
 
         if let ExitCondition::Met(reason) = self.exit_condition(args.fail_on)
             && !self.has_failing_entry(args.fail_on)
@@ -59,7 +63,7 @@ impl Diagnosis {
         }
 
         let only = if is_selection { format!(" --only {}", args.only.join(",")) } else { String::new() };
-        if result.needs_attention() {
+        if needs_attention {
             answer.next = Some(format!("follow the advice above, then run `kr doctor{only}` again."));
         } else if !reading.gaps.failures(&self.needs).is_empty() {
             answer.next = Some(format!("resolve the read errors, then run `kr doctor{only}` again."));
@@ -113,10 +117,4 @@ impl Diagnosis {
         }
         entries
     }
-}
-
-fn describe_size(facts: &Facts) -> String {
-    let counts =
-        [(facts.brokers.len(), "broker"), (facts.topics.len(), "topic"), (facts.groups.len(), "group")];
-    counts.map(|(count, noun)| counted(count, noun)).join(", ")
 }

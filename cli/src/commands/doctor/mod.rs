@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use kr_connect::Connect;
 use kr_health::checks::{self, Check, Finding};
-use kr_health::{Cause, CauseKind, CheckId, Data, UnclearWaits};
+use kr_health::{Cause, CauseKind, CheckId, Data};
 use kr_ops::advice::diagnose;
 use kr_ops::facts::{Reading, Wanted};
 
@@ -79,9 +79,6 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         leave_denials_to_diagnosis(context);
     }
     let ignored = context.config.expectations.apply(&mut reading.facts);
-    if wanted.iter().any(|check| check.id == CheckId::LateGroup) {
-        reading.excused.unclear_waits = UnclearWaits::from_groups(&reading.facts.groups);
-    }
 
     let (diagnosis, mut failures) = Diagnosis::of(args, &wanted, &reading, ignored);
     if context.wants_answer() && !context.wants_details() {
@@ -108,9 +105,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         alarms: causes.iter().filter(|cause| cause.is_alarm()).count(),
         condition: diagnosis.exit_condition(args.fail_on),
         otherwise: Exit::of(&report),
-        is_complete: report.failures.is_empty()
-            && reading.excused.not_visible.is_empty()
-            && reading.excused.unclear_waits.is_empty(),
+        is_complete: report.failures.is_empty() && reading.excused.not_visible.is_empty(),
     };
     if context.wants_answer() {
         return Ok(exit.code());
@@ -184,7 +179,7 @@ fn note_summary(check_count: usize, reading: &Reading, diagnosis: &Diagnosis, co
     reading.excused.describe().iter().for_each(|sentence| context.note(sentence));
 
     let ignored = diagnosis.ignored.as_ref().map(|ignored| format!("; {ignored}")).unwrap_or_default();
-    let result = describe_result(diagnosis, &reading.excused.unclear_waits);
+    let result = describe_result(diagnosis);
     context.note(&format!(
         "{} over {} and {}: {result}{ignored}",
         counted(check_count, "check"),
@@ -214,12 +209,10 @@ async fn select_workers(
     Ok(connect)
 }
 
-fn describe_result(diagnosis: &Diagnosis, unclear_waits: &UnclearWaits) -> String {
+fn describe_result(diagnosis: &Diagnosis) -> String {
     let Diagnosis { findings, skipped, causes, .. } = diagnosis;
     match (findings.len(), skipped.len()) {
-        (0, 0) if causes.iter().any(Cause::is_alarm) || !unclear_waits.is_empty() => {
-            "no check fails".to_owned()
-        }
+        (0, 0) if causes.iter().any(Cause::is_alarm) => "no check fails".to_owned(),
         (0, 0) => "no problems found".to_owned(),
         (found, 0) => counted(found, "finding"),
         (found, skipped) => {

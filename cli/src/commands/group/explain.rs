@@ -8,9 +8,11 @@ use std::time::Duration;
 use clap::Args;
 use kr_client::{Client, Error, ErrorClass, ErrorCode};
 use kr_collect::GroupSurvey;
-use kr_connect::Connect;
-use kr_health::{Cause, Fact, Facts, FindingId, GroupEvidence, GroupFinding, Subject, diagnose};
+use kr_health::{
+    Cause, Fact, Facts, FindingId, GroupEvidence, GroupFinding, GroupSummary, Subject, causes_of, diagnose,
+};
 use kr_maps::CollectMap;
+use kr_ops::advice::advise;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
 use kr_ops::report::{Failure, Report};
@@ -23,7 +25,8 @@ use crate::context::Context;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::declaration::declare;
 use crate::error::{CliError, Exit};
-use crate::output::rows::cause::write_headline;
+use crate::output::answer::Answer;
+use crate::output::diagnosis::group_answer;
 use crate::output::rows::lag::LagFields;
 use crate::output::schemas::published;
 use crate::output::{Item, Page};
@@ -61,9 +64,9 @@ struct Explanation {
     /// dead, rebalancing, blocked, stuck, slow, empty, caught up, working; unknown if no problem was found, but
     /// some partitions may be hidden or could not be read
     verdict: &'static str,
-    /// The verdict in the words for people.
+    /// The same for people.
     #[serde(skip)]
-    label: &'static str,
+    answer: Answer,
     /// Findings, problems first.
     findings: Vec<Finding>,
     /// Milliseconds between the first and the last observation; 0 if one was enough.
@@ -96,9 +99,6 @@ struct Finding {
     reason: Option<String>,
     /// True if the finding is an alarm. A problem within the group's limit is none.
     alarm: bool,
-    /// Severity for people, as in `kr explain`.
-    #[serde(skip)]
-    level: kr_health::Severity,
 }
 
 impl Finding {
@@ -111,14 +111,12 @@ impl Finding {
             advice: cause.next.first().cloned(),
             reason: None,
             alarm: cause.is_alarm(),
-            level: cause.severity,
         }
     }
 
     fn from_group(found: GroupFinding, case: &GroupEvidence) -> Self {
         let is_expected = case.is_expected(&found);
         let severity = if found.is_problem && !is_expected { Severity::Problem } else { Severity::Note };
-        let alarm = found.is_alarm;
         Self {
             id: found.id.name(),
             severity,
@@ -126,8 +124,7 @@ impl Finding {
             evidence: found.evidence,
             reason: found.reason,
             advice: Some(found.advice),
-            alarm,
-            level: if alarm { kr_health::Severity::Warning } else { kr_health::Severity::Information },
+            alarm: found.is_alarm,
         }
     }
 }
@@ -137,33 +134,8 @@ impl Item for Explanation {
 
     fn write(items: &[Self], page: &mut Page) {
         for group in items {
-            page.heading(&format!("Group {}: {}", group.group, group.label));
-            page.fields([
-                ("Type", group.group_type.to_owned()),
-                ("State", group.state.clone()),
-                ("Coordinator", group.coordinator.map_or("-".to_owned(), |id| id.to_string())),
-                ("Members", group.members.to_string()),
-                ("Lag", group.total.text()),
-            ]);
-
-            for finding in &group.findings {
-                page.gap();
-                write_headline(finding.level, &format!("{}: {}", finding.id, finding.what), page);
-                for evidence in &finding.evidence {
-                    page.line(&format!("  {evidence}"));
-                }
-                if let (Severity::Problem, Some(reason)) = (finding.severity, &finding.reason) {
-                    page.line(&format!("  so {reason}"));
-                }
-                if let Some(advice) = &finding.advice {
-                    page.line(&format!("  -> {advice}"));
-                }
-            }
-
-            if group.findings.is_empty() {
-                page.gap();
-                page.line("no problems found");
-            }
+            page.gap();
+            group.answer.write(page);
         }
     }
 
@@ -186,18 +158,15 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let cases = survey.examine(&names, args.between).await?;
     let may_be_late = cases.iter().any(|case| case.summary().unknown_lateness.is_some());
 
-    let connect = context.connect()?;
-    let causes = causes_in_cluster(&client, connect, &cases, &survey.unread).await.unwrap_or_else(|error| {
-        context.warn(&format!("warning: causes in the cluster are unknown: {error}"));
-        Vec::new()
-    });
+    let facts = facts_about(&client, &cases, &survey.unread, context).await?;
+    let causes = diagnose(&facts);
 
     // The groups are reported in the order of `names`.
     let mut cases: BTreeMap<String, GroupEvidence> =
         cases.into_iter().map(|case| (case.second.group.id.clone(), case)).collect_map();
     for case in names.iter().filter_map(|name| cases.remove(name)) {
         let hidden = client.hidden_offsets_of(&case.second.group.id).await.map(|hidden| hidden.to_string());
-        report.items.push(explanation(GroupEvidence { hidden, ..case }, &causes, context));
+        report.items.push(explanation(GroupEvidence { hidden, ..case }, &facts, &causes, context));
     }
     let mut missing = 0;
     for (id, error) in &survey.unread {
@@ -250,11 +219,13 @@ fn failure_with_cause(id: &str, error: &Error, causes: &[Cause]) -> Failure {
 
 /// Lists the causes in the cluster that block a group, and then its own findings. Prints a note if the context expects a
 /// finding.
-fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> Explanation {
-    let mut findings = case.findings();
-    findings.extend(case.unclear_wait_note());
-    let verdict = case.verdict(&findings);
-    let is_late = findings.iter().any(|found| found.id == FindingId::Late);
+fn explanation(case: GroupEvidence, facts: &Facts, causes: &[Cause], context: &mut Context) -> Explanation {
+    let summary = case.summary();
+    let is_detailed = context.wants_details() || !context.wants_answer();
+    let own_causes = advise(facts, causes_of(&Subject::Group(Arc::clone(&summary.id)), facts, causes));
+    let mut answer = group_answer(&summary, &own_causes, is_detailed);
+    let GroupSummary { findings, verdict, .. } = summary;
+
     let is_wait_known =
         findings.iter().all(|found| !matches!(found.id, FindingId::UnknownWait | FindingId::NeedsWatching));
     if case.expectations.ignores_group(&case.second.group.id) {
@@ -282,27 +253,38 @@ fn explanation(case: GroupEvidence, causes: &[Cause], context: &mut Context) -> 
     }
 
     let latest = case.second;
+    let total: LagFields = latest.positions.iter().collect();
+    if is_detailed {
+        answer.facts = vec![
+            ("Type", latest.group.group_type.name().to_owned()),
+            ("State", latest.group.state.clone()),
+            ("Coordinator", latest.group.coordinator.map_or("-".to_owned(), |id| id.to_string())),
+            ("Members", latest.group.members.len().to_string()),
+            ("Lag", total.text()),
+        ];
+    }
     Explanation {
-        total: latest.positions.iter().collect(),
+        total,
         group: latest.group.id,
         group_type: latest.group.group_type.name(),
         state: latest.group.state,
         coordinator: latest.group.coordinator.map(|id| id.0),
         members: latest.group.members.len(),
         verdict: verdict.name(),
-        label: if is_late { "late" } else { verdict.label() },
+        answer,
         findings: listed,
         looked_for_ms,
     }
 }
 
-/// Returns the causes in the cluster that keep some of the groups from working. Healthy groups need no requests.
-async fn causes_in_cluster(
+/// Returns the groups that have problems, with the facts about the cluster that can explain them. Healthy groups need no requests.
+async fn facts_about(
     client: &Client,
-    connect: Option<Connect>,
     cases: &[GroupEvidence],
     unread: &[(String, Error)],
-) -> Result<Vec<Cause>, CliError> {
+    context: &mut Context,
+) -> Result<Facts, CliError> {
+    let connect = context.connect()?;
     let groups: Vec<_> = cases
         .iter()
         .map(GroupEvidence::summary)
@@ -315,9 +297,17 @@ async fn causes_in_cluster(
     let unread_groups: Vec<_> =
         unread.iter().filter(|(_, error)| is_outage(error)).map(|(id, _)| id.as_str().into()).collect();
     if groups.is_empty() && unread_groups.is_empty() {
-        return Ok(Vec::new());
+        return Ok(Facts::unread());
     }
+
     let topics = groups.iter().flat_map(|group| &group.topics).map(|topic| topic.topic.to_string()).collect();
-    let reading = Reading::of(client, &Wanted { topics: Some(topics), connect, ..Wanted::causes() }).await?;
-    Ok(diagnose(&Facts { groups: Fact::selection(groups), unread_groups, ..reading.facts }))
+    let cluster =
+        match Reading::of(client, &Wanted { topics: Some(topics), connect, ..Wanted::causes() }).await {
+            Ok(reading) => reading.facts,
+            Err(error) => {
+                context.warn(&format!("warning: causes in the cluster are unknown: {error}"));
+                Facts::unread()
+            }
+        };
+    Ok(Facts { groups: Fact::selection(groups), unread_groups, ..cluster })
 }

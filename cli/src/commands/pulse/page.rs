@@ -1,22 +1,94 @@
 //! Output of `kr pulse` for people. It fits a small terminal, unless `-o wide` asks for everything.
 
-use kr_text::list::comma_separated;
+use kr_health::Excused;
+use kr_monitor::state::ClusterState;
+use kr_text::list::{comma_separated, first_few};
 use kr_text::local_time::show_rfc3339;
 
 use super::Pulse;
 use crate::commands::prelude::*;
-use crate::output::rows::cause::{self, CauseRow};
+use crate::output::answer::Answer;
+use crate::output::diagnosis::{Checked, DiagnosisEntry, describe_notes, shortened_blocks, verdict};
 use crate::output::rows::node::fenced_cell;
 
 const COLUMNS: usize = 80;
 /// Lines of a terminal with 24, less the next prompt and the lines about what was left out and the exit code.
 const LINES: usize = 21;
 
+/// Command that shows every cause in full.
+const WAY_TO_ALL: &str = "`kr explain -v`";
+
+/// The verdict and the causes for people.
+#[derive(Debug, Default)]
+pub(super) struct PulseDiagnosis {
+    verdict: Answer,
+    entries: Vec<DiagnosisEntry>,
+    /// Number of entries before the notes that the usual view only sums up.
+    shown_count: usize,
+    /// Reasons why the verdict may be incomplete.
+    gaps: Vec<String>,
+}
+
+impl PulseDiagnosis {
+    pub(super) fn new(cluster: &ClusterState, excused: &Excused) -> Self {
+        let gaps = cluster.verdict_gaps();
+        let topics = cluster.topics.len();
+        let groups = cluster.watched.groups.len();
+        let checked = if !gaps.is_empty() {
+            Checked::Incomplete
+        } else if cluster.diagnosis.hidden.sees_only_own_topics {
+            Checked::Visible { topics, groups }
+        } else if *excused == Excused::default() {
+            let brokers = cluster.brokers().iter().filter(|broker| !broker.is_fenced).count();
+            Checked::Cluster { brokers, topics, groups }
+        } else {
+            Checked::Part
+        };
+
+        let mut entries: Vec<_> = cluster.causes().iter().map(DiagnosisEntry::from_cause).collect();
+        let shown_count = DiagnosisEntry::sort(&mut entries);
+        Self {
+            verdict: verdict("the cluster", checked, &entries, cluster.causes()),
+            entries,
+            shown_count,
+            gaps,
+        }
+    }
+
+    /// Writes whole blocks while they fit, and then titles, which are never left out. Returns true if all blocks are whole.
+    fn write_causes(&self, page: &mut Page) -> bool {
+        let (shown, notes) = self.entries.split_at(self.shown_count);
+        let blocks = shortened_blocks(shown, WAY_TO_ALL);
+        let notes = describe_notes(notes, WAY_TO_ALL);
+
+        let mut rest = blocks.as_slice();
+        while let [first, later @ ..] = rest
+            && try_write(page, later.len(), |page| first.write_alone(page))
+        {
+            rest = later;
+        }
+        if !rest.is_empty() && rest.len() == blocks.len() {
+            page.gap();
+        }
+        rest.iter().for_each(|block| block.write_title(page));
+
+        let have_notes_room = notes.is_none_or(|notes| {
+            try_write(page, 0, |page| {
+                page.gap();
+                page.paragraph("", TextStyle::Plain, &notes);
+            })
+        });
+        rest.is_empty() && have_notes_room
+    }
+}
+
 impl Item for Pulse {
     const KIND: &'static str = "kr.pulse/v1";
 
     fn write(items: &[Self], page: &mut Page) {
         for pulse in items {
+            pulse.diagnosis.verdict.write(page);
+            page.gap();
             pulse.write_facts(page);
             if page.shows_all() {
                 pulse.write_all(page);
@@ -42,15 +114,12 @@ fn write_rows(page: &mut Page, count: usize, write: impl Fn(&mut Page, usize)) -
     written.unwrap_or(0) == count
 }
 
-/// Returns the number of titles that causes need. Groups with the same kind of cause share one.
-fn title_count(causes: &[&CauseRow]) -> usize {
-    causes.chunk_by(|one, other| one.is_always_named() && one.cause == other.cause).count()
-}
-
 impl Pulse {
     fn write_all(&self, page: &mut Page) {
-        cause::write_first(&self.causes, page);
-        self.write_limits(page);
+        shortened_blocks(&self.diagnosis.entries, WAY_TO_ALL)
+            .iter()
+            .for_each(|block| block.write_alone(page));
+        self.write_limits(&self.unchecked, page);
         self.write_brokers(page);
         self.write_worst(page, self.worst.len());
         self.write_events(page, self.events.len());
@@ -59,52 +128,20 @@ impl Pulse {
     /// Writes the most important parts. Returns true if nothing was left out.
     fn write_what_fits(&self, page: &mut Page) -> bool {
         // What was not checked is never left out.
-        self.write_limits(page);
+        self.write_limits(&self.diagnosis.gaps, page);
 
-        self.write_causes(page)
+        self.diagnosis.write_causes(page)
             && try_write(page, 0, |page| self.write_brokers(page))
             && write_rows(page, self.worst.len(), |page, rows| self.write_worst(page, rows))
             && write_rows(page, self.events.len(), |page, rows| self.write_events(page, rows))
     }
 
-    /// Writes paragraphs while they fit, and then titles. Returns true if each cause has its paragraph.
-    fn write_causes(&self, page: &mut Page) -> bool {
-        let causes = cause::for_people(&self.causes);
-        let mut rest = causes.as_slice();
-        while let [first, later @ ..] = rest
-            && try_write(page, title_count(later), |page| first.write_paragraph(page))
-        {
-            rest = later;
-        }
-        if rest.is_empty() {
-            return true;
-        }
-
-        // The most urgent cause and the names of groups appear even if they do not fit.
-        let mut is_first = rest.len() == causes.len();
-        if is_first {
-            page.gap();
-        }
-        let mut has_room = true;
-        for run in rest.chunk_by(|one, other| one.is_always_named() && other.is_always_named()) {
-            if run[0].is_always_named() {
-                cause::write_group_names(run, page);
-            } else if is_first {
-                run[0].write_title(page);
-            } else if has_room {
-                has_room = try_write(page, 0, |page| run[0].write_title(page));
-            }
-            is_first = false;
-        }
-        false
-    }
-
     /// Writes what the alarms do not cover.
-    fn write_limits(&self, page: &mut Page) {
-        if !self.unchecked.is_empty() || self.ignored.is_some() || !self.excused.is_empty() {
+    fn write_limits(&self, gaps: &[String], page: &mut Page) {
+        if !gaps.is_empty() || self.ignored.is_some() || !self.excused.is_empty() {
             page.gap();
         }
-        for gap in &self.unchecked {
+        for gap in gaps {
             page.line(&format!("not checked: {gap}"));
         }
         for sentence in self.excused.iter().chain(&self.ignored) {
@@ -156,13 +193,10 @@ impl Pulse {
         };
 
         let alarms = match self.alarms.len() {
-            0 if self.unchecked.is_empty() => match self.unclear_waits.subject() {
-                Some(groups) => format!("unknown for {groups}; otherwise none"),
-                None => "none".to_owned(),
-            },
+            0 if self.diagnosis.gaps.is_empty() => "none".to_owned(),
             0 => "unknown: none found, but not everything could be checked".to_owned(),
             1..=3 => self.alarms.join("; "),
-            count => format!("{}; and {} more", self.alarms[0], count - 1),
+            _ => first_few(&self.alarms, 1),
         };
 
         page.fields([

@@ -1,14 +1,10 @@
-//! Causes of problems, as `kr doctor`, `kr pulse` and `kr explain` print them.
+//! Causes of problems, in the documents of `kr doctor`, `kr pulse` and `kr explain`.
 
-use kr_health::{Cause, CauseKind, Effects, Severity};
+use kr_health::{Cause, CauseKind, Effects};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::output::answer::sentence;
-use crate::output::{Page, TextStyle};
-
-/// Number of similar causes after which people see only their number or names.
-pub(crate) const ALIKE_MAX: usize = 3;
+use crate::output::diagnosis::DiagnosisEntry;
 
 /// Reason for one or many symptoms.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -31,16 +27,13 @@ pub struct CauseRow {
     /// `late-group` if this entry only repeats that alarm under the identifier of its explanation; otherwise null. Skip
     /// such entries when you count alarms.
     pub explains: Option<&'static str>,
+    /// The same cause for people.
     #[serde(skip)]
-    level: Severity,
-    /// Kind and id of a group that a shortened list must still name.
-    #[serde(skip)]
-    named_group: Option<(CauseKind, String)>,
+    pub(crate) entry: DiagnosisEntry,
 }
 
 impl From<&Cause> for CauseRow {
     fn from(cause: &Cause) -> Self {
-        let group = if cause.kind.is_of_group() { cause.scope.groups.first() } else { None };
         Self {
             cause: cause.kind.name(),
             severity: cause.severity.short_name(),
@@ -50,8 +43,7 @@ impl From<&Cause> for CauseRow {
             effects: cause.effects,
             next: cause.next.clone(),
             explains: None,
-            level: cause.severity,
-            named_group: group.map(|id| (cause.kind, id.to_string())),
+            entry: DiagnosisEntry::from_cause(cause),
         }
     }
 }
@@ -72,94 +64,4 @@ impl CauseRow {
         }
         rows
     }
-
-    /// Returns true if [`write_group_names`] names the cause.
-    pub fn is_always_named(&self) -> bool {
-        self.named_group.is_some()
-    }
-
-    /// Writes the severity and the title.
-    pub fn write_title(&self, page: &mut Page) {
-        write_headline(self.level, &sentence(&self.title), page);
-    }
-
-    /// Writes the cause as a paragraph.
-    pub fn write_paragraph(&self, page: &mut Page) {
-        page.gap();
-        self.write_title(page);
-        let steps = self.next.iter().map(|step| format!("-> {step}"));
-        for line in self.effects.describe().into_iter().chain(self.evidence.iter().cloned()).chain(steps) {
-            page.line(&format!("  {line}"));
-        }
-    }
-}
-
-/// Returns the word that people see for a severity, with its style. Notes have no colour.
-pub(crate) fn severity_label(severity: Severity) -> (&'static str, TextStyle) {
-    match severity {
-        Severity::Information => ("Note", TextStyle::Plain),
-        Severity::Warning => ("Warning", TextStyle::Warning),
-        Severity::Error | Severity::Blocker => ("Error", TextStyle::Bad),
-    }
-}
-
-/// Writes a severity and a title.
-pub fn write_headline(severity: Severity, title: &str, page: &mut Page) {
-    let (label, style) = severity_label(severity);
-    page.styled_line(&format!("{label}  {title}"), style);
-}
-
-/// Returns the rows that people see: one for each cause.
-pub fn for_people(causes: &[CauseRow]) -> Vec<&CauseRow> {
-    causes.iter().filter(|cause| cause.explains.is_none()).collect()
-}
-
-/// Writes a paragraph for each cause.
-pub fn write_all(causes: &[CauseRow], page: &mut Page) {
-    for_people(causes).iter().for_each(|cause| cause.write_paragraph(page));
-}
-
-/// Like [`write_all`], but only the first few of each kind get a paragraph.
-pub fn write_first(causes: &[CauseRow], page: &mut Page) {
-    for alike in for_people(causes).chunk_by(|one, other| are_alike(one, other)) {
-        let (first, rest) = alike.split_at(alike.len().min(ALIKE_MAX));
-        first.iter().for_each(|cause| cause.write_paragraph(page));
-
-        let Some(next) = rest.first() else { continue };
-        page.gap();
-        if next.is_always_named() {
-            write_group_names(rest, page);
-            page.line("  -> `kr explain -v` has the details");
-        } else {
-            page.line(&format!("and {} more like this; `kr explain -v` lists all", rest.len()));
-        }
-    }
-}
-
-/// Names all groups, in one line for each kind of cause. Even a note may be about a service that has died.
-pub fn write_group_names(causes: &[&CauseRow], page: &mut Page) {
-    for alike in causes.chunk_by(|one, other| are_alike(one, other)) {
-        let first = alike[0];
-        let Some((kind, first_id)) = &first.named_group else { continue };
-        let ids: Vec<&str> =
-            alike.iter().filter_map(|cause| Some(cause.named_group.as_ref()?.1.as_str())).collect();
-        let names = ids.join(", ");
-
-        let title = match kind {
-            _ if alike.len() == 1 => first.title.clone(),
-            CauseKind::LateGroup => format!("{} late groups: {names}", ids.len()),
-            CauseKind::StoppedGroup => format!("{} groups without members: {names}", ids.len()),
-            _ => format!("{} groups with the cause {}: {names}", ids.len(), kind.name()),
-        };
-        write_headline(first.level, &sentence(&title), page);
-
-        // This advice has the command that declares a limit.
-        if *kind == CauseKind::StoppedGroup {
-            first.next.iter().for_each(|step| page.line(&format!("  -> {first_id}: {step}")));
-        }
-    }
-}
-
-fn are_alike(one: &CauseRow, other: &CauseRow) -> bool {
-    one.cause == other.cause && one.level == other.level
 }

@@ -1,0 +1,171 @@
+//! Causes and findings as blocks of text. Every command that prints a cause does so from here.
+//!
+//! People see one scale: error, warning and note.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use kr_health::checks::Finding;
+use kr_health::{Cause, CauseKind, GroupFinding, Severity};
+use kr_text::count::counted;
+use kr_text::list::{first_few, first_lines};
+
+use crate::output::TextStyle;
+use crate::output::answer::{Block, sentence};
+
+/// Number of similar causes after which people see only their number or names.
+const ALIKE_MAX: usize = 3;
+
+/// Lines that two blocks can share in an answer of 24 lines. A single block gets all of them.
+const BLOCK_LINES: usize = 16;
+
+/// Cause, or all findings of one check.
+#[derive(Debug)]
+pub(crate) struct DiagnosisEntry {
+    /// Id of the cause or the check.
+    id: &'static str,
+    pub(super) severity: Severity,
+    title: String,
+    /// Group in which the cause lies.
+    group: Option<String>,
+    is_stopped_group: bool,
+    /// Observations. Each can start with a name, so they keep their case.
+    pub(crate) evidence: Vec<String>,
+    pub(super) steps: Vec<String>,
+    /// False for a note that a healthy verdict may hide.
+    pub(crate) needs_attention: bool,
+    /// True for a group that the verdict names. Its note is never hidden.
+    is_delay: bool,
+}
+
+impl DiagnosisEntry {
+    /// Describes a cause. A broker that is probably restarting is only a note, but is never hidden.
+    pub(crate) fn from_cause(cause: &Cause) -> Self {
+        let group = if cause.kind.is_of_group() { cause.scope.groups.first() } else { None };
+        let effects = cause.effects.describe().join(", ");
+        Self {
+            id: cause.kind.name(),
+            severity: cause.severity,
+            title: if effects.is_empty() {
+                cause.title.clone()
+            } else {
+                format!("{} ({effects})", cause.title)
+            },
+            group: group.map(ToString::to_string),
+            is_stopped_group: cause.kind == CauseKind::StoppedGroup,
+            is_delay: cause.delay.is_some(),
+            evidence: cause.evidence.clone(),
+            steps: cause.next.clone(),
+            needs_attention: cause.is_alarm() || cause.kind == CauseKind::BrokerDown,
+        }
+    }
+
+    /// Describes one or more findings with the same check and severity.
+    pub(crate) fn from_findings(alike: &[&Finding]) -> Self {
+        let first = alike[0];
+        let symptoms = alike.iter().map(|finding| &finding.symptom);
+        let fixes: BTreeSet<&str> = alike.iter().map(|finding| finding.fix()).collect();
+        Self {
+            id: first.check.id.name(),
+            severity: first.severity(),
+            title: first.check.title.to_owned(),
+            group: None,
+            is_stopped_group: false,
+            is_delay: false,
+            evidence: symptoms.map(|symptom| format!("{}: {}", symptom.subject, symptom.evidence)).collect(),
+            steps: fixes.into_iter().map(str::to_owned).collect(),
+            needs_attention: first.severity() != Severity::Information,
+        }
+    }
+
+    /// Describes a finding about a group.
+    pub(super) fn from_group_finding(finding: &GroupFinding) -> Self {
+        Self {
+            id: finding.id.name(),
+            severity: if finding.is_alarm { Severity::Warning } else { Severity::Information },
+            title: finding.what.clone(),
+            group: None,
+            is_stopped_group: false,
+            is_delay: false,
+            evidence: finding.evidence.clone(),
+            steps: vec![finding.advice.clone()],
+            needs_attention: finding.is_alarm,
+        }
+    }
+
+    /// Sorts entries, the most urgent first. Returns the number of those that are always shown.
+    pub(crate) fn sort(entries: &mut [Self]) -> usize {
+        entries.sort_by_key(|entry| (Reverse(entry.severity), !entry.needs_attention, !entry.is_delay));
+        entries.partition_point(|entry| entry.needs_attention || entry.is_delay)
+    }
+
+    /// Returns the block with all its evidence.
+    pub(crate) fn block(&self) -> Block {
+        self.shortened_block(usize::MAX, "")
+    }
+
+    /// Returns the block. Only its evidence is shortened to fit.
+    fn shortened_block(&self, lines_max: usize, way_to_all: &str) -> Block {
+        let (label, style) = severity_label(self.severity);
+        let mut block = Block::new(label, style, &sentence(&self.title), Some(self.id));
+
+        let room = lines_max.saturating_sub(1 + self.steps.len()).max(2);
+        let shown_count = if self.evidence.len() > room { room - 1 } else { self.evidence.len() };
+        let (shown, rest) = first_lines(&self.evidence, shown_count);
+        shown.iter().for_each(|line| block.push_text(format!("- {line}")));
+        if let Some(rest) = rest {
+            block.push_text(format!("- {rest}; show them with {way_to_all}"));
+        }
+
+        self.steps.iter().for_each(|step| block.push_sentence(step));
+        block
+    }
+}
+
+/// Returns the word that people see for a severity, with its style. Notes have no colour.
+pub(super) fn severity_label(severity: Severity) -> (&'static str, TextStyle) {
+    match severity {
+        Severity::Information => ("Note", TextStyle::Plain),
+        Severity::Warning => ("Warning", TextStyle::Warning),
+        Severity::Error | Severity::Blocker => ("Error", TextStyle::Bad),
+    }
+}
+
+/// Returns a block for the first few entries of each kind, and one for the rest, which still names every group. `way_to_all`
+/// is the option or command that leaves nothing out.
+pub(crate) fn shortened_blocks(entries: &[DiagnosisEntry], way_to_all: &str) -> Vec<Block> {
+    let lines_max = BLOCK_LINES / entries.len().clamp(1, 2);
+    let mut blocks = Vec::new();
+    for alike in entries.chunk_by(|one, other| one.id == other.id && one.severity == other.severity) {
+        let (first, rest) = alike.split_at(alike.len().min(ALIKE_MAX));
+        blocks.extend(first.iter().map(|entry| entry.shortened_block(lines_max, way_to_all)));
+
+        let Some(next) = rest.first() else { continue };
+        let groups: Vec<&str> = rest.iter().filter_map(|entry| entry.group.as_deref()).collect();
+        let names = if groups.is_empty() { String::new() } else { format!(": {}", groups.join(", ")) };
+        let title = format!("{} more like this{names}. Show all with {way_to_all}.", rest.len());
+        let (label, style) = severity_label(next.severity);
+        blocks.push(Block::new(label, style, &title, Some(next.id)));
+    }
+    blocks
+}
+
+/// Sums up the notes that are not shown. Names the groups without members, or else quotes the most urgent note.
+pub(crate) fn describe_notes(notes: &[DiagnosisEntry], way_to_all: &str) -> Option<String> {
+    let title = &notes.first()?.title;
+    let stopped: Vec<&str> =
+        notes.iter().filter(|note| note.is_stopped_group).filter_map(|note| note.group.as_deref()).collect();
+    let summary = match (&stopped[..], notes.len()) {
+        ([], 1) => return Some(format!("1 note: {title}. Show it with {way_to_all}.")),
+        ([], count) => {
+            return Some(format!("{count} notes, such as \"{title}\". Show them with {way_to_all}."));
+        }
+        ([group], _) => format!("Group {group} has unread records and no members"),
+        (groups, _) => format!(
+            "{} groups have unread records and no members: {}",
+            groups.len(),
+            first_few(groups, ALIKE_MAX)
+        ),
+    };
+    Some(format!("{summary}. Show {} with {way_to_all}.", counted(notes.len(), "note")))
+}
