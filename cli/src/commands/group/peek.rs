@@ -153,7 +153,9 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
             "a consumer can fail well past its last commit; to see later records, use -A {after}"
         ));
     }
-    if let Some(next) = report.items.iter().find(|row| row.next) {
+    // If one partition is stuck, its next record has waited longest.
+    let next_records = report.items.iter().filter(|row| row.next);
+    if let Some(next) = next_records.min_by_key(|row| row.timestamp.unwrap_or(i64::MAX)) {
         note_how_to_skip(&args.group, next, context);
     }
     Ok(exit)
@@ -170,7 +172,7 @@ fn note_how_to_skip(group: &str, example: &NextRecordRow, context: &mut Context)
         "  this also skips all records between the commit and that one, even if they were never processed",
     );
     context.note(&format!(
-        "  to skip 1 record, at offset {offset}: `kr group reset {selection} --to offset:{following} --dry-run`"
+        "  to skip 1 record, at offset {offset} of {topic}-{partition}: `kr group reset {selection} --to offset:{following} --dry-run`"
     ));
 }
 

@@ -91,7 +91,7 @@ fn had_unread_records(case: &GroupEvidence, partition: &TopicPartition) -> bool 
 }
 
 /// Returns true if a partition stands still, and neither its log nor a transaction explains it.
-fn stands_still(case: &GroupEvidence, partition: &TopicPartition) -> bool {
+pub(crate) fn stands_still(case: &GroupEvidence, partition: &TopicPartition) -> bool {
     had_unread_records(case, partition)
         && !case.has_moved(partition)
         && case.second.log(partition).end.is_some()

@@ -4,10 +4,12 @@
 //! cannot tell them apart, so this is a note unless the group is late.
 
 use kr_kafka::finding::Severity;
+use kr_text::list::and_more;
 
 use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
 use crate::group::finding::{note, problem};
+use crate::group::progress::stands_still;
 use crate::group::{FindingId, GroupEvidence, GroupFinding};
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
@@ -41,11 +43,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let evidence = vec![format!("state {}, no members, lag {lag}", seen.group.state)];
     let has_records = seen.positions.keys().any(|at| seen.lag(at) > Some(0) && !case.has_only_markers(at));
     if case.has_committed() {
-        let advice =
-            "its consumers have just left or assign partitions themselves, or its offsets were reset";
-        let found =
-            note(FindingId::NoMembers, "no members, but its committed offsets change", evidence, advice)?;
-        return Some(found.because(has_records.then(|| "it commits without members".to_owned())));
+        return commits_without_members(case, evidence, has_records);
     }
     lag.at_least()?;
 
@@ -58,6 +56,27 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     } else {
         note(FindingId::NoMembers, "no members, and there may be unread records", evidence, advice)
     }
+}
+
+/// Describes a group whose consumers assign partitions themselves. If one of several has died, its partitions stand still.
+fn commits_without_members(
+    case: &GroupEvidence,
+    evidence: Vec<String>,
+    has_records: bool,
+) -> Option<GroupFinding> {
+    let still: Vec<_> = case.read_partitions().filter(|partition| stands_still(case, partition)).collect();
+    let Some(first) = still.first() else {
+        let advice =
+            "its consumers have just left or assign partitions themselves, or its offsets were reset";
+        let found =
+            note(FindingId::NoMembers, "no members, but its committed offsets change", evidence, advice)?;
+        return Some(found.because(has_records.then(|| "it commits without members".to_owned())));
+    };
+
+    let partitions = and_more(&first.to_string(), still.len() - 1);
+    let reason = format!("it commits without members, but not in {partitions}");
+    let advice = format!("its consumers assign partitions themselves: check the one that reads {first}");
+    Some(note(FindingId::NoMembers, &reason, evidence, advice)?.because(Some(reason)))
 }
 
 #[cfg(test)]
@@ -81,5 +100,18 @@ mod tests {
         case.first.group.members.clear();
         case.second.group.members.clear();
         assert_eq!(diagnosis(&case), ("working", vec!["no-members".to_owned()]));
+    }
+
+    #[test]
+    fn partition_that_stands_still_among_moving_ones_is_named() {
+        let reason = |second_partition: fn(i64) -> i64| {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            let see =
+                |second| group.see(second, "Empty", Vec::new(), &[second - 1, second_partition(second)]);
+            let case = (940..=1_000).step_by(5).map(see).reduce(|_, newer| newer).unwrap();
+            super::find(&case).unwrap().reason.unwrap()
+        };
+        assert_eq!(reason(|second| second - 1), "it commits without members");
+        assert!(reason(|_| 930).starts_with("it commits without members, but not in "));
     }
 }
