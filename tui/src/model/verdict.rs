@@ -66,7 +66,7 @@ impl Verdict {
                 (Outcome::NoAlarms, ("No alarms".to_owned(), Tone::Plain))
             }
             None if standstill.is_some() => {
-                let name = if is_limited { "Your topics are healthy" } else { "Brokers healthy" };
+                let name = if is_limited { "No alarm yet" } else { "Brokers healthy" };
                 (Outcome::NoAlarms, (name.to_owned(), Tone::Plain))
             }
             None if is_limited => {

@@ -207,10 +207,14 @@ impl Client {
         visibility.of_groups.insert(group.to_owned(), hidden);
     }
 
-    /// Returns true if this user has rights on certain topics or prefixes, and not on all. Needs the metadata of one such topic.
+    /// Returns true if this user has rights on certain topics or prefixes, and not on all.
     pub async fn sees_only_own_topics(&self) -> bool {
         let gap = self.check_visibility(ResourceType::Topic, Extent::Cluster).await;
-        gap.is_some_and(|gap| gap.cause == GapCause::NoWildcard) && self.view().topics().next().is_some()
+        if gap.is_none_or(|gap| gap.cause != GapCause::NoWildcard) {
+            return false;
+        }
+        let knows_topics = || self.view().topics().next().is_some();
+        knows_topics() || (self.visible_topics().await.is_ok() && knows_topics())
     }
 
     /// Returns true if a check could not read the ACLs. One of them may then hide a name within a prefix that seems complete.
