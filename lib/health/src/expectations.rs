@@ -7,7 +7,7 @@ use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_text::count::counted;
 use kr_text::duration::show_duration;
 use kr_text::shell::option;
-use kr_text::wildcard::matches;
+use kr_text::wildcard::{matches, specificity};
 use serde::{Deserialize, Serialize};
 
 use crate::cause::Subject;
@@ -71,8 +71,7 @@ impl Expectations {
     /// Returns the age that the unread records of a group may have.
     pub fn max_lag_of(&self, id: &str) -> Option<Duration> {
         let matching = self.max_lag.iter().filter(|(pattern, _)| matches(pattern, id));
-        let (_, allowed) =
-            matching.max_by_key(|(pattern, _)| (*pattern == id, pattern.replace('*', "").len()))?;
+        let (_, allowed) = matching.max_by_key(|(pattern, _)| (*pattern == id, specificity(pattern)))?;
         Some(*allowed)
     }
 

@@ -5,6 +5,7 @@
 //! | `now` | this moment |
 //! | `2026-01-31T12:00:00Z`, `2026-01-31 12:00`, `2026-01-31` | a date and time; without an offset it is local |
 //! | `@1700000000`, `@1700000000000` | seconds, milliseconds, micro- or nanoseconds since 1970 |
+//! | `@09:15`, `@09:15:30` | that local time of today |
 //! | `1700000000` | the same, unless the digits can also be read as a date |
 //! | `-1h`, `-PT1H`, `PT1H`, `1h ago` | that long before now |
 
@@ -16,7 +17,7 @@ use jiff::{Timestamp, civil};
 use crate::duration::parse_span;
 
 /// The accepted forms, for hints.
-pub const FORMS: &str = "a date or time such as 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00Z, a duration before now such as -1h, or @1700000000 (seconds or milliseconds since 1970)";
+pub const FORMS: &str = "a date or time such as 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00Z, a time of today such as @09:15, a duration before now such as -1h, or @1700000000 (seconds or milliseconds since 1970)";
 
 /// Error from parsing a time.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,8 +76,19 @@ pub fn parse_time(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, Ti
     if let Ok(timestamp) = plain.parse::<Timestamp>() {
         return Ok(timestamp.as_millisecond());
     }
-    let local = plain.parse::<civil::DateTime>().ok().and_then(|local| local.to_zoned(zone.clone()).ok());
+    let of_today = time_of_day(plain)
+        .filter(|_| is_marked)
+        .map(|time| now.to_zoned(zone.clone()).date().to_datetime(time));
+    let local = of_today.or_else(|| plain.parse().ok()).and_then(|local| local.to_zoned(zone.clone()).ok());
     local.map(|local| local.timestamp().as_millisecond()).ok_or_else(unknown)
+}
+
+/// Parses `9:15`, `09:15:30` or `09:15:30.123`.
+pub fn time_of_day(text: &str) -> Option<civil::Time> {
+    let (hour, rest) = text.split_once(':').filter(|(hour, _)| matches!(hour.len(), 1 | 2))?;
+    // The library would accept an offset from UTC, and ignore it.
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b':' | b'.'));
+    format!("{hour:0>2}:{rest}").parse().ok().filter(|_| is_plain)
 }
 
 /// Shows a point in time to the second, with the offset of `zone`: `2026-01-31 12:00:00+01:00`.
@@ -219,6 +231,19 @@ mod tests {
         }
         for number in [0, 17, 1_700_000_000, 99_000_000_000, i64::MAX] {
             assert!(!is_fine_epoch(number), "{number}");
+        }
+    }
+
+    #[test]
+    fn time_of_day_needs_its_mark_and_means_today_in_the_zone() {
+        let now = "2026-01-31T23:30:00Z".parse().unwrap();
+        let zone = TimeZone::fixed(jiff::tz::offset(2));
+        let read = |text| Some(show_exact_time(parse_time(text, now, &zone).ok()?, &zone));
+
+        assert_eq!(read("@1:15").unwrap(), "2026-02-01 01:15:00.000+02:00");
+        assert_eq!(read("@09:15:30.5").unwrap(), "2026-02-01 09:15:30.500+02:00");
+        for text in ["09:15", "@24:15", "@9:5", "@09:15+05:00", "@:15"] {
+            assert_eq!(read(text), None, "{text}");
         }
     }
 }

@@ -1,5 +1,10 @@
 //! Patterns for names, in which `*` stands for any text.
 
+/// Returns a key that sorts the patterns for a name: the name itself is the greatest, and then that with most fixed characters.
+pub fn specificity(pattern: &str) -> (bool, usize) {
+    (!pattern.contains('*'), pattern.replace('*', "").len())
+}
+
 /// Returns true if the whole text matches the pattern.
 pub fn matches(pattern: &str, text: &str) -> bool {
     let Some((start, rest)) = pattern.split_once('*') else { return pattern == text };
