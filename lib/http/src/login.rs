@@ -172,8 +172,9 @@ fn own_basic(service: Service, url: &ServiceUrl, options: &Options) -> Result<Op
     });
     let user_info = options.service(service).user_info.clone();
     let user_info_property = service.property("basic.auth.user.info");
-    let of_property =
-        user_info.map(|login| Login::Own(Credentials::Basic(login), user_info_property.clone()));
+    let of_property = user_info
+        .map(|login| Login::Own(Credentials::Basic(login), user_info_property.clone()))
+        .or_else(|| separate_login(service, options));
     let source = |value: &str| format!("{}={value}", service.property("basic.auth.credentials.source"));
 
     Ok(match options.service(service).basic_source {
@@ -187,6 +188,16 @@ fn own_basic(service: Service, url: &ServiceUrl, options: &Options) -> Result<Op
             Some(Login::Own(password, "sasl.username and sasl.password".to_owned()))
         }
     })
+}
+
+fn separate_login(service: Service, options: &Options) -> Option<Login> {
+    let own = options.service(service);
+    let password = own.password.as_ref().map_or("", Secret::expose);
+    let login = Secret::new(format!("{}:{password}", own.username.as_ref()?));
+    Some(Login::Own(
+        Credentials::Basic(login),
+        "schema.registry.username and schema.registry.password".to_owned(),
+    ))
 }
 
 fn sasl_password(options: &Options) -> Option<Credentials> {

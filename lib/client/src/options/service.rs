@@ -65,6 +65,10 @@ pub struct ServiceOptions {
     pub basic_source: Option<BasicSource>,
     /// `basic.auth.user.info`: `USER:PASSWORD`.
     pub user_info: Option<Secret>,
+    /// `schema.registry.username`, for files of other tools, which store the two parts separately.
+    pub username: Option<String>,
+    /// `schema.registry.password`.
+    pub password: Option<Secret>,
     /// `bearer.auth.credentials.source`.
     pub bearer_source: Option<BearerSource>,
     /// Token, or endpoint of tokens, of `bearer.auth.*`.

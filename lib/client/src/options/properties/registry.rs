@@ -26,6 +26,8 @@ pub(super) const TABLE: &[Property] = &[
         o.registry.user_info = hidden(v);
         Ok(())
     }).secret(),
+    row("schema.registry.username", &[], "user for the schema registry, instead of basic.auth.user.info", |o, _, v| { o.registry.username = filled(v); Ok(()) }),
+    row("schema.registry.password", &[], "password of that user", |o, _, v| { o.registry.password = hidden(v); Ok(()) }).secret(),
     row("bearer.auth.credentials.source", &["schema.registry.bearer.auth.credentials.source"], "STATIC_TOKEN, OAUTHBEARER, or SASL_OAUTHBEARER_INHERIT for the token of the brokers", |o, _, v| {
         o.registry.bearer_source = match v.trim().to_ascii_uppercase().as_str() {
             "" => None,
