@@ -14,7 +14,7 @@ use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::Adviser;
 use kr_ops::identity::Identities;
-use kr_records::search::ConfiguredRegistry;
+use kr_records::search::{ConfiguredRegistry, RecordSchemas};
 use kr_text::zone;
 use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::change::{Command, CommandInput, CommandResult};
@@ -88,8 +88,8 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
         Ok(status.nodes.iter().map(|view| node(view, &status.faults)).collect())
     }
 
-    fn registry(&self) -> ConfiguredRegistry {
-        self.registry.clone()
+    fn schemas(&self, topic: &str) -> RecordSchemas {
+        RecordSchemas { registry: self.registry.clone(), format: self.config.topic_formats.of(topic) }
     }
 
     fn connect(&self) -> Option<Connect> {

@@ -14,13 +14,14 @@ use kr_ops::resend::send::Resender;
 use kr_ops::resend::tally::Tally;
 use kr_ops::resend::{Destination, History, ResendRequest, Scope};
 use kr_ops::topic::partition_set::PartitionSet;
-use kr_records::filter::Filter;
+use kr_records::filter::{Filter, MissingPaths};
 use kr_records::notice;
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
-use kr_records::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
+use kr_records::schemas::{Fields, RecordDecoder, RecordField};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::commands::prelude::*;
+use crate::inputs::record_options::schemas::{DecodeFlags, RecordSchemaArgs};
 use crate::inputs::record_options::{filter, window};
 use crate::process::signals;
 
@@ -202,21 +203,31 @@ async fn prepare(
 ) -> Result<(ResendPlan, Resend, change::Reviewed), CliError> {
     let now = Timestamp::now();
     let request = args.request(now)?;
+    if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
+        context.warn(&warning);
+    }
     let filter = filter::parse(args.condition.as_deref(), now)?;
     // The registry is needed only if the filter looks into keys or values.
     let needs_decoding = filter.as_ref().is_some_and(|filter| filter.fields() != Fields::default());
-    let registry = if needs_decoding { context.registry()? } else { None };
-    let mut decoder = RecordDecoder::new(DecoderOptions { registry, ..DecoderOptions::default() });
+    if needs_decoding {
+        // Without its registry, the filter would select other records.
+        context.registry()?;
+    }
+    let flags = DecodeFlags { is_implied: needs_decoding, ..DecodeFlags::default() };
+    let mut decoder =
+        RecordSchemaArgs::default().decoder(flags, std::slice::from_ref(&request.topic), context).await?;
+    let mut missing_paths = MissingPaths::new(filter.iter().flat_map(Filter::paths));
 
     let client = context.client().await?;
     let matches = async |record: &ConsumedRecord| match &filter {
-        Some(filter) => test(filter, &mut decoder, record).await,
+        Some(filter) => test(filter, &mut decoder, &mut missing_paths, record).await,
         None => Ok(true),
     };
     let plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
 
     warn_of_notices(&plan.tally, context);
     report_omissions(&plan.tally, context);
+    missing_paths.notes().for_each(|note| context.note(&note));
     if decoder.has_skipped_frames() {
         context.warn(
             "warning: values start with a schema id, but --where has no schema registry to decode them",
@@ -251,6 +262,7 @@ fn report_omissions(tally: &Tally, context: &mut Context) {
 async fn test(
     filter: &Filter,
     decoder: &mut RecordDecoder,
+    missing_paths: &mut MissingPaths,
     record: &ConsumedRecord,
 ) -> Result<bool, Box<Failure>> {
     let view = record.borrow();
@@ -260,6 +272,7 @@ async fn test(
     }
 
     let decoded = decoder.decode(&view, fields);
+    missing_paths.observe(&view, decoded);
     let holds = filter.holds(&view, decoded);
     let decode_failure = RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure());
     if holds && let Some(why) = decode_failure {

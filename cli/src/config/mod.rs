@@ -42,6 +42,7 @@ pub mod secrets;
 mod services;
 pub mod store;
 pub(crate) mod suggested;
+pub mod topic_formats;
 mod tunnel;
 
 use std::fmt;
@@ -53,6 +54,7 @@ use kr_client::options::{Address, Secret, properties};
 use kr_client::safety::Operation;
 use kr_health::Expectations;
 use kr_ops::error::Kind;
+use kr_records::topic_format::TopicFormats;
 use kr_text::causes::with_causes;
 use kr_text::spelling;
 
@@ -242,6 +244,8 @@ pub struct Config {
     pub safety: Safety,
     /// Expectations of the context for groups and topics.
     pub expectations: Arc<Expectations>,
+    /// Formats that the context stores for topics.
+    pub topic_formats: TopicFormats,
     /// Colour in which the context is displayed.
     pub color: Option<Color>,
     /// All available contexts.
@@ -334,6 +338,7 @@ impl Config {
             context: context.as_ref().map(FoundContext::chosen),
             safety: entry.map(|entry| entry.safety.clone()).unwrap_or_default(),
             expectations: Arc::new(entry.map(|entry| entry.expectations.clone()).unwrap_or_default()),
+            topic_formats: entry.map(|entry| entry.topic_formats.clone()).unwrap_or_default(),
             color: entry.and_then(|entry| entry.color),
             store,
             warnings,
@@ -346,6 +351,9 @@ impl Config {
             password_stdin: global.sasl_password_stdin,
         };
         config.expand_servers(environment);
+        for (_, format) in &mut config.topic_formats.0 {
+            format.map_paths(|path| paths::PathBase { environment, beside: None }.locate_beside(path));
+        }
 
         let command = config.context_command(global);
         Arc::make_mut(&mut config.expectations).context = Some(command);
@@ -841,7 +849,7 @@ mod tests {
         let user = dir.path().join(".config/kr/config.toml");
         secrets::store(&user, FILE).unwrap();
         let text = "current = \"one\"\n[contexts.one]\nbootstrap_servers = \"project:1\"\n";
-        std::fs::write(dir.path().join(project::FILE), text).unwrap();
+        std::fs::write(dir.path().join(crate::config::store::PROJECT_FILE), text).unwrap();
         let load = || Config::load(&GlobalArgs::default(), &environment).unwrap();
         assert_eq!(load().bootstrap.value, ["one:9092"]);
         assert!(load().warnings[0].contains("which you have not accepted"), "{:?}", load().warnings);

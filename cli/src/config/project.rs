@@ -11,12 +11,9 @@ use kr_ops::error::Kind;
 use kr_os::lock::UpdateLock;
 
 use super::secrets;
-use super::store::Store;
+use super::store::{PROJECT_FILE, Store};
 use crate::error::CliError;
 use crate::process::environment::Environment;
-
-/// Name of the file.
-pub const FILE: &str = ".kr.toml";
 
 /// Configuration file of a project.
 #[derive(Clone, Debug)]
@@ -29,7 +26,7 @@ pub struct ProjectFile {
 /// Finds the file in the current directory or its parents, up to the root of the repository.
 pub fn find_project_file(environment: &Environment) -> Result<Option<ProjectFile>, CliError> {
     for dir in environment.current_dir().into_iter().flat_map(Path::ancestors) {
-        let file = dir.join(FILE);
+        let file = dir.join(PROJECT_FILE);
         match kr_text::file::read_toml(&file) {
             Ok(text) => return Ok(Some(ProjectFile { file, text })),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
@@ -117,19 +114,19 @@ mod tests {
     #[test]
     fn file_is_found_up_to_the_root_of_the_repository() {
         let (dir, environment) = setting();
-        std::fs::write(dir.path().join(FILE), "").unwrap();
+        std::fs::write(dir.path().join(PROJECT_FILE), "").unwrap();
         assert!(find_project_file(&environment).unwrap().is_none(), "the file is outside the repository");
-        std::fs::write(dir.path().join("repo").join(FILE), "").unwrap();
+        std::fs::write(dir.path().join("repo").join(PROJECT_FILE), "").unwrap();
         assert_eq!(
             find_project_file(&environment).unwrap().unwrap().file,
-            dir.path().join("repo").join(FILE)
+            dir.path().join("repo").join(PROJECT_FILE)
         );
     }
 
     #[test]
     fn changed_file_must_be_accepted_again() {
         let (dir, environment) = setting();
-        let file = dir.path().join("repo").join(FILE);
+        let file = dir.path().join("repo").join(PROJECT_FILE);
         std::fs::write(&file, "current = \"a\"\n").unwrap();
         assert!(!find_project_file(&environment).unwrap().unwrap().is_trusted(&environment));
         find_project_file(&environment).unwrap().unwrap().trust(&environment).unwrap();
@@ -143,7 +140,7 @@ mod tests {
         let (dir, environment) = setting();
         let text =
             "[contexts.a]\nbootstrap_servers = \"x:1\"\nproperties = { \"sasl.password\" = \"geheim\" }\n";
-        std::fs::write(dir.path().join("repo").join(FILE), text).unwrap();
+        std::fs::write(dir.path().join("repo").join(PROJECT_FILE), text).unwrap();
         let error = find_project_file(&environment).unwrap().unwrap().store().unwrap_err();
         assert!(
             error.message.ends_with("contains a secret: sasl.password of context \"a\""),

@@ -14,18 +14,23 @@ use kr_health::{Data, Expectations};
 use kr_maps::CollectMap;
 use kr_ops::error::Kind;
 use kr_os::lock::UpdateLock;
+use kr_records::topic_format::TopicFormats;
 use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
-use super::{Safety, secrets};
+use super::{Safety, secrets, topic_formats};
 use crate::error::{CliError, ownership_hint};
 use crate::process::environment::Environment;
+
+/// Name of the configuration file of a project.
+pub const PROJECT_FILE: &str = ".kr.toml";
 
 /// Value of `managed_by` for contexts of development clusters.
 const DEV: &str = "kr dev";
 
-/// Keys of the expectations. A user may set them even in the context of a development cluster.
-pub const EXPECTATION_KEYS: [&str; 4] = ["ignore_groups", "ignore_topics", "max_lag", "expect_denied"];
+/// Keys of the expectations and formats. A user may set them even in the context of a development cluster.
+pub const USER_KEYS: [&str; 5] =
+    ["ignore_groups", "ignore_topics", "max_lag", "expect_denied", topic_formats::KEY];
 
 /// Returns true for a property of Kafka Connect. A development cluster has no workers, so its context keeps those of the user.
 pub fn is_connect_property(key: &str) -> bool {
@@ -45,6 +50,8 @@ pub struct ContextEntry {
     pub safety: Safety,
     /// Expectations of the context for groups and topics.
     pub expectations: Expectations,
+    /// Formats of topics.
+    pub topic_formats: TopicFormats,
     /// Colour in which the context is displayed.
     pub color: Option<Color>,
     /// File that contains the entry.
@@ -237,13 +244,35 @@ impl Store {
 
     /// Parses the content of a file.
     pub fn of_text(text: &str, file: &Path) -> Result<Self, CliError> {
-        let mut store = Self::parse(text).map_err(|why| {
+        let mut store = Self::parse(text).and_then(|store| store.with_servers(file)).map_err(|why| {
             CliError::new(Kind::Config, format!("cannot use the configuration {}: {why}", file.display()))
         })?;
         for entry in store.contexts.values_mut() {
             entry.file = file.to_path_buf();
+            for (_, format) in &mut entry.topic_formats.0 {
+                format.map_paths(|path| {
+                    if path.starts_with("~") {
+                        path.to_owned()
+                    } else {
+                        file.with_file_name(path).components().collect()
+                    }
+                });
+            }
         }
         Ok(store)
+    }
+
+    /// Checks that all contexts have servers. A project may also add only formats to a context of its user.
+    fn with_servers(self, file: &Path) -> Result<Self, String> {
+        for (name, entry) in &self.contexts {
+            let only_formats =
+                ContextEntry { topic_formats: entry.topic_formats.clone(), ..ContextEntry::default() };
+            if entry.bootstrap_servers.is_empty() && !(file.ends_with(PROJECT_FILE) && *entry == only_formats)
+            {
+                return Err(format!("context \"{name}\": `bootstrap_servers` is missing"));
+            }
+        }
+        Ok(self)
     }
 
     /// Adds the contexts of a file with lower precedence. They are not written.
@@ -257,7 +286,13 @@ impl Store {
     /// Adds the contexts of a file with higher precedence. They are not written.
     pub fn overlay(&mut self, stronger: Self) {
         self.current = stronger.current.or_else(|| self.current.take());
-        self.contexts.extend(stronger.contexts);
+        for (name, entry) in stronger.contexts {
+            if !entry.bootstrap_servers.is_empty() {
+                self.contexts.insert(name, entry);
+            } else if let Some(known) = self.contexts.get_mut(&name) {
+                known.topic_formats.0.extend(entry.topic_formats.0);
+            }
+        }
     }
 
     /// Returns the error for a missing context.
@@ -367,7 +402,7 @@ impl Store {
         }
 
         let tables = self.all_tables()?;
-        for key in EXPECTATION_KEYS {
+        for key in USER_KEYS {
             if let Some(kept) = tables.get(name).and_then(|earlier| earlier.get(key)) {
                 entry[key] = kept.clone();
             }
@@ -376,6 +411,7 @@ impl Store {
 
         let entry = ContextEntry {
             expectations: earlier.expectations,
+            topic_formats: earlier.topic_formats,
             bootstrap_servers: bootstrap.to_vec(),
             managed_by: Some(DEV.to_owned()),
             properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect_map(),
@@ -398,7 +434,7 @@ impl Store {
     }
 }
 
-/// Parses the table of one context. Unknown keys and missing `bootstrap_servers` are errors.
+/// Parses the table of one context. Unknown keys are errors.
 fn parse_entry(item: &Item) -> Result<ContextEntry, String> {
     let table = item.as_table_like().ok_or("is not a table")?;
     let mut entry = ContextEntry::default();
@@ -440,6 +476,7 @@ fn parse_entry(item: &Item) -> Result<ContextEntry, String> {
             "ignore_groups" => entry.expectations.ignored_groups = patterns(key, item)?,
             "ignore_topics" => entry.expectations.ignored_topics = patterns(key, item)?,
             "expect_denied" => entry.expectations.denied = expected_denials(item)?,
+            topic_formats::KEY => entry.topic_formats = topic_formats::parse(item)?,
             "max_lag" => entry.expectations.max_lag = max_lag(item)?,
             "protected" => entry.safety.protected = protected(item)?,
             "expect_cluster_id" => {
@@ -448,10 +485,6 @@ fn parse_entry(item: &Item) -> Result<ContextEntry, String> {
             }
             other => return Err(format!("unknown key `{other}`")),
         }
-    }
-
-    if entry.bootstrap_servers.is_empty() {
-        return Err("`bootstrap_servers` is missing".to_owned());
     }
     Ok(entry)
 }

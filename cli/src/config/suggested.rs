@@ -46,7 +46,7 @@ impl Config {
             None => config_option(global),
         };
 
-        let is_of_project = other_file.is_some_and(|file| file.ends_with(super::project::FILE));
+        let is_of_project = other_file.is_some_and(|file| file.ends_with(super::store::PROJECT_FILE));
         let afterwards = if is_of_project { " and `kr context trust`" } else { "" };
         ContextCommand {
             start: format!("kr context edit {}{config}", word(name)),

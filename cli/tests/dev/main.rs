@@ -52,6 +52,7 @@ mod snapshots;
 mod stalls;
 mod throttle_cleanup;
 mod throttled_move;
+mod topic_formats;
 mod trace;
 mod waiting;
 mod way_back;

@@ -8,11 +8,10 @@ use std::borrow::Cow;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kr_client::ConsumedRecord;
-use serde::de::IgnoredAny;
 use serde_json::Value;
 
-use crate::decode;
 use crate::schemas::{DecodedRecord, RecordField};
+use crate::{decode, json_text};
 
 /// Maximum number of bytes in a preview.
 const PREVIEW_BYTES: usize = 400;
@@ -131,7 +130,8 @@ impl<'a> Content<'a> {
         match self {
             Self::Null => None,
             Self::Text(text) => {
-                Some(start_of(text, most).lines().map(str::trim).collect::<Vec<_>>().join(" "))
+                let line = start_of(text, most).lines().map(str::trim).collect::<Vec<_>>().join(" ");
+                Some(if line.contains('\\') && is_json(text) { readable(&line) } else { line })
             }
             Self::Binary(bytes) => Some(bytes[..bytes.len().min(most)].escape_ascii().to_string()),
         }
@@ -151,7 +151,7 @@ impl<'a> Content<'a> {
         let (format, lines, length) = match self {
             Self::Null => ("null", Vec::new(), 0),
             Self::Text(text) if is_json(text) => {
-                ("JSON", indent(start_of(text, FORMATTED_BYTES)), text.len())
+                ("JSON", indent(&readable(start_of(text, FORMATTED_BYTES))), text.len())
             }
             Self::Text(text) => {
                 let line = |line: &str| vec![(TokenKind::Plain, line.replace('\t', "    "))];
@@ -170,7 +170,11 @@ fn start_of(text: &str, bytes: usize) -> &str {
 }
 
 fn is_json(text: &str) -> bool {
-    text.trim_start().starts_with(['{', '[']) && serde_json::from_str::<IgnoredAny>(text).is_ok()
+    text.trim_start().starts_with(['{', '[']) && json_text::is_json(text.as_bytes())
+}
+
+fn readable(json: &str) -> String {
+    String::from_utf8_lossy(&json_text::readable(json.as_bytes())).into_owned()
 }
 
 /// Indents JSON, or the start of it. The tokens are kept as written: a parser would round long numbers and drop

@@ -296,26 +296,55 @@ struct In {
     headers: HeadersIn,
 }
 
-/// Headers as objects, or as in kcat: a list of alternating names and values.
+/// Headers as a list of objects, as one object of names and values, or as in kcat: a list of alternating names and values.
 #[derive(Debug, Default)]
 struct HeadersIn(Vec<HeaderIn>);
 
 impl<'de> Deserialize<'de> for HeadersIn {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let parts: Vec<HeaderPart> = Vec::deserialize(deserializer)?;
-        let mut headers = Vec::with_capacity(parts.len());
-        let mut parts = parts.into_iter();
-        while let Some(part) = parts.next() {
+        deserializer.deserialize_any(HeadersVisitor)
+    }
+}
+
+struct HeadersVisitor;
+
+impl<'de> Visitor<'de> for HeadersVisitor {
+    type Value = HeadersIn;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("headers as a list, or as an object of names and values")
+    }
+
+    fn visit_unit<E: de::Error>(self) -> Result<HeadersIn, E> {
+        Ok(HeadersIn::default())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<HeadersIn, A::Error> {
+        let mut headers = Vec::new();
+        while let Some((key, json)) = map.next_entry::<DataIn, &RawValue>()? {
+            let value = match json.get().as_bytes() {
+                // Numbers and booleans are their text.
+                text @ [b'0'..=b'9' | b'-' | b't' | b'f', ..] => Some(DataIn(text.to_vec(), None)),
+                other => serde_json::from_slice(other).map_err(de::Error::custom)?,
+            };
+            headers.push(HeaderIn { key, value });
+        }
+        Ok(HeadersIn(headers))
+    }
+
+    fn visit_seq<A: de::SeqAccess<'de>>(self, mut parts: A) -> Result<HeadersIn, A::Error> {
+        let mut headers = Vec::new();
+        while let Some(part) = parts.next_element()? {
             headers.push(match part {
                 HeaderPart::Whole(header) => header,
-                HeaderPart::Half(Some(key)) => match parts.next() {
+                HeaderPart::Half(Some(key)) => match parts.next_element()? {
                     Some(HeaderPart::Half(value)) => HeaderIn { key, value },
                     _ => return Err(de::Error::custom("a header has no value")),
                 },
                 HeaderPart::Half(None) => return Err(de::Error::custom("a header has no name")),
             });
         }
-        Ok(Self(headers))
+        Ok(HeadersIn(headers))
     }
 }
 

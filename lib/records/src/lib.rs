@@ -9,7 +9,8 @@
 //! - Browsing in `kr tui`: [`search`] finds a page of records, and [`display`] converts them to text.
 //! - Measuring: [`analysis`] counts a sample, and [`load`] generates records and times them. Both use [`distribution`].
 //! - Writing and reading: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
-//!   [`schemas`] converts Avro, Protobuf and JSON Schema data.
+//!   [`schemas`] converts Avro, Protobuf and JSON Schema data. [`topic_format`] says which of these a topic has, and
+//!   [`headers`] knows the headers that are binary numbers.
 
 pub mod analysis;
 pub mod console;
@@ -20,8 +21,10 @@ pub mod distribution;
 pub mod feed;
 pub mod filter;
 pub mod format;
+pub mod headers;
 pub mod input;
 pub mod json;
+mod json_text;
 pub mod latest;
 pub mod load;
 pub mod log_position;
@@ -33,3 +36,4 @@ pub mod rate;
 pub mod recipe;
 pub mod schemas;
 pub mod search;
+pub mod topic_format;

@@ -2,7 +2,7 @@
 //!
 //! The text is collected in a buffer. The caller writes it to standard output, and waits if the rate is limited.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use crate::console::{Formatter, WrongLength};
 use crate::decode;
-use crate::filter::Filter;
+use crate::filter::{Filter, MissingPaths, RecordPath};
 use crate::format::write::{RecordWriter, Subject};
 use crate::json::{self, JsonStyle};
 use crate::latest::LatestOffsets;
@@ -49,6 +49,10 @@ impl RecordLayout {
             Self::Json(style) => style.fields(),
             Self::DecodedText | Self::DecodedJson => Fields::default(),
         }
+    }
+
+    fn paths(&self) -> Vec<RecordPath> {
+        if let Self::Format(writer) = self { writer.paths() } else { Vec::new() }
     }
 }
 
@@ -205,6 +209,17 @@ impl Undecoded {
     }
 }
 
+/// Steps that see decoded keys and values. The others see the stored bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DecodingPurpose {
+    /// The comparison with the wanted key.
+    Key,
+    /// The wanted key and the filter.
+    Selection,
+    /// Selecting and printing.
+    All,
+}
+
 /// Text of the selected records, and their counts.
 #[derive(Debug)]
 pub struct RecordOutput {
@@ -216,8 +231,11 @@ pub struct RecordOutput {
     tested: Fields<bool>,
     /// Fields that are decoded to select or print a record.
     used: Fields<bool>,
-    /// True if keys are decoded only to compare them with the wanted key.
-    prints_stored: bool,
+    purpose: DecodingPurpose,
+    /// Paths of the filter that no tested record had.
+    untested_paths: MissingPaths,
+    /// Paths of the layout that no printed record had.
+    unprinted_paths: MissingPaths,
     /// Records that were printed with an error.
     pub undecoded: Undecoded,
     /// Offsets to which the output is restricted.
@@ -236,7 +254,9 @@ impl RecordOutput {
             decoder: RecordDecoder::default(),
             tested: selection.fields(),
             used: selection.fields().or(layout.fields()),
-            prints_stored: false,
+            purpose: DecodingPurpose::All,
+            untested_paths: MissingPaths::new(selection.filter.iter().flat_map(Filter::paths)),
+            unprinted_paths: MissingPaths::new(layout.paths()),
             undecoded: Undecoded::default(),
             layout,
             selection,
@@ -248,10 +268,35 @@ impl RecordOutput {
         }
     }
 
-    /// Sets a decoder that only finds the wanted key. Filter and output keep the stored bytes.
-    pub fn find_key_with(&mut self, decoder: RecordDecoder) {
-        let keys = Fields { key: true, value: false };
-        (self.decoder, self.tested, self.used, self.prints_stored) = (decoder, keys, keys, true);
+    /// Sets the decoder, and the steps that use it.
+    pub fn decode_with(&mut self, decoder: RecordDecoder, purpose: DecodingPurpose) {
+        if purpose == DecodingPurpose::Key {
+            self.tested = Fields { key: true, value: false };
+        }
+        if purpose != DecodingPurpose::All {
+            self.used = self.tested;
+        }
+        (self.decoder, self.purpose) = (decoder, purpose);
+    }
+
+    /// Returns true if keys or values are tested or printed as text.
+    pub fn uses_data(&self) -> bool {
+        self.used != Fields::default()
+    }
+
+    /// Returns true if keys or values are tested.
+    pub fn tests_data(&self) -> bool {
+        self.tested != Fields::default()
+    }
+
+    /// Returns true if the layout prints a part of the JSON of keys or values.
+    pub fn prints_paths(&self) -> bool {
+        self.layout.paths().iter().any(|path| path.fields() != Fields::default())
+    }
+
+    /// Returns a sentence for each path of the filter or the layout that no record had.
+    pub fn missing_paths(&self) -> BTreeSet<String> {
+        self.untested_paths.notes().chain(self.unprinted_paths.notes()).collect()
     }
 
     /// Returns a schema that must be loaded before a record is selected or appended.
@@ -262,12 +307,15 @@ impl RecordOutput {
     /// Returns true if a record matches key and filter.
     pub fn selects(&mut self, record: &RecordRef<'_>) -> bool {
         let decoded = self.decoder.decode(record, self.tested);
-        if !self.prints_stored {
+        if self.purpose != DecodingPurpose::All {
+            self.undecoded.add(record, decoded);
+        }
+        if self.purpose != DecodingPurpose::Key {
+            self.untested_paths.observe(record, decoded);
             return self.selection.matches(record, decoded);
         }
 
         let RecordSelection { key, filter, .. } = &self.selection;
-        self.undecoded.add(record, decoded);
         key.as_ref().is_none_or(|key| key.matches(record, decoded))
             && filter.as_ref().is_none_or(|filter| filter.holds(record, &DecodedRecord::default()))
     }
@@ -353,11 +401,12 @@ impl RecordOutput {
     fn append_selected(&mut self, record: &RecordRef<'_>, marks: LogMarks) -> Result<(), OutputError> {
         let count = self.count + 1;
         let stored = DecodedRecord::default();
-        let decoded = if self.prints_stored {
-            &stored
-        } else {
+        let decoded = if self.purpose == DecodingPurpose::All {
             self.decoder.decode(record, self.used.without(self.tested))
+        } else {
+            &stored
         };
+        self.unprinted_paths.observe(record, decoded);
         self.undecoded.add(record, decoded);
         self.undecoded.has_decoded_value |= decoded.value.json().is_some();
         self.undecoded.stored_values += u64::from(record.value.is_some() && decoded.value.text().is_none());

@@ -118,6 +118,12 @@ impl Recipe {
                 let at = find(&line, delimiter).ok_or_else(|| {
                     format!("it has no \"{}\" between key and value", delimiter.escape_ascii())
                 })?;
+                if !self.is_binary && is_within_json(&line, at) {
+                    return Err(format!(
+                        "its first \"{}\" is inside JSON: name another separator with -K, or use -J; --binary splits it there",
+                        delimiter.escape_ascii()
+                    ));
+                }
                 (Some(line.slice(..at)), line.slice(at + delimiter.len()..))
             }
         };
@@ -160,6 +166,15 @@ impl Recipe {
         }
         record
     }
+}
+
+/// Returns true if a line starts with a JSON object or array that ends after a position.
+fn is_within_json(line: &[u8], position: usize) -> bool {
+    if !matches!(line.trim_ascii_start(), [b'{' | b'[', ..]) {
+        return false;
+    }
+    let mut values = serde_json::Deserializer::from_slice(line).into_iter::<serde::de::IgnoredAny>();
+    matches!(values.next(), Some(Ok(_))) && values.byte_offset() > position
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ use kr_monitor::lab::Node;
 use kr_monitor::poller::{self, Adviser, PollOptions, PollerCommand};
 use kr_monitor::probe;
 use kr_monitor::snapshot::external::{ExternalObservation, MigrationOutage};
-use kr_records::search::ConfiguredRegistry;
+use kr_records::search::RecordSchemas;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
 use tokio::time::{MissedTickBehavior, interval};
@@ -43,8 +43,8 @@ pub trait CommandRunner: Send + Sync + 'static {
     /// Returns the state of the nodes of the development cluster, or the reason for a failure.
     fn nodes(&self) -> Result<Vec<Node>, String>;
 
-    /// Returns the schema registry of the displayed cluster at once.
-    fn registry(&self) -> ConfiguredRegistry;
+    /// Returns the schema registry of the displayed cluster and the format of a topic at once.
+    fn schemas(&self, topic: &str) -> RecordSchemas;
 
     /// Returns the source of the hints that commands print if they cannot connect.
     fn adviser(&self) -> Adviser;
@@ -149,9 +149,9 @@ impl ChangeExecutor {
             TaskCommand::Probe(is_wanted) => self.probe(is_wanted),
             TaskCommand::Search(serial, request) => {
                 let client = self.client.clone();
-                let registry = self.runner.registry();
+                let schemas = self.runner.schemas(&request.topic);
                 self.search =
-                    Some(record_search::start(client, registry, serial, *request, self.outbox.other.clone()));
+                    Some(record_search::start(client, schemas, serial, *request, self.outbox.other.clone()));
             }
             TaskCommand::CancelSearch => self.search = None,
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use kr_client::{Client, Error, Options};
 use kr_monitor::poller::{REQUEST_WAIT, convert};
-use kr_records::search::{ConfiguredRegistry, Search, SearchRequest};
+use kr_records::search::{RecordSchemas, Search, SearchRequest};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
@@ -20,7 +20,7 @@ const REPORT_GAP: Duration = Duration::from_millis(100);
 /// Starts a search. Dropping the returned value cancels it.
 pub fn start(
     options: Options,
-    registry: ConfiguredRegistry,
+    schemas: RecordSchemas,
     serial: u64,
     request: SearchRequest,
     sender: mpsc::Sender<Msg>,
@@ -31,7 +31,7 @@ pub fn start(
         Ok(runtime) => runtime.block_on(async {
             tokio::select! {
                 _ = cancelled => {}
-                () = run(options, registry, request, &reporter) => {}
+                () = run(options, schemas, request, &reporter) => {}
             }
         }),
         Err(error) => {
@@ -61,17 +61,12 @@ impl Reporter {
 }
 
 /// Connects and runs a search to its end. Reports progress at most once per `REPORT_GAP`, and then the result.
-async fn run(
-    mut options: Options,
-    registry: ConfiguredRegistry,
-    request: SearchRequest,
-    reporter: &Reporter,
-) {
+async fn run(mut options: Options, schemas: RecordSchemas, request: SearchRequest, reporter: &Reporter) {
     options.request_timeout = options.request_timeout.min(REQUEST_WAIT);
     options.connect_timeout = options.connect_timeout.min(REQUEST_WAIT);
     let failed = |error: Error| SearchState::Failed(convert::chain(&error));
 
-    let start = async { Search::start(&Client::connect(options).await?, request, registry).await };
+    let start = async { Search::start(&Client::connect(options).await?, request, schemas).await };
     let mut search = match start.await {
         Ok(search) => search,
         Err(error) => return reporter.report(failed(error), None).await,

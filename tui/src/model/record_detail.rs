@@ -7,7 +7,7 @@ use std::sync::Arc;
 use kr_monitor::format::{self, Zone};
 use kr_monitor::snapshot::Time;
 use kr_records::display::{Content, FORMATTED_BYTES, FoundRecord, TokenKind, TokenLine};
-use kr_records::schemas::{Decoded, Outcome};
+use kr_records::schemas::{Decoded, Outcome, RecordField};
 use kr_text::escape::escape;
 use kr_wire::batch::TimestampType;
 use unicode_width::UnicodeWidthChar;
@@ -54,8 +54,9 @@ impl RecordDetail {
             detail.lines.push(DetailLine::Heading(format!("Headers: {}", record.headers.len())));
         }
         for (name, value) in record.headers.clone().take(HEADERS_MAX) {
+            let value = value.map(|value| kr_records::headers::decoded(name, value));
             let name = (TokenKind::Name, Content::of(Some(name)).line().unwrap_or_default());
-            let value = Content::of(value).line();
+            let value = Content::of(value.as_deref()).line();
             let value =
                 value.map_or((TokenKind::Literal, "null".to_owned()), |text| (TokenKind::Plain, text));
             detail.push(vec![name, (TokenKind::Punctuation, ": ".to_owned()), value]);
@@ -64,6 +65,14 @@ impl RecordDetail {
             detail.lines.push(DetailLine::Omitted(format!("only the first {HEADERS_MAX} are shown")));
         }
         detail.section("Value", &value, record.value, &found.decoded.value);
+        if matches!(value, Content::Binary(_))
+            && RecordField::Value.frame(&record).is_none()
+            && found.decoded.value.failure().is_none()
+        {
+            let topic = kr_text::shell::option("--topic", record.topic);
+            let hint = format!("to decode it: kr context edit NAME {topic} --value-schema FILE");
+            detail.push(vec![(TokenKind::Punctuation, hint)]);
+        }
         detail
     }
 
@@ -73,6 +82,8 @@ impl RecordDetail {
             Outcome::Json { id: Some(id), message, .. } => {
                 format!("schema {id}{}", message.name().map(|name| format!(", {name}")).unwrap_or_default())
             }
+            Outcome::Json { id: None, message, .. } => message.name().unwrap_or("decoded").to_owned(),
+            Outcome::Number(number) => number.name().to_owned(),
             _ => formatted.format.to_owned(),
         };
         self.lines.push(DetailLine::Heading(match bytes {

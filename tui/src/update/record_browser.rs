@@ -17,6 +17,7 @@ use kr_records::filter::Query;
 use kr_records::json::{self, JsonStyle};
 use kr_records::log_position::LogPosition;
 use kr_records::search::{SearchRequest, SearchStart};
+use kr_text::time::time_of_day;
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::RecordAction;
@@ -348,8 +349,11 @@ fn submit(model: &mut Model, field: RecordField, input: &str) -> Result<Vec<Cmd>
             Ok(search_again(model, |browser| browser.request.query = query))
         }
         RecordField::From => {
-            let parse =
-                |text: &str| LogPosition::parse(text, now).map(|at| (text.to_owned(), StartAt::from(at)));
+            let parse = |text: &str| {
+                // The list shows times like this. For `kr consume`, they need their mark.
+                let text = if time_of_day(text).is_some() { format!("@{text}") } else { text.to_owned() };
+                LogPosition::parse(&text, now).map(|at| (text, StartAt::from(at)))
+            };
             let from = input.map(parse).transpose().map_err(|error| error.to_string())?;
             Ok(search_again(model, |browser| browser.from = from.filter(|(_, at)| *at != StartAt::Latest)))
         }

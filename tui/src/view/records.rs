@@ -34,7 +34,7 @@ const QUERY_EXAMPLES: [(&str, &str); 5] = [
 /// Examples for the input of a start position.
 const FROM_EXAMPLES: [(&str, &str); 5] = [
     ("-15m", "15 minutes ago"),
-    ("2026-01-31 12:00", "a time"),
+    ("09:15", "a time of today; 2026-01-31 12:00 for another day"),
     ("1200", "this offset of each partition"),
     ("-20", "the last 20 offsets of each partition"),
     ("start", "the oldest record"),
@@ -155,6 +155,8 @@ fn completeness(browser: &RecordBrowser, found: &SearchProgress) -> (String, Ton
 
     if !found.problems.is_empty() {
         ("incomplete".to_owned(), Tone::Warn)
+    } else if let Some(note) = found.missing_paths.first().filter(|_| !found.records.is_empty()) {
+        (note.clone(), Tone::Warn)
     } else if found.has_older || found.has_newer || browser.is_following() {
         (String::new(), Tone::Dim)
     } else if browser.request.query.is_some() {
@@ -281,6 +283,11 @@ fn why_empty(browser: &RecordBrowser) -> (String, Tone) {
     let is_reading = browser.found().is_none_or(|found| !found.pending.is_empty());
     let has_problems = browser.found().is_some_and(|found| !found.problems.is_empty());
     let has_query = browser.request.query.is_some();
+    if let Some(note) = browser.found().and_then(|found| found.missing_paths.first())
+        && !is_reading
+    {
+        return (format!("no match: {note}"), Tone::Warn);
+    }
     let text = match &browser.latest.state {
         SearchState::Failed(reason) => return (format!("cannot read records: {reason}"), Tone::Bad),
         SearchState::Running if browser.found().is_none() => "connecting",

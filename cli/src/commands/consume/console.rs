@@ -77,7 +77,7 @@ pub(super) fn apply(args: &mut ConsumeArgs, context: &mut Context) -> Result<(),
 fn set_topics(args: &mut ConsumeArgs) {
     let mut patterns = Vec::from_iter(args.habits.whitelist.take());
     // In `kr`, --include names a directory of schemas, which needs a topic.
-    if args.names.is_empty() && args.topics.is_empty() && !args.schemas.names_schema() {
+    if args.names.is_empty() && args.topics.is_empty() && !args.schemas.format().names_schema() {
         patterns.extend(args.schemas.take_includes());
     }
     args.regex |= !patterns.is_empty();

@@ -1,17 +1,18 @@
 //! Decides if `kr consume` decodes records with their schemas, and reports those that it could not decode.
 //!
-//! Scripts get the stored bytes unless they ask for decoding. At a terminal, a configured registry is enough.
+//! Scripts get the stored bytes unless they ask for decoding. At a terminal, a configured registry or a stored format is
+//! enough. With a stored format, `--where` and `--key` always test the decoded data.
 
 use std::sync::Arc;
 
 use kr_records::decode::TOPICS;
-use kr_records::output::RecordOutput;
+use kr_records::output::{DecodingPurpose, RecordOutput};
 use kr_records::schemas::{DecoderOptions, RecordDecoder, RecordField};
 use kr_registry::Registry;
 
 use super::ConsumeArgs;
 use crate::commands::prelude::*;
-use crate::inputs::record_options::schemas::DecodeFlags;
+use crate::inputs::record_options::schemas::{DecodeFlags, note_unknown_binary};
 
 /// Returns true if `--decode` refers to Kafka's internal records and not to schemas.
 pub fn is_internal(args: &ConsumeArgs, topics: &[Arc<str>]) -> bool {
@@ -25,20 +26,33 @@ pub async fn prepare(
     output: &mut RecordOutput,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    let flags = DecodeFlags { decode: args.decode, raw: args.raw };
-    let options = args.schemas.decoder_options(flags, context.io.stdout_is_terminal, context).await?;
-    let options = DecoderOptions { retries: args.follow, ..options };
+    let is_implied = context.io.stdout_is_terminal || output.prints_paths();
+    let flags = DecodeFlags {
+        // Headers need no schema.
+        decode: args.decode && output.uses_data(),
+        raw: args.raw,
+        is_implied,
+        follows: args.follow,
+    };
+    let has_format = topics.iter().any(|topic| args.schemas.format_of(topic, context).describes_data());
+    if has_format && output.tests_data() && !args.raw && !args.schemas.decodes(flags) {
+        let decoder =
+            args.schemas.decoder(DecodeFlags { is_implied: true, ..flags }, topics, context).await?;
+        output.decode_with(decoder, DecodingPurpose::Selection);
+        return Ok(());
+    }
 
     // A key that is stored with a schema matches `--key` only after it is decoded.
-    let may_miss_keys =
-        args.key.is_some() && !args.raw && options.registry.is_none() && !args.schemas.describes_data();
+    let may_miss_keys = args.key.is_some() && !args.raw && !args.schemas.decodes(flags);
     if may_miss_keys
         && let Some(registry) = context.optional_registry()
         && has_key_schema(&registry, topics, context).await
     {
-        output.find_key_with(RecordDecoder::new(DecoderOptions { registry: Some(registry), ..options }));
+        let options =
+            DecoderOptions { registry: Some(registry), retries: args.follow, ..DecoderOptions::default() };
+        output.decode_with(RecordDecoder::new(options), DecodingPurpose::Key);
     } else {
-        output.decoder = RecordDecoder::new(options);
+        output.decode_with(args.schemas.decoder(flags, topics, context).await?, DecodingPurpose::All);
     }
     Ok(())
 }
@@ -73,7 +87,13 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
     }
     summarize_numbers(args, output, context);
 
-    let is_surprising = context.io.stdout_is_terminal || args.condition.is_some();
+    let is_surprising =
+        context.io.stdout_is_terminal || args.condition.is_some() || output.prints_paths() || args.decode;
+    if let Some(topic) = output.decoder.unknown_binary().filter(|_| is_surprising && !args.raw) {
+        note_unknown_binary(topic, context);
+    } else if !output.decoder.has_skipped_frames() {
+        output.missing_paths().iter().for_each(|note| context.note(note));
+    }
     if output.decoder.has_skipped_frames() && is_surprising && !args.raw {
         context.note(if context.config.has_registry() {
             "hint: values start with a schema id; use --decode to filter and print their fields"
@@ -95,7 +115,10 @@ fn summarize_numbers(args: &ConsumeArgs, output: &RecordOutput, context: &mut Co
                 number.name()
             ));
         }
-    } else if has_no_match && args.key.as_ref().is_some_and(is_whole_number) && !args.schemas.describes_data()
+    } else if has_no_match
+        && args.key.as_ref().is_some_and(is_whole_number)
+        && !args.schemas.format().describes_data()
+        && context.config.topic_formats.0.iter().all(|(_, format)| !format.describes(RecordField::Key))
     {
         context.note(
             "hint: if the producer writes keys as binary numbers, add --key-type long or --key-type int",

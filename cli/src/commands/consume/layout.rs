@@ -16,7 +16,7 @@ pub fn record_layout(
     if is_internal {
         let selects_parts =
             args.format.is_some() || args.truncate.is_some() || args.no_value || args.headers_only;
-        if selects_parts || args.schemas.describes_data() {
+        if selects_parts || args.schemas.format().describes_data() {
             return Err(CliError::usage("--decode prints whole records of Kafka's internal topics")
                 .hint("leave out -f, --truncate, --no-value, --headers-only and schemas; -J prints JSON"));
         }
@@ -39,7 +39,12 @@ pub fn record_layout(
         None if args.no_value => "%k\\n",
         None => "%v\\n",
     };
-    let style = DataStyle { for_terminal, shows_null: args.shows_null, truncate: args.truncate };
+    let style = DataStyle {
+        for_terminal,
+        decodes_headers: args.decode || (for_terminal && !args.raw),
+        shows_null: args.shows_null,
+        truncate: args.truncate,
+    };
     let writer = RecordWriter::parse(text, style);
     writer.map(RecordLayout::Format).map_err(|why| {
         CliError::usage(format!("-f {text}: {why}")).hint("--help lists the tokens; -J prints JSON")

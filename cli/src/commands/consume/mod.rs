@@ -74,7 +74,7 @@ pub struct ConsumeArgs {
     pub(super) partitions: Vec<PartitionSet>,
     /// Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     ///
-    /// A time is a date, RFC 3339, a duration before now (-1h), or @ and the seconds or milliseconds since 1970.
+    /// A time is a date, RFC 3339, a time of today (@09:15), a duration before now (-1h), or @ and the seconds or milliseconds since 1970.
     #[arg(short = 'o', long = "offset", alias = "from", value_name = "POSITION", allow_hyphen_values = true)]
     #[arg(add = Names::Words(&["start", "end"]))]
     pub(super) offset: Option<String>,
@@ -117,12 +117,12 @@ pub struct ConsumeArgs {
     /// Only print records that match, such as `key == "a" && value.amount > 10`
     #[arg(long = "where", value_name = "EXPR")]
     pub(super) condition: Option<String>,
-    /// Only print records with this key; reads only the partition of the key, unless keys have a schema
+    /// Only print records with this key; in more than a million records, reads only the partition of the key
     #[arg(long, value_name = "KEY", allow_negative_numbers = true, add = Names::FreeText)]
     pub(super) key: Option<String>,
-    /// Partitioner of the producer that wrote the --key; random searches all partitions
-    #[arg(long, value_enum, value_name = "NAME", default_value_t, requires = "key", help_heading = READING)]
-    pub(super) partitioner: PartitionerArg,
+    /// Only read the partition that this partitioner selects for the --key; random searches all partitions
+    #[arg(long, value_enum, value_name = "NAME", requires = "key", help_heading = READING)]
+    pub(super) partitioner: Option<PartitionerArg>,
     /// Format of a record; --help lists its tokens
     #[arg(short = 'f', long = "format", value_name = "FORMAT", conflicts_with_all = ["json", "output"])]
     pub(super) format: Option<String>,
@@ -194,6 +194,7 @@ Examples:
   kr consume orders -o -1h --where 'value.amount > 100 && header(\"region\") == \"eu\"'
   kr consume orders -J -o @2026-01-01:2026-01-02 > orders.jsonl
   kr consume orders --key order-17 -f '%p %o %d{rfc3339} %v\\n'
+  kr consume orders -o @09:15 -f '%k %{value.customer.name}\\n'
   kr consume prices --latest-per-key -f '%k=%v\\n'
   kr consume orders --decode | jq .amount
   kr consume jobs --share workers -n 10
@@ -227,9 +228,12 @@ impl ConsumeArgs {
         ConsumerOptions { isolation: self.isolation(), rack: self.rack.clone(), ..ConsumerOptions::default() }
     }
 
-    /// Returns the bytes of `--key`, if the key has no schema.
-    fn stored_key(&self) -> Result<Option<Vec<u8>>, CliError> {
-        self.key.as_ref().map(|key| number::stored_key(key, self.schemas.numbers().key)).transpose()
+    /// Returns the bytes of `--key` in some topics, if the key has no schema. Its type counts if they all agree on it.
+    fn stored_key(&self, topics: &[Arc<str>], context: &Context) -> Result<Option<Vec<u8>>, CliError> {
+        let Some(key) = &self.key else { return Ok(None) };
+        let types = topics.iter().map(|topic| self.schemas.format_of(topic, context).fields.key.number);
+        let key_type = types.reduce(|one, other| one.filter(|_| one == other)).flatten();
+        number::stored_key(key, key_type).map(Some)
     }
 
     /// Returns the range to read.
@@ -277,14 +281,17 @@ pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, C
 async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
+    if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
+        context.warn(&warning);
+    }
     let filter = filter::parse(args.condition.as_deref(), now)?;
     let topics = topics(&args, context).await?;
     let mut run = start(&mut args, filter, &topics, context).await?;
     let client = context.client_for(args.operations()).await?;
 
-    let selection = PartitionSelection { args: &args, window, launch: now };
+    let mut selection = PartitionSelection::new(&args, window, now);
     let end = tokio::select! {
-        end = read_topics(&client, &selection, &topics, &mut run, context) => end?,
+        end = read_topics(&client, &mut selection, &topics, &mut run, context) => end?,
         () = deadline(&args, window, now) => EndReason::Reached,
     };
 
@@ -302,7 +309,7 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
 /// Reads the topics as a member of a share group, of a consumer group, or without a group.
 async fn read_topics(
     client: &Client,
-    selection: &PartitionSelection<'_>,
+    selection: &mut PartitionSelection<'_>,
     topics: &[Arc<str>],
     run: &mut Run,
     context: &mut Context,
@@ -329,15 +336,9 @@ async fn read_topics(
         return run.read_group(GroupConsumer::new(client, options), args.commit, context).await;
     }
 
-    // The warning that `--key` skips partitions comes first if the run has no end, and otherwise only if it finds nothing.
-    if args.follow {
-        selection.explain_key(&topics, context);
-    }
-    let end = read_without_group(client, selection, &topics, run, context).await?;
-    if !args.follow && end == EndReason::Reached && run.output.count() == 0 {
-        selection.explain_key(&topics, context);
-    }
-    Ok(end)
+    selection.narrow_to_key(client, &topics, context).await?;
+    selection.explain_key(&topics, context);
+    read_without_group(client, selection, &topics, run, context).await
 }
 
 /// Creates the run. If keys have a schema, `--key` no longer selects a partition, because its bytes are unknown.
@@ -350,7 +351,11 @@ async fn start(
     let is_internal = decoding::is_internal(args, topics);
     let layout = layout::record_layout(args, is_internal, context.io.stdout_is_terminal)?;
     let selection = RecordSelection {
-        key: args.key.clone().zip(args.stored_key()?).map(|(text, stored)| WantedKey::new(text, stored)),
+        key: args
+            .key
+            .clone()
+            .zip(args.stored_key(topics, context)?)
+            .map(|(text, stored)| WantedKey::new(text, stored)),
         filter,
         limit: args.count,
         partition_limit: args.per_partition,
@@ -364,7 +369,7 @@ async fn start(
     let mut run = Run::new(output, args.follow, commits);
     if args.key.is_some() && decodes_keys(&mut run, topics, context).await? {
         // With this partitioner, all partitions are searched.
-        args.partitioner = PartitionerArg::Random;
+        args.partitioner = Some(PartitionerArg::Random);
     }
     Ok(run)
 }

@@ -6,18 +6,18 @@
 use std::path::{Path, PathBuf};
 
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
-use kr_maps::CollectMap;
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::by_hand;
 use super::expectations::ExpectationArgs;
+use super::topic_format::StoredFormatArgs;
 use crate::commands::prelude::*;
 use crate::config::import::{self, SecretDestination, secret_file};
 use crate::config::paths::PathBase;
 use crate::config::property_file::Syntax;
 use crate::config::secrets::{self, SecretReference};
-use crate::config::store::{EXPECTATION_KEYS, is_connect_property};
-use crate::config::{Color, Store};
+use crate::config::store::{USER_KEYS, is_connect_property};
+use crate::config::{Color, Store, topic_formats};
 use crate::error::unanswered;
 
 declare!("context add" | "context edit", selects: ConfigFile, needs: []);
@@ -30,6 +30,7 @@ Examples:
   kr context edit prod --schema-registry-url https://registry:8081 -X basic.auth.user.info=env:REGISTRY_LOGIN
   kr context edit prod --protect topic.delete --max-blast 10 --color red
   kr context edit prod --ignore-group 'test-*' --max-lag billing=5m
+  kr context edit prod --topic 'parcels-*' --value-schema shop.proto --value-message Parcel
   kr context edit prod";
 
 /// Safety rules of a context.
@@ -78,6 +79,8 @@ pub struct AddArgs {
     /// Make it the current context
     #[arg(long = "use")]
     select: bool,
+    #[command(flatten)]
+    format: StoredFormatArgs,
 }
 
 /// Arguments of `kr context edit`. Without options, the context opens in $VISUAL or $EDITOR.
@@ -91,14 +94,17 @@ pub struct EditArgs {
     safety: SafetyArgs,
     #[command(flatten)]
     expectations: ExpectationArgs,
-    /// Remove a property or key, such as sasl.username, protected or color
+    /// Remove a property or key, such as sasl.username, protected or color; with --topic, one such as value-schema
     #[arg(long, value_name = "KEY", value_delimiter = ',', add = Names::ClientProperties)]
     unset: Vec<String>,
+    #[command(flatten)]
+    format: StoredFormatArgs,
 }
 
 /// Adds a context.
 pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::check_name(&args.name)?;
+    args.format.check_usage(&[])?;
     let file = super::user_file(context)?;
     check_unused(&args.name, &Store::read(&file, false)?, &file)?;
     let password = read_password(&args.safety, context)?;
@@ -117,10 +123,12 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     given.enter(table, password);
     enter_safety(table, &args.safety)?;
     args.expectations.enter(table);
+    args.format.enter(table, &file, context);
     if args.select || store.current.is_none() {
         store.set_current(&args.name);
     }
     finish(&mut store, &file)?;
+    args.format.check_result(&store, &args.name)?;
     store.write(&file, lock)?;
     context.note(&format!("added context \"{}\" to {}", args.name, file.display()));
     warn_of_streams(&args.safety.protect, context);
@@ -129,6 +137,7 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
 
 /// Changes a context with the options. If they change nothing, opens it in the editor at a terminal, and otherwise fails.
 pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
+    args.format.check_usage(&args.unset)?;
     let file = super::user_file(context)?;
     check_editable(args, &Store::read(&file, false)?, &file, context)?;
     let password = read_password(&args.safety, context)?;
@@ -140,20 +149,25 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
 
     let password =
         password.map(|secret| store_password(&secret, &args.safety, &args.name, &file)).transpose()?;
+    let before = store.text();
     let table = store.table(&args.name)?;
-    let before = toml_edit::ser::to_string(&flat(table)).unwrap_or_default();
     settings.enter(table, password);
     enter_safety(table, &args.safety)?;
     args.expectations.enter(table);
+    args.format.enter(table, &file, context);
     for key in &args.unset {
-        if !unset(table, key) {
+        let is_removed = match &args.format.topic {
+            Some(pattern) => topic_formats::unset(table, pattern, key),
+            None => unset(table, key),
+        };
+        if !is_removed {
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
 
-    let is_unchanged = toml_edit::ser::to_string(&flat(table)).unwrap_or_default() == before;
+    let is_unchanged = store.text() == before;
     let names_workers = settings.properties.iter().any(|(key, _)| is_connect_property(key));
-    if is_unchanged && (names_workers || !args.expectations.is_empty()) {
+    if is_unchanged && (names_workers || args.format.topic.is_some() || !args.expectations.is_empty()) {
         context.note(&format!("context \"{}\" is unchanged", args.name));
         return Ok(Exit::DONE);
     }
@@ -168,6 +182,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
             .hint(format!("use options such as -X KEY=VALUE, or edit {}", file.display())));
     } else {
         finish(&mut store, &file)?;
+        args.format.check_result(&store, &args.name)?;
         store.write(&file, lock)?;
     }
 
@@ -196,7 +211,7 @@ fn check_editable(args: &EditArgs, store: &Store, file: &Path, context: &Context
     Ok(())
 }
 
-/// Returns true if the options change only what `kr dev` keeps: expectations, and the workers of Kafka Connect.
+/// Returns true if the options change only what `kr dev` keeps: expectations, formats, and the workers of Kafka Connect.
 fn changes_only_kept_settings(args: &EditArgs, context: &Context) -> bool {
     let properties = properties_of_options(context);
     let has_connection_options = !context.global.bootstrap.is_empty()
@@ -205,11 +220,13 @@ fn changes_only_kept_settings(args: &EditArgs, context: &Context) -> bool {
         || properties.iter().any(|(key, _)| !is_connect_property(key));
     let has_other_options = has_connection_options
         || args.safety != SafetyArgs::default()
-        || args
-            .unset
-            .iter()
-            .any(|key| !EXPECTATION_KEYS.contains(&key.as_str()) && !is_connect_property(key));
-    let names_settings = !args.expectations.is_empty() || !args.unset.is_empty() || !properties.is_empty();
+        || args.unset.iter().any(|key| {
+            args.format.topic.is_none() && !USER_KEYS.contains(&key.as_str()) && !is_connect_property(key)
+        });
+    let names_settings = args.format.topic.is_some()
+        || !args.expectations.is_empty()
+        || !args.unset.is_empty()
+        || !properties.is_empty();
     names_settings && !has_other_options
 }
 
@@ -222,11 +239,6 @@ fn unset(table: &mut dyn TableLike, key: &str) -> bool {
         return true;
     }
     key != "bootstrap_servers" && table.remove(key).is_some()
-}
-
-/// Formats all keys of a table, to detect changes.
-fn flat(table: &dyn TableLike) -> std::collections::BTreeMap<String, String> {
-    table.iter().map(|(key, item)| (key.to_owned(), item.to_string())).collect_map()
 }
 
 /// Context settings from the global options.

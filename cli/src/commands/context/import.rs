@@ -6,8 +6,8 @@ use toml_edit::{Array, value};
 
 use super::edit::enter_properties;
 use crate::commands::prelude::*;
-use crate::config::Store;
 use crate::config::import::{self, ImportFormat, ImportedContext, SecretDestination};
+use crate::config::{Store, topic_formats};
 
 declare!("context import", selects: ConfigFile, needs: []);
 
@@ -200,5 +200,6 @@ fn add_to_store(
     let table = store.table(name)?;
     table.insert("bootstrap_servers", value(imported.servers.iter().collect::<Array>()));
     enter_properties(table, properties);
+    topic_formats::enter(table, "*", &imported.format);
     Ok(())
 }

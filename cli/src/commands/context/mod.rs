@@ -11,6 +11,7 @@ mod list;
 mod remove;
 mod rename;
 mod show;
+mod topic_format;
 mod trust;
 mod tunnel_advice;
 

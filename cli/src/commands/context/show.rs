@@ -6,7 +6,7 @@ use kr_maps::CollectMap;
 use kr_text::duration::{duration_value, parse_duration, show_duration};
 
 use crate::commands::prelude::*;
-use crate::config::{ContextEntry, secrets};
+use crate::config::{ContextEntry, secrets, topic_formats};
 
 declare!("context show", selects: ConfigFile, needs: []);
 
@@ -47,6 +47,8 @@ struct ContextDescription {
     max_lag: BTreeMap<String, String>,
     /// Data whose denial does not fail the diagnosis.
     expect_denied: Vec<String>,
+    /// Settings of the format, by topic or pattern. Commas separate several paths.
+    topics: BTreeMap<String, BTreeMap<String, String>>,
 }
 
 impl ContextDescription {
@@ -69,6 +71,7 @@ impl ContextDescription {
             ignore_groups: entry.expectations.ignored_groups.clone(),
             ignore_topics: entry.expectations.ignored_topics.clone(),
             expect_denied: entry.expectations.denied.iter().map(|data| data.name().to_owned()).collect(),
+            topics: formats(entry),
             max_lag: entry
                 .expectations
                 .max_lag
@@ -77,6 +80,18 @@ impl ContextDescription {
                 .collect_map(),
         }
     }
+}
+
+fn formats(entry: &ContextEntry) -> BTreeMap<String, BTreeMap<String, String>> {
+    let text = |(key, value): (String, toml_edit::Value)| match value.as_array() {
+        Some(paths) => (key, Vec::from_iter(paths.iter().filter_map(|path| path.as_str())).join(",")),
+        None => (key, value.as_str().unwrap_or_default().to_owned()),
+    };
+    // A pattern also shows what it gets from more general ones.
+    let settings = |pattern| {
+        topic_formats::settings(&entry.topic_formats.of(pattern)).into_iter().map(text).collect_map()
+    };
+    entry.topic_formats.0.iter().map(|(pattern, _)| (pattern.clone(), settings(pattern))).collect_map()
 }
 
 /// Formats a lag limit as it is typed: `batch-*=26h`.
@@ -118,6 +133,13 @@ impl Item for ContextDescription {
             }
             page.fields(fields);
 
+            for (pattern, settings) in &item.topics {
+                page.gap();
+                page.line(&format!("Format of {pattern}"));
+                for (key, value) in settings {
+                    page.line(&format!("  {key}={value}"));
+                }
+            }
             if !item.properties.is_empty() {
                 page.gap();
                 for (key, value) in &item.properties {

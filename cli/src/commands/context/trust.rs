@@ -19,7 +19,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
     let Some(found) = project::find_project_file(&context.environment)? else {
         let message = format!(
             "no {} found in this directory or its parents, up to the root of the repository",
-            project::FILE
+            crate::config::store::PROJECT_FILE
         );
         return Err(CliError::new(Kind::Config, message));
     };

@@ -27,6 +27,9 @@ const TRANSACTION_WAIT: Duration = Duration::from_secs(10);
 /// Opens the source. The context then has its cluster, if it is one.
 pub async fn open(args: &CopyArgs, context: &mut Context) -> Result<Source, CliError> {
     let selection = selection(args, context)?;
+    if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
+        context.warn(&warning);
+    }
     match &args.from_archive {
         Some(path) => of_archive(args, path, selection, context).await,
         None => of_cluster(args, selection, context).await,

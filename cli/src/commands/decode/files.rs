@@ -11,7 +11,6 @@ use kr_records::decode::{TOPICS, pairs};
 use kr_records::format::write::{DataStyle, RecordWriter};
 use kr_records::json::JsonStyle;
 use kr_records::output::{BatchCursor, BatchStop, OutputError, RecordLayout, RecordOutput, RecordSelection};
-use kr_records::schemas::RecordDecoder;
 use kr_text::causes::with_causes;
 use kr_text::escape::escape;
 use kr_wire::control::ControlRecord;
@@ -83,6 +82,9 @@ impl<'a> Printer<'a> {
     async fn new(args: &'a DecodeArgs, files: &[LogFile], context: &mut Context) -> Result<Self, CliError> {
         let now = Timestamp::now();
         let window = window::of_options(args.offset.as_deref(), args.until.as_deref(), now)?.checked()?;
+        if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
+            context.warn(&warning);
+        }
         let needs_end = matches!(window.start, StartAt::Latest | StartAt::Tail(_) | StartAt::Skip(_))
             || args.tail.is_some();
         if needs_end || args.follow || !args.partitions.is_empty() {
@@ -105,9 +107,7 @@ impl<'a> Printer<'a> {
         let mut records =
             RecordOutput::new(layout(args, files, context.io.stdout_is_terminal)?, selection, None);
         // The files may come from another cluster than the registry of the context, so it is not used unasked.
-        let options =
-            args.schemas.decoder_options(DecodeFlags { decode: false, raw: false }, false, context).await?;
-        records.decoder = RecordDecoder::new(options);
+        records.decoder = args.schemas.decoder(DecodeFlags::default(), &[], context).await?;
         Ok(Self {
             args,
             window,
@@ -297,6 +297,7 @@ impl<'a> Printer<'a> {
     }
 
     fn summarize(&self, context: &mut Context) {
+        self.records.missing_paths().iter().for_each(|note| context.note(note));
         if self.records.undecoded.count > 0 {
             context.warn(&format!("warning: {}", self.records.undecoded));
         }
@@ -324,7 +325,10 @@ fn layout(args: &DecodeArgs, files: &[LogFile], for_terminal: bool) -> Result<Re
     }
 
     let text = args.format.as_deref().unwrap_or("%v\\n");
-    let writer = RecordWriter::parse(text, DataStyle { for_terminal, shows_null: false, truncate: None });
+    let writer = RecordWriter::parse(
+        text,
+        DataStyle { for_terminal, decodes_headers: for_terminal, ..DataStyle::default() },
+    );
     writer.map(RecordLayout::Format).map_err(|why| {
         CliError::usage(format!("-f {text}: {why}")).hint("`kr consume --help` lists the tokens")
     })

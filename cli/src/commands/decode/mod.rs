@@ -124,7 +124,7 @@ impl DecodeArgs {
     fn describes_records(&self) -> bool {
         self.format.is_some()
             || self.condition.is_some()
-            || self.schemas.describes_data()
+            || self.schemas.format().describes_data()
             || self.schemas.has_style()
     }
 }

@@ -17,7 +17,7 @@ use kr_text::shell::{operand, option};
 use serde_json::Value;
 
 use crate::commands::prelude::*;
-use crate::inputs::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs};
+use crate::inputs::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs, note_unknown_binary};
 use crate::output::Format;
 
 declare!("group peek", selects: Cluster, needs: []);
@@ -116,10 +116,9 @@ published!(NextRecordRow, "group peek");
 
 /// Runs `kr group peek`: reads, decodes and shows the records before and after each committed offset.
 pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let flags = DecodeFlags { decode: args.decode, raw: args.raw };
     let is_for_people =
         context.io.stdout_is_terminal && matches!(context.view.format, Format::Table | Format::Wide);
-    let mut decoder = RecordDecoder::new(args.schemas.decoder_options(flags, is_for_people, context).await?);
+    let flags = DecodeFlags { decode: args.decode, raw: args.raw, is_implied: is_for_people, follows: false };
 
     let client = context.client().await?;
     let mut report = Report::default();
@@ -131,6 +130,10 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         ))
         .hint("list its offsets with `kr group describe`"));
     }
+
+    let mut topics: Vec<_> = committed.keys().map(|partition| partition.topic.clone()).collect();
+    topics.dedup();
+    let mut decoder = args.schemas.decoder(flags, &topics, context).await?;
 
     let mut excerpts = excerpts_around(&client, args, &committed, &mut report.failures, context).await;
     report.failures.extend(read_excerpts(&client, &mut excerpts).await?);
@@ -144,6 +147,9 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     decoder.doubts().for_each(|doubt| context.warn(&format!("warning: {doubt}")));
     if decoder.has_skipped_frames() && !args.raw && context.config.has_registry() {
         context.note("hint: values start with a schema id; use --decode to show their fields");
+    }
+    if let Some(topic) = decoder.unknown_binary().filter(|_| args.schemas.decodes(flags)) {
+        note_unknown_binary(topic, context);
     }
 
     let exit = context.show(&report)?;

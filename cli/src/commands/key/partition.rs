@@ -4,6 +4,7 @@ use kr_client::produce::partitioner::Partitioner;
 use kr_records::number::NumberType;
 
 use crate::commands::prelude::*;
+use crate::config::topic_formats::partitioner_name;
 use crate::inputs::record_options::number::{stored_key, type_parser};
 use crate::inputs::record_options::partitioner::PartitionerArg;
 
@@ -28,9 +29,9 @@ pub struct PartitionArgs {
     /// Hash the keys as binary numbers, as Java's serializers write them
     #[arg(long, value_name = "TYPE", value_parser = type_parser())]
     key_type: Option<NumberType>,
-    /// Partitioner of the producer
-    #[arg(long, value_enum, value_name = "NAME", default_value_t)]
-    partitioner: PartitionerArg,
+    /// Partitioner of the producer [default: that of the context, or murmur2]
+    #[arg(long, value_enum, value_name = "NAME")]
+    partitioner: Option<PartitionerArg>,
 }
 
 /// A key and its partition.
@@ -78,16 +79,16 @@ pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, Cli
         }
         (None, None) => return Err(CliError::usage("specify --topic or --partitions")),
     };
-    let partitioner: Partitioner = args.partitioner.into();
-    let name = args.partitioner.to_possible_value().map(|value| value.get_name().to_owned());
+    let format = context.config.topic_formats.of(args.topic.as_deref().unwrap_or_default());
+    let partitioner = args.partitioner.map(Partitioner::from).or(format.partitioner).unwrap_or_default();
     let row = |key: String| {
-        let stored = stored_key(&key, args.key_type)?;
+        let stored = stored_key(&key, args.key_type.or(format.fields.key.number))?;
         Ok(KeyPartition {
             partition: partitioner.by_key(&stored, partitions).map(|partition| partition.0),
             key,
             topic: args.topic.clone(),
             partitions,
-            partitioner: name.clone().unwrap_or_default(),
+            partitioner: partitioner_name(partitioner).to_owned(),
         })
     };
     let report = Report::of(args.keys.into_iter().map(row).collect::<Result<_, CliError>>()?);

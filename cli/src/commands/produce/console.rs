@@ -22,7 +22,7 @@ pub(super) struct HabitArgs {
     produces: bool,
     /// Read files line by line, as in kcat
     #[arg(short = 'l', hide = true, conflicts_with = "file_per_record")]
-    reads_lines: bool,
+    pub(super) reads_lines: bool,
     /// Keep the order and wait for all acknowledgements, as the console producer can
     #[arg(long, hide = true)]
     sync: bool,
@@ -39,6 +39,7 @@ pub(super) fn apply(args: &mut ProduceArgs, context: &mut Context) -> Result<(),
         acks: args.acks,
         compression: args.compression,
         partitioner: args.partitioner,
+        stored_partitioner: args.encoding.stored.partitioner,
         is_transactional: args.txn.is_some(),
     };
     args.producer = producer::options(choices, &mut properties, context.global.timeout)?;

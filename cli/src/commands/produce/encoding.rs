@@ -1,15 +1,16 @@
 //! Options of `kr produce` that encode JSON with a schema, and the hints for their errors.
 
 use kr_records::schemas::{
-    EncodeError, EncoderOptions, FieldRule, Fields, IdPlace, RecordEncoder, RecordField, SchemaAdvisor,
-    SchemaChoice, SchemaName, SchemaWarning,
+    EncodeError, EncoderOptions, FieldRule, Fields, IdPlace, RecordEncoder, RecordField, RuleSource,
+    SchemaAdvisor, SchemaChoice, SchemaName, SchemaWarning,
 };
+use kr_records::topic_format::TopicFormat;
 use kr_registry::Version;
 use kr_text::causes::with_causes;
 use kr_text::shell;
 
 use crate::commands::prelude::*;
-use crate::inputs::record_options::schemas::{HEADING, RecordSchemaArgs};
+use crate::inputs::record_options::schemas::{HEADING, IdPlaceArg, RecordSchemaArgs, check_messages};
 
 /// Options for encoding.
 #[derive(Debug, Args)]
@@ -22,35 +23,36 @@ pub struct EncodingArgs {
     /// Place of the schema id in a record [default: prefix, or as in a line of -J]
     #[arg(long, value_enum, value_name = "PLACE", help_heading = HEADING)]
     schema_id_in: Option<IdPlaceArg>,
-}
-
-/// `--schema-id-in`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum IdPlaceArg {
-    /// Before the data, as Confluent's serializers do by default
-    Prefix,
-    /// In the headers __key_schema_id and __value_schema_id
-    Header,
-    /// Nowhere: write only the data
-    None,
+    /// Format that the context stores for the topic.
+    #[arg(skip)]
+    pub(super) stored: TopicFormat,
 }
 
 impl EncodingArgs {
-    /// Returns true if the options select a schema for the values.
+    /// Returns the format of the records: the options, completed by the context.
+    fn format(&self) -> TopicFormat {
+        TopicFormat { id_place: self.schema_id_in.map(IdPlace::from), ..self.schemas.format() }
+            .or(&self.stored)
+    }
+
+    /// Returns true if only the context says how a field is encoded.
+    pub fn is_stored(&self, field: RecordField) -> bool {
+        self.format().describes(field) && !self.schemas.format().describes(field)
+    }
+
+    /// Returns true if the values have a schema.
     pub fn encodes_values(&self) -> bool {
-        self.encode || self.schemas.schema(RecordField::Value).is_some()
+        self.encode || self.format().has_schema(RecordField::Value)
     }
 
     /// Returns the checks for records that do not fit the subjects of their topic. Binary input needs no schema.
     pub fn advisor(&self, is_binary: bool, context: &mut Context) -> SchemaAdvisor {
-        let numbers = self.schemas.numbers();
-        let is_plain = |field| {
-            !is_binary && !self.encode && self.schemas.schema(field).is_none() && numbers[field].is_none()
-        };
-        let has_latest_key_schema = match self.schemas.schema(RecordField::Key) {
-            _ if self.schema_id_in.is_some_and(|place| place != IdPlaceArg::Prefix) => false,
+        let format = self.format();
+        let is_plain = |field| !is_binary && !self.encode && !format.describes(field);
+        let has_latest_key_schema = match &format.fields.key.schema {
+            _ if format.id_place.is_some_and(|place| place != IdPlace::Prefix) => false,
             Some(name) => matches!(name, SchemaName::Subject(_, Version::Latest)),
-            None => self.encode && numbers.key.is_none(),
+            None => self.encode && !format.describes(RecordField::Key),
         };
         let is_plain = Fields { key: is_plain(RecordField::Key), value: is_plain(RecordField::Value) };
         let registry =
@@ -68,13 +70,16 @@ impl EncodingArgs {
         context: &mut Context,
     ) -> Result<RecordEncoder, CliError> {
         let schemas = &self.schemas;
-        let has_default_schema = self.encode || reads_json_lines;
-        schemas.check(has_default_schema)?;
+        let format = self.format();
+        schemas.check_includes(&format)?;
+        if !self.encode && !reads_json_lines {
+            check_messages(&format)?;
+        }
 
-        let registry = if self.encode {
+        let registry = if self.encode && !self.is_stored(RecordField::Value) {
             let hint = "or name a local schema with --value-schema FILE";
             Some(context.required_registry().map_err(|error| error.hint(hint))?)
-        } else if schemas.names_schema() {
+        } else if self.encode || format.names_schema() {
             context.registry()?
         } else if reads_json_lines {
             // Most lines need no registry, so its settings must not stop them.
@@ -88,23 +93,32 @@ impl EncodingArgs {
             None
         };
 
-        let is_file = |field| matches!(schemas.schema(field), Some(SchemaName::File(_)));
+        let is_file = |field| schemas.format().has_file(field);
         let has_schema_file = RecordField::BOTH.into_iter().any(is_file);
-        if has_schema_file && registry.is_none() && !reads_json_lines && self.schema_id_in.is_none() {
+        if has_schema_file && registry.is_none() && !reads_json_lines && format.id_place.is_none() {
             context.note("no schema registry is configured, so the records get no schema id");
         }
 
-        let place = self.schema_id_in.map(|place| match place {
-            IdPlaceArg::Prefix => IdPlace::Prefix,
-            IdPlaceArg::Header => IdPlace::Header,
-            IdPlaceArg::None => IdPlace::Nowhere,
-        });
-        let mut options =
-            EncoderOptions { registry, place, style: schemas.style(), ..EncoderOptions::default() };
+        let mut options = EncoderOptions {
+            registry,
+            place: format.id_place,
+            style: schemas.style(),
+            ..EncoderOptions::default()
+        };
+        let registry = options.registry.as_ref();
         for field in RecordField::BOTH {
-            let default = if self.encode { SchemaChoice::OfTopic } else { SchemaChoice::OfLine };
-            let schema = schemas.load(field, topic, context).await?.unwrap_or(default);
-            options.rules[field] = FieldRule { schema, message: schemas.message(field).map(str::to_owned) };
+            let default =
+                if self.encode && registry.is_some() { SchemaChoice::OfTopic } else { SchemaChoice::OfLine };
+            let loaded = format.load(field, topic, registry).await;
+            let schema =
+                loaded.map_err(|error| schemas.load_error(error, &format, context))?.unwrap_or(default);
+            let source = match (self.is_stored(field), reads_json_lines) {
+                (false, _) => RuleSource::Options,
+                (true, false) => RuleSource::Context,
+                (true, true) => RuleSource::ContextForJsonLines,
+            };
+            options.rules[field] =
+                FieldRule { schema, message: format.fields[field].message.clone(), source };
         }
         Ok(RecordEncoder::new(options))
     }
@@ -144,6 +158,8 @@ pub(super) fn encode_error(error: EncodeError) -> CliError {
     match error {
         EncodeError::Registry(error) => error.into(),
         EncodeError::Data(..) | EncodeError::Number { .. } => failed,
+        EncodeError::AmbiguousNumber(field, number) => failed
+            .hint(format!("--{field}-type {} reads digits, and --binary keeps the bytes", number.name())),
         EncodeError::Message(..) => CliError { kind: Kind::Usage, ..failed },
         EncodeError::Empty(_) => {
             failed.hint("-Z writes empty keys and values as null; a null value is a tombstone")

@@ -26,6 +26,7 @@ use kr_records::format::read::RecordReader;
 use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source, Unread};
 use kr_records::rate::{Rate, parse_rate};
 use kr_records::recipe::{FileKey, Ignored, Recipe};
+use kr_records::topic_format::TopicFormat;
 use kr_text::duration::parse_duration;
 use kr_text::local_time::parse_time;
 use kr_wire::ids::PartitionId;
@@ -78,7 +79,7 @@ pub struct ProduceArgs {
     /// Partition to write to [default: from the input, or selected by the key]
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
-    /// Hash function that selects the partition of a key [default: murmur2]
+    /// Hash function that selects the partition of a key [default: that of the context, or murmur2]
     #[arg(long, value_enum, value_name = "NAME", help_heading = DELIVERY)]
     partitioner: Option<PartitionerArg>,
     /// Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default:
@@ -98,7 +99,7 @@ pub struct ProduceArgs {
     /// Ignore these fields of the input
     #[arg(long, value_enum, value_name = "FIELDS", value_delimiter = ',', help_heading = INPUT)]
     ignore: Vec<IgnoredArg>,
-    /// Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
+    /// Write the input byte for byte: keep CR, byte-order marks, UTF-16 and the lines of JSON, and apply no stored schema
     #[arg(long, help_heading = INPUT)]
     binary: bool,
     /// Write each file as one record
@@ -144,7 +145,7 @@ pub struct ProduceArgs {
     #[command(flatten)]
     encoding: encoding::EncodingArgs,
     #[command(flatten)]
-    _habits: console::HabitArgs,
+    habits: console::HabitArgs,
     /// Syntax that the properties describe.
     #[arg(skip)]
     line_syntax: Option<LineSyntax>,
@@ -214,6 +215,21 @@ impl ProduceArgs {
         self.files.is_empty() || self.files.iter().any(|file| file.as_os_str() == "-")
     }
 
+    /// Returns the format that the context stores for the topic. Records that name their topics get only the partitioner
+    /// of `*`, and binary input is never encoded.
+    fn stored_format(&self, context: &Context) -> TopicFormat {
+        let topic = self.named_topic();
+        let format = context.config.topic_formats.of(topic.map_or("", String::as_str));
+        if topic.is_none() || self.binary {
+            return TopicFormat { partitioner: format.partitioner, ..TopicFormat::default() };
+        }
+        format
+    }
+
+    fn named_topic(&self) -> Option<&String> {
+        self.topic.as_ref().or(self.topic_flag.as_ref()).filter(|topic| *topic != "-")
+    }
+
     fn cut(&self) -> Result<Cut, CliError> {
         if self.file_key.is_some() && self.reads_stdin() {
             return Err(CliError::usage("--file-key needs files, because standard input has no name")
@@ -244,10 +260,23 @@ impl ProduceArgs {
         Ok(Cut::Format(reader))
     }
 
-    fn topic(&self, cut: &Cut) -> Result<Option<Arc<str>>, CliError> {
-        let topic = self.topic.as_ref().or(self.topic_flag.as_ref()).filter(|topic| *topic != "-");
+    fn topic(&self, cut: &Cut, context: &mut Context) -> Result<Option<Arc<str>>, CliError> {
         let names_itself = self.json || matches!(cut, Cut::Format(reader) if reader.names_topic());
-        match topic {
+        if self.named_topic().is_none()
+            && names_itself
+            && !self.binary
+            && context
+                .config
+                .topic_formats
+                .0
+                .iter()
+                .any(|(pattern, format)| pattern != "*" || format.describes_data())
+        {
+            context.warn(
+                "warning: the formats in the context apply only to a topic that is named on the command line",
+            );
+        }
+        match self.named_topic() {
             None if !names_itself => Err(CliError::usage("name a topic: `kr produce TOPIC`")),
             topic => Ok(topic.map(|topic| Arc::from(topic.as_str()))),
         }
@@ -264,7 +293,8 @@ impl ProduceArgs {
             _ if has_other_layout => JsonLayout::Lines,
             (true, _) => JsonLayout::ValuesAndArrays,
             (false, true) => JsonLayout::Values,
-            (false, false) => JsonLayout::Lines,
+            (false, false) if self.binary || self.habits.reads_lines => JsonLayout::Lines,
+            (false, false) => JsonLayout::Documents,
         }
     }
 
@@ -329,10 +359,11 @@ fn unescape(text: &str) -> Vec<u8> {
 /// Runs `kr produce`: connects, sends the input, accounts for the input that was not sent, and prints the report.
 pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
+    args.encoding.stored = args.stored_format(context);
     console::apply(&mut args, context)?;
 
     let cut = args.cut()?;
-    let topic = args.topic(&cut)?;
+    let topic = args.topic(&cut, context)?;
     let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
     let mut deliveries = Deliveries::new(failed::create(&args, &rules)?, args.txn.is_some());
 

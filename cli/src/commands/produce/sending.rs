@@ -10,6 +10,7 @@ use kr_records::deliveries::Deliveries;
 use kr_records::feed::{FeedError, FeedWarning, RecordFeed, SizeLimits};
 use kr_records::input::{Inputs, Origin, OtherEncoding};
 use kr_records::rate::RateLimiter;
+use kr_records::schemas::RecordField;
 use kr_wire::compression::Codec;
 
 use super::{ProduceArgs, encoding, report};
@@ -25,6 +26,8 @@ pub(super) struct Sending {
     pub feed: RecordFeed,
     transaction: Option<Transaction>,
     is_json: bool,
+    /// True if the context, and no option, asks for encoding.
+    has_stored_format: bool,
 }
 
 impl Sending {
@@ -64,7 +67,8 @@ impl Sending {
             limiter: args.rate.map(RateLimiter::new),
             is_compressed: args.producer.codec != Codec::None,
         };
-        Ok(Self { feed, transaction, is_json: args.json })
+        let has_stored_format = RecordField::BOTH.into_iter().any(|field| args.encoding.is_stored(field));
+        Ok(Self { feed, transaction, is_json: args.json, has_stored_format })
     }
 
     /// Sends the input, waits for the result of each record that it took, and commits or aborts the transaction.
@@ -145,7 +149,12 @@ impl Sending {
             FeedError::Invalid { .. } | FeedError::Unsaved => CliError::failed(error.to_string()),
             FeedError::OnlyRejections => CliError::new(report::common_kind(deliveries), error.to_string()),
             FeedError::Unencoded { origin, error } => {
-                let error = encoding::encode_error(*error);
+                let mut error = encoding::encode_error(*error);
+                if self.has_stored_format {
+                    error = error.hint(
+                        "the context stores a format for this topic; --binary writes the input as it is",
+                    );
+                }
                 CliError { message: format!("cannot produce {origin}: {}", error.message), ..error }
             }
             FeedError::Producer(error) => error.into(),

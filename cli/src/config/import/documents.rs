@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::ImportedContext;
 use super::entry::{ClusterEntry, child, scalar};
-use crate::config::{property_file, secrets};
+use crate::config::{property_file, secrets, topic_formats};
 
 /// Reads `contexts.NAME: {brokers, clientID, tls: {..}, sasl: {..}}` and `current-context`, with keys in any case.
 pub fn kafkactl(document: &Value, root: &str) -> Vec<ImportedContext> {
@@ -34,12 +34,39 @@ pub fn kafkactl(document: &Value, root: &str) -> Vec<ImportedContext> {
                     .note("its token provider was not imported; see sasl.oauthbearer.token.command");
             }
         }
+        kafkactl_records(&mut cluster);
         if cluster.is_on("kubernetes.enabled") {
             cluster.imported.note("that tool connects from inside Kubernetes; kr connects from this machine");
         }
         cluster.finish()
     };
     contexts.iter().map(one).collect()
+}
+
+/// Reads the registry, which older releases of kafkactl have in `avro`, the Protobuf files and the partitioner.
+fn kafkactl_records(cluster: &mut ClusterEntry<'_>) {
+    for (section, url) in [("schemaRegistry", "url"), ("avro", "schemaRegistry")] {
+        let has_tls = cluster.is_on(&format!("{section}.tls.enabled"));
+        if cluster.registry(&format!("{section}.{url}"), has_tls) {
+            cluster.registry_login(section);
+            if has_tls {
+                cluster.registry_tls(&format!("{section}.tls"), ["ca", "cert", "certKey"]);
+            }
+            break;
+        }
+    }
+
+    cluster.imported.format.includes = cluster.paths("protobuf.importPaths");
+    cluster.imported.format.proto_files =
+        [cluster.paths("protobuf.protosetFiles"), cluster.paths("protobuf.protoFiles")].concat();
+    if let Some(name) = cluster.text("producer.partitioner") {
+        match topic_formats::partitioner_named(if name == "hash" { "fnv1a" } else { &name }) {
+            Ok(partitioner) => cluster.imported.format.partitioner = Some(partitioner),
+            Err(_) => cluster
+                .imported
+                .note(format!("the partitioner {name} is not supported; keys are placed by murmur2")),
+        }
+    }
 }
 
 /// Marks the context that newer releases of kafkactl select in `current-context.yml`.
@@ -71,6 +98,14 @@ pub fn rpk(document: &Value, root: &str) -> Vec<ImportedContext> {
         }
         if cluster.has("kafka_api.sasl") {
             cluster.sasl("kafka_api.sasl", ["mechanism", "user", "password"], "SCRAM-SHA-256");
+        }
+        let has_tls = cluster.has("schema_registry.tls");
+        if cluster.registry("schema_registry.addresses", has_tls) {
+            cluster.registry_tls("schema_registry.tls", ["ca_file", "cert_file", "key_file"]);
+            // rpk sends the login of the brokers to the registry too.
+            if cluster.has("kafka_api.sasl.user") {
+                cluster.imported.set("basic.auth.credentials.source", "SASL_INHERIT");
+            }
         }
         cluster.finish()
     };
@@ -137,6 +172,9 @@ pub fn kaf(document: &Value, root: &str) -> Vec<ImportedContext> {
         let protocol = cluster.text("security-protocol").unwrap_or_default().to_uppercase();
         if cluster.has("TLS") || protocol.ends_with("SSL") {
             cluster.tls("TLS", ["cafile", "clientfile", "clientkeyfile", "insecure"]);
+        }
+        if cluster.registry("schema-registry-url", false) {
+            cluster.registry_login("schema-registry-credentials");
         }
         if cluster.has("SASL") {
             cluster.sasl("SASL", ["mechanism", "username", "password"], "PLAIN");

@@ -2,6 +2,7 @@
 //! are reported.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use kr_client::options::secret::redact;
 use kr_kafka::listener::SecurityProtocol;
@@ -146,6 +147,43 @@ impl<'a> ClusterEntry<'a> {
         if self.is_on(&insecure) {
             self.imported.set("enable.ssl.certificate.verification", "false");
         }
+    }
+
+    /// Imports the addresses of a schema registry, which may lack their scheme. Returns false if there are none.
+    pub fn registry(&mut self, name: &str, has_tls: bool) -> bool {
+        let scheme = if has_tls { "https" } else { "http" };
+        let url =
+            |address: String| if address.contains("://") { address } else { format!("{scheme}://{address}") };
+        let urls = Vec::from_iter(self.list(name).into_iter().map(url)).join(",");
+        if urls.is_empty() {
+            return false;
+        }
+        if redact(&urls) == urls {
+            self.imported.set("schema.registry.url", urls);
+        } else {
+            self.secret(name, "schema.registry.url");
+        }
+        true
+    }
+
+    /// Imports the TLS settings of a schema registry, with the `keys` of [`ClusterEntry::tls`] for the three files.
+    pub fn registry_tls(&mut self, section: &str, keys: [&str; 3]) {
+        for (key, file) in keys.into_iter().zip(["ca", "certificate", "key"]) {
+            self.plain(&format!("{section}.{key}"), &format!("schema.registry.ssl.{file}.location"));
+        }
+    }
+
+    /// Imports the `username` and `password` of a schema registry.
+    pub fn registry_login(&mut self, section: &str) {
+        self.plain(&format!("{section}.username"), "schema.registry.username");
+        self.secret(&format!("{section}.password"), "schema.registry.password");
+    }
+
+    /// Returns the paths in a list. They may contain blanks.
+    pub fn paths(&mut self, name: &str) -> Vec<PathBuf> {
+        let Some(Setting { value, .. }) = self.take(name) else { return Vec::new() };
+        let values = value.as_array().map_or(std::slice::from_ref(*value), Vec::as_slice);
+        values.iter().filter_map(scalar).map(PathBuf::from).collect()
     }
 
     /// Imports SASL settings. `keys` are the names of mechanism, user and password.

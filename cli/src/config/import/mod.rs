@@ -12,8 +12,10 @@ use std::path::{Path, PathBuf};
 use kr_client::options::properties;
 use kr_client::options::secret::redact;
 use kr_ops::error::Kind;
+use kr_records::topic_format::TopicFormat;
 use serde_json::Value;
 
+use self::property_files::Extent;
 use super::paths::PathBase;
 use super::property_file::{self, Syntax};
 use super::secrets;
@@ -52,6 +54,8 @@ pub struct ImportedContext {
     pub properties: Vec<(String, String)>,
     /// Secrets with their locations.
     pub secrets: Vec<FoundSecret>,
+    /// Format of all topics.
+    pub format: TopicFormat,
     /// Settings that could not be imported.
     pub notes: Vec<String>,
 }
@@ -90,7 +94,8 @@ pub fn read(
     environment: &Environment,
 ) -> Result<Vec<ImportedContext>, CliError> {
     let read_properties = |syntax| -> Result<_, CliError> {
-        Ok(vec![of_properties(file, &property_file::read(file)?, syntax, environment)])
+        let base = PathBase { environment, beside: file.parent() };
+        Ok(vec![property_files::read(&property_file::read(file)?, syntax, base, Extent::WithFormat)])
     };
     let read_document: fn(&Value, &str) -> Vec<ImportedContext> = match format {
         ImportFormat::Java => return read_properties(Syntax::Java),
@@ -118,13 +123,28 @@ pub fn read(
     let base = PathBase { environment, beside: file.parent() };
     for imported in &mut found {
         imported.properties.iter_mut().for_each(|(key, value)| *value = base.absolute(key, value));
+        locate_schemas(imported, base);
     }
     if found.is_empty() { Err(failed("the file defines no cluster".to_owned())) } else { Ok(found) }
 }
 
-/// Returns the context in the text of a properties file.
+/// Makes the paths of a format absolute. As for `protoc`, a file may be named relative to a directory of imports.
+fn locate_schemas(imported: &mut ImportedContext, base: PathBase<'_>) {
+    let TopicFormat { includes, proto_files, .. } = &mut imported.format;
+    includes.iter_mut().for_each(|dir| *dir = base.locate(dir));
+    for file in &mut *proto_files {
+        let included = includes.iter().map(|dir| dir.join(&*file)).find(|path| path.exists());
+        *file = included.unwrap_or_else(|| base.locate(file));
+    }
+    if !proto_files.is_empty() {
+        imported
+            .note("its Protobuf files are used for the messages that --value-message and --key-message name");
+    }
+}
+
+/// Returns the connection settings in the text of a properties file.
 pub fn of_properties(file: &Path, text: &str, syntax: Syntax, environment: &Environment) -> ImportedContext {
-    property_files::read(text, syntax, PathBase { environment, beside: file.parent() })
+    property_files::read(text, syntax, PathBase { environment, beside: file.parent() }, Extent::Connection)
 }
 
 /// Returns an error for an address with a login, which Kafka does not use and which must not be stored.

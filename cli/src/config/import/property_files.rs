@@ -6,12 +6,21 @@ use super::{FoundSecret, ImportedContext};
 use crate::config::paths::{PathBase, with_paths};
 use crate::config::property_file::{self, Syntax};
 use crate::config::secrets::{self, SecretReference};
-use crate::config::{providers, split};
+use crate::config::{providers, split, topic_formats};
+
+/// Settings that are taken from a file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Extent {
+    /// Those that `--command-config` applies.
+    Connection,
+    /// Also the partitioner.
+    WithFormat,
+}
 
 /// Reads the cluster in the file, and separates plain secrets from the other properties.
 ///
 /// Properties without an effect are left out, because they may be secrets of others.
-pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
+pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>, extent: Extent) -> ImportedContext {
     let mut imported = ImportedContext { is_current: true, ..ImportedContext::default() };
     let (pairs, repeated) = property_file::last_values(syntax.parse(text));
     imported.notes = repeated;
@@ -22,6 +31,11 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
         let is_plain_secret = secrets::is_literal(&key, &value);
         if matches!(key.as_str(), "bootstrap.servers" | "metadata.broker.list") {
             imported.servers = split(&base.absolute(&key, &value));
+        } else if extent == Extent::WithFormat
+            && matches!(key.as_str(), "partitioner" | "topic.partitioner")
+            && let Ok(partitioner) = topic_formats::partitioner_named(value.trim())
+        {
+            imported.format.partitioner = Some(partitioner);
         } else if providers::is_setting(&key) && !is_plain_secret {
             imported.set(&key, value);
         } else if !has_effect {

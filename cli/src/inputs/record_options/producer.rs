@@ -5,6 +5,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use kr_client::ProducerOptions;
 use kr_client::produce::Acks;
+use kr_client::produce::partitioner::Partitioner;
 use kr_records::console::Properties;
 
 use super::compression::Compression;
@@ -53,6 +54,8 @@ pub struct ProducerChoices {
     pub compression: Option<Compression>,
     /// `--partitioner`.
     pub partitioner: Option<PartitionerArg>,
+    /// Partitioner that the context stores for the topic.
+    pub stored_partitioner: Option<Partitioner>,
     /// True if the records are written in a transaction.
     pub is_transactional: bool,
 }
@@ -90,7 +93,12 @@ pub fn options(
     Ok(ProducerOptions {
         acks,
         idempotent,
-        partitioner: choices.partitioner.or(partitioner).unwrap_or_default().into(),
+        partitioner: choices
+            .partitioner
+            .or(partitioner)
+            .map(Partitioner::from)
+            .or(choices.stored_partitioner)
+            .unwrap_or_default(),
         codec: choices.compression.or(compression).unwrap_or_default().codec(),
         batch_max_bytes: properties.tuning_number("batch.size").unwrap_or(defaults.batch_max_bytes),
         linger: linger.unwrap_or(LINGER),

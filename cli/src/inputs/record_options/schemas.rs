@@ -1,14 +1,14 @@
 //! Options that name the schemas of keys and values, and the decoder that they select.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::{Args, ValueEnum, ValueHint};
+use kr_ops::error::Kind;
 use kr_records::number::NumberType;
-use kr_records::schemas::{
-    DecoderOptions, Fields, FixedSchema, NamedSchema, RecordField, SchemaChoice, SchemaName,
-};
-use kr_registry::Version;
-use kr_schema::{JsonStyle, Message};
+use kr_records::schemas::{DecoderOptions, Fields, IdPlace, RecordDecoder, RecordField, SchemaName};
+use kr_records::topic_format::{FieldFormat, FormatError, TopicFormat};
+use kr_schema::JsonStyle;
 use kr_text::causes::with_causes;
 
 use super::number::type_parser;
@@ -20,17 +20,21 @@ use crate::error::CliError;
 pub const HEADING: &str = "Schemas";
 
 /// Choice between decoded and stored records.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct DecodeFlags {
     /// True with `--decode`.
     pub decode: bool,
     /// True with `--raw`.
     pub raw: bool,
+    /// True if whatever can be decoded is, even without `--decode`: for people, and for paths into the data.
+    pub is_implied: bool,
+    /// True if the command keeps running, and so asks an unavailable registry again.
+    pub follows: bool,
 }
 
 /// Schemas of keys and values.
 #[derive(Debug, Default, Args)]
-pub struct RecordSchemaArgs {
+pub struct FormatArgs {
     /// Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     #[arg(long, value_name = "SCHEMA", value_hint = ValueHint::FilePath, help_heading = HEADING)]
     #[arg(add = Names::AnyOf(&[Names::SUBJECTS, Names::Paths]))]
@@ -56,6 +60,34 @@ pub struct RecordSchemaArgs {
     /// Also search this directory for the imports of a schema file; may be repeated
     #[arg(short = 'I', long = "include", value_name = "DIR", help_heading = HEADING)]
     includes: Vec<PathBuf>,
+}
+
+impl FormatArgs {
+    /// Returns the format that the options describe.
+    pub fn format(&self) -> TopicFormat {
+        let key = FieldFormat {
+            schema: self.key_schema.clone(),
+            number: self.key_type,
+            message: self.key_message.clone(),
+        };
+        let value = FieldFormat {
+            schema: self.value_schema.clone(),
+            number: self.value_type,
+            message: self.value_message.clone(),
+        };
+        TopicFormat {
+            fields: Fields { key, value },
+            includes: self.includes.clone(),
+            ..TopicFormat::default()
+        }
+    }
+}
+
+/// Schemas of keys and values, and the spelling of their JSON.
+#[derive(Debug, Default, Args)]
+pub struct RecordSchemaArgs {
+    #[command(flatten)]
+    fields: FormatArgs,
     /// Spelling of values in JSON [default: readable]
     #[arg(long, value_enum, value_name = "STYLE", help_heading = HEADING)]
     json_style: Option<JsonStyleArg>,
@@ -70,50 +102,50 @@ enum JsonStyleArg {
     Standard,
 }
 
-impl RecordSchemaArgs {
-    /// Returns the name of the schema of a field.
-    pub fn schema(&self, field: RecordField) -> Option<&SchemaName> {
-        match field {
-            RecordField::Key => self.key_schema.as_ref(),
-            RecordField::Value => self.value_schema.as_ref(),
+/// `--schema-id-in`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum IdPlaceArg {
+    /// Before the data, as Confluent's serializers do by default
+    Prefix,
+    /// In the headers __key_schema_id and __value_schema_id
+    Header,
+    /// Nowhere: write only the data
+    None,
+}
+
+impl From<IdPlaceArg> for IdPlace {
+    fn from(place: IdPlaceArg) -> Self {
+        match place {
+            IdPlaceArg::Prefix => Self::Prefix,
+            IdPlaceArg::Header => Self::Header,
+            IdPlaceArg::None => Self::Nowhere,
         }
     }
+}
 
-    /// Returns the types of the fields that are binary numbers.
-    pub fn numbers(&self) -> Fields<Option<NumberType>> {
-        Fields { key: self.key_type, value: self.value_type }
+impl RecordSchemaArgs {
+    /// Returns the format that the options describe.
+    pub fn format(&self) -> TopicFormat {
+        self.fields.format()
+    }
+
+    /// Returns the format of a topic: the options, completed by what the context stores.
+    pub fn format_of(&self, topic: &str, context: &Context) -> TopicFormat {
+        self.format().or(&context.config.topic_formats.of(topic))
     }
 
     /// Sets the type of a field, unless an option describes that field.
     pub fn set_default_number(&mut self, field: RecordField, number: NumberType) {
         match field {
-            _ if self.schema(field).is_some() => {}
-            RecordField::Key => self.key_type = self.key_type.or(Some(number)),
-            RecordField::Value => self.value_type = self.value_type.or(Some(number)),
+            _ if self.format().describes(field) => {}
+            RecordField::Key => self.fields.key_type = Some(number),
+            RecordField::Value => self.fields.value_type = Some(number),
         }
-    }
-
-    /// Returns true if a schema or a type is named.
-    pub fn describes_data(&self) -> bool {
-        self.names_schema() || self.numbers() != Fields::default()
-    }
-
-    /// Returns the name of the Protobuf message of a field.
-    pub fn message(&self, field: RecordField) -> Option<&str> {
-        match field {
-            RecordField::Key => self.key_message.as_deref(),
-            RecordField::Value => self.value_message.as_deref(),
-        }
-    }
-
-    /// Returns true if a schema is named.
-    pub fn names_schema(&self) -> bool {
-        self.key_schema.is_some() || self.value_schema.is_some()
     }
 
     /// Removes and returns the values of `--include`.
     pub fn take_includes(&mut self) -> impl Iterator<Item = String> {
-        self.includes.drain(..).map(|path| path.display().to_string())
+        self.fields.includes.drain(..).map(|path| path.display().to_string())
     }
 
     /// Returns true if `--json-style` is given.
@@ -129,42 +161,46 @@ impl RecordSchemaArgs {
         }
     }
 
-    /// Rejects options that would have no effect. `has_default` is true if a field can have a schema without its own option.
-    pub fn check(&self, has_default: bool) -> Result<(), CliError> {
-        let is_file = |field| matches!(self.schema(field), Some(SchemaName::File(_)));
-        if !self.includes.is_empty() && !RecordField::BOTH.into_iter().any(is_file) {
+    /// Rejects `-I` if it has no effect on this format.
+    pub fn check_includes(&self, format: &TopicFormat) -> Result<(), CliError> {
+        if !self.fields.includes.is_empty()
+            && !RecordField::BOTH.into_iter().any(|field| format.has_file(field))
+        {
             return Err(CliError::usage("-I needs a file in --value-schema or --key-schema"));
         }
-        if has_default {
-            return Ok(());
-        }
-
-        let lacks_schema =
-            |field: &RecordField| self.message(*field).is_some() && self.schema(*field).is_none();
-        match RecordField::BOTH.into_iter().find(lacks_schema) {
-            Some(field) => Err(CliError::usage(format!("--{field}-message needs --{field}-schema"))),
-            None => Ok(()),
-        }
+        Ok(())
     }
 
-    /// Returns the options of a decoder. Scripts get the stored bytes unless they ask for decoding. For people, a
-    /// configured registry is enough.
-    pub async fn decoder_options(
+    /// Returns true if records are decoded. Scripts get the stored bytes unless they ask for decoding.
+    pub fn decodes(&self, flags: DecodeFlags) -> bool {
+        !flags.raw
+            && (flags.decode
+                || flags.is_implied
+                || self.has_style()
+                || self.format() != TopicFormat::default())
+    }
+
+    /// Returns the decoder for some topics. Without topics, it has only the format of the options.
+    pub async fn decoder(
         &self,
         flags: DecodeFlags,
-        is_for_people: bool,
+        topics: &[Arc<str>],
         context: &mut Context,
-    ) -> Result<DecoderOptions, CliError> {
-        let has_default_schema = false;
-        self.check(has_default_schema)?;
+    ) -> Result<RecordDecoder, CliError> {
+        let formats = self.formats(if self.decodes(flags) { topics } else { &[] }, context);
+        for (format, _) in &formats {
+            self.check_includes(format)?;
+            check_messages(format)?;
+        }
 
-        let is_requested = flags.decode || self.names_schema() || self.has_style();
-        let registry = if self.names_schema() {
-            context.registry()?
-        } else if is_requested {
+        let is_requested = flags.decode || self.has_style();
+        let describes_data = formats.iter().any(|(format, _)| format.describes_data());
+        let registry = if is_requested && !describes_data {
             let hint = "or name a local schema with --value-schema FILE";
             Some(context.required_registry().map_err(|error| error.hint(hint))?)
-        } else if is_for_people && !flags.raw {
+        } else if is_requested || formats.iter().any(|(format, _)| format.names_schema()) {
+            context.registry()?
+        } else if flags.is_implied && !flags.raw {
             context.registry().unwrap_or_else(|error| {
                 context.warn(&format!("warning: records are not decoded: {}", with_causes(&error)));
                 None
@@ -173,51 +209,79 @@ impl RecordSchemaArgs {
             None
         };
 
-        let mut options = DecoderOptions {
-            registry,
-            numbers: self.numbers(),
+        let mut decoder = RecordDecoder::new(DecoderOptions {
+            registry: registry.clone(),
             style: self.style(),
             expects_schemas: flags.decode,
+            retries: flags.follows,
             ..DecoderOptions::default()
-        };
-
-        // A schema that an option names is fixed for its field.
-        for field in RecordField::BOTH {
-            let (schema, id) = match self.load(field, None, context).await? {
-                Some(SchemaChoice::File(file)) => (file.schema, None),
-                Some(SchemaChoice::Registered(named)) => (named.schema, named.id),
-                _ => continue,
-            };
-            let message = self.message(field).map_or(Ok(Message::default()), |name| schema.message(name));
-            let message = message.map_err(|error| CliError::usage(format!("--{field}-message: {error}")))?;
-            let is_any_version = matches!(self.schema(field), Some(SchemaName::Subject(_, Version::Latest)));
-            options.fixed[field] = Some(FixedSchema { schema, message, id, is_any_version });
+        });
+        for (format, topics) in formats {
+            let decoding = format.decoding(registry.as_ref()).await;
+            decoder.set_format(&topics, decoding.map_err(|error| self.load_error(error, &format, context))?);
         }
-        Ok(options)
+        Ok(decoder)
     }
 
-    /// Loads the schema that is named for a field. An id is looked up in the schema context of the topic.
-    pub async fn load(
-        &self,
-        field: RecordField,
-        topic: Option<&str>,
-        context: &mut Context,
-    ) -> Result<Option<SchemaChoice>, CliError> {
-        Ok(Some(match self.schema(field) {
-            None => return Ok(self.numbers()[field].map(SchemaChoice::Number)),
-            Some(SchemaName::File(path)) => {
-                SchemaChoice::File(kr_registry::files::load(path, &self.includes)?)
+    /// Returns each different format with its topics, so that it is loaded once.
+    fn formats(&self, topics: &[Arc<str>], context: &Context) -> Vec<(TopicFormat, Vec<Arc<str>>)> {
+        if topics.is_empty() {
+            return vec![(self.format(), Vec::new())];
+        }
+        let mut formats: Vec<(TopicFormat, Vec<Arc<str>>)> = Vec::new();
+        for topic in topics {
+            let format = self.format_of(topic, context);
+            match formats.iter_mut().find(|(known, _)| *known == format) {
+                Some((_, topics)) => topics.push(Arc::clone(topic)),
+                None => formats.push((format, vec![Arc::clone(topic)])),
             }
-            Some(SchemaName::Id(id)) => {
-                let subject = topic.map(|topic| field.subject(topic));
-                SchemaChoice::Registered(
-                    NamedSchema::of_id(&context.required_registry()?, *id, subject.as_deref()).await?,
-                )
-            }
-            Some(SchemaName::Subject(subject, version)) => {
-                let registry = context.required_registry()?;
-                SchemaChoice::Registered(NamedSchema::of_subject(&registry, subject, *version).await?)
-            }
-        }))
+        }
+        formats
+    }
+
+    /// Converts the error of a format, and says so if the format comes from the context.
+    pub fn load_error(&self, error: FormatError, format: &TopicFormat, context: &mut Context) -> CliError {
+        let advice = if matches!(error, FormatError::NoRegistry(_)) {
+            context.required_registry().err()
+        } else {
+            None
+        };
+        let error = advice.unwrap_or_else(|| format_error(error));
+        if format.fields == self.format().fields {
+            return error;
+        }
+        error.hint("the context stores this format for the topic; see `kr context show`")
+    }
+}
+
+/// Rejects a message without a schema.
+pub fn check_messages(format: &TopicFormat) -> Result<(), CliError> {
+    let lacks_schema =
+        |field: &RecordField| format.fields[*field].message.is_some() && !format.has_schema(*field);
+    match RecordField::BOTH.into_iter().find(lacks_schema) {
+        Some(field) => Err(CliError::usage(format!("--{field}-message needs --{field}-schema"))),
+        None => Ok(()),
+    }
+}
+
+/// Says how to decode binary values that have no schema id, once and for all later commands.
+pub fn note_unknown_binary(topic: &str, context: &mut Context) {
+    context.note("hint: values are binary and have no schema id; name their schema with --value-schema FILE or SUBJECT");
+    if let Some(command) = context.config.expectations.context.clone() {
+        let topic = kr_text::shell::option("--topic", topic);
+        context.note(&format!(
+            "hint: to keep it, run `{} {topic} --value-schema FILE`{}",
+            command.start, command.afterwards
+        ));
+    }
+}
+
+/// Converts the error of a format.
+pub fn format_error(error: FormatError) -> CliError {
+    match error {
+        FormatError::File(error) => error.into(),
+        FormatError::Registry(error) => error.into(),
+        FormatError::NoRegistry(_) => CliError::new(Kind::Config, error.to_string()),
+        FormatError::Message(..) => CliError::usage(error.to_string()),
     }
 }

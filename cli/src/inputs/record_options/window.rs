@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use kr_client::{StartAt, StopBefore};
 use kr_records::log_position::{LogPosition, PositionError};
 use kr_text::local_time::parse_time;
+use kr_text::time::time_of_day;
 use kr_wire::ids::Offset;
 
 use crate::error::CliError;
@@ -40,16 +41,16 @@ impl WindowError {
         match self {
             Self::Form(_) => Some("for the output format, use --output json or -J"),
             Self::Unknown(_) => Some(
-                "use start, end, an offset, -N for the last N, a time such as -1h, 2026-01-31 or @1700000000, or FROM:UNTIL",
+                "use start, end, an offset, -N for the last N, a time such as -1h, @09:15, 2026-01-31 or @1700000000, or FROM:UNTIL",
             ),
             Self::UnknownEnd(_) => {
-                Some("use end, an offset, or a time such as -1h, 2026-01-31 or @1700000000")
+                Some("use end, an offset, or a time such as -1h, @09:15, 2026-01-31 or @1700000000")
             }
             Self::Time(_) => Some(kr_text::time::FORMS),
             Self::Ambiguous(_) => None,
-            Self::Reversed => Some(
-                "write the earlier position first; a time of day needs its date, such as 2026-01-31T21:00",
-            ),
+            Self::Reversed => {
+                Some("write the earlier position first; a time of day needs an @, such as @21:00")
+            }
         }
     }
 }
@@ -102,6 +103,14 @@ pub fn of_options(offset: Option<&str>, until: Option<&str>, now: Timestamp) -> 
     Ok(Window { until: until.map(|text| parse_until(text, now)).transpose()?.or(window.until), ..window })
 }
 
+/// Returns a warning if `-o` is a range of offsets that looks like a time of day.
+pub fn clock_warning(offset: Option<&str>) -> Option<String> {
+    let text = offset.filter(|text| time_of_day(text).is_some())?;
+    let (from, until) = text.split_once(':')?;
+    let (from, until): (u8, u8) = (from.parse().ok()?, until.parse().ok()?);
+    (from <= until).then(|| format!("warning: -o {text} means the offsets from {from} to before {until}; for the time of day, use -o @{text}"))
+}
+
 /// Parses `-o POSITION`.
 pub fn parse(text: &str, now: Timestamp) -> Result<Window, WindowError> {
     if matches!(text, "json" | "jsonl" | "yaml" | "table" | "wide" | "name" | "csv") {
@@ -112,9 +121,15 @@ pub fn parse(text: &str, now: Timestamp) -> Result<Window, WindowError> {
         Err(PositionError::Ambiguous(why)) => return Err(WindowError::Ambiguous(why)),
         Err(PositionError::Unknown(_)) => {}
     }
+    if let Some((from, until)) = times_of_day(text) {
+        return range(from, &format!("@{until}"), now).map_err(|_| WindowError::Time(text.to_owned()));
+    }
     let mut ambiguous = None;
     // A time may contain colons, so each colon is tried as the separator.
     for (at, _) in text.match_indices(':') {
+        if splits_time_of_day(&text[..at], &text[at + 1..]) {
+            continue;
+        }
         match range(&text[..at], &text[at + 1..], now) {
             Ok(window) => return Ok(window),
             Err(PositionError::Ambiguous(why)) => ambiguous = Some(why),
@@ -126,6 +141,19 @@ pub fn parse(text: &str, now: Timestamp) -> Result<Window, WindowError> {
         (None, Some(time)) => WindowError::Time(time.to_owned()),
         (None, None) => WindowError::Unknown(text.to_owned()),
     })
+}
+
+/// Splits `@09:15:10:00` in its middle.
+fn times_of_day(text: &str) -> Option<(&str, &str)> {
+    let (at, _) = text.match_indices(':').nth(text.matches(':').count() / 2)?;
+    let (from, until) = (&text[..at], &text[at + 1..]);
+    time_of_day(from.strip_prefix('@')?).and(time_of_day(until)).map(|_| (from, until))
+}
+
+/// Returns true for `@9` and `5`, which are a mistyped time of day and not a range of seconds in 1970.
+fn splits_time_of_day(from: &str, until: &str) -> bool {
+    let is_short = |digits: &str| matches!(digits.as_bytes(), [b'0'..=b'9'] | [b'0'..=b'9', b'0'..=b'9']);
+    from.strip_prefix('@').is_some_and(is_short) && until.split(':').next().is_some_and(is_short)
 }
 
 /// Parses both ends of a range. After an `@`, both are times.
@@ -264,6 +292,23 @@ mod tests {
         fn parsing_any_text_causes_no_panic(text in "[@:0-9a-zTZ+-]{0,24}") {
             let _ = parse(&text, now());
             let _ = parse_until(&text, now());
+        }
+    }
+
+    #[test]
+    fn times_of_day_need_their_mark() {
+        let now = Timestamp::from_second(1_700_000_000).unwrap();
+        let at = |text| parse_time(text, now).unwrap();
+        let expected =
+            Window { start: StartAt::Timestamp(at("@09:15")), until: Some(Until::Timestamp(at("@10:00"))) };
+        for text in ["@09:15:10:00", "@09:15:@10:00", "@9:15:00:10:00:00"] {
+            assert_eq!(parse(text, now), Ok(expected), "{text}");
+        }
+        assert_eq!(parse("@25:30", now), Err(WindowError::Time("25:30".into())));
+
+        assert!(clock_warning(Some("09:15")).unwrap().ends_with("-o @09:15"));
+        for text in ["@09:15", "2:5", "10:100", "30:40"] {
+            assert_eq!(clock_warning(Some(text)), None, "{text}");
         }
     }
 }

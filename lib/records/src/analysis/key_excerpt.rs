@@ -39,6 +39,11 @@ impl KeyExcerpt {
         }
     }
 
+    /// Returns the key, unless parts are missing.
+    pub fn whole(&self) -> Option<&[u8]> {
+        (!self.lacks_schema && !self.lacks_middle).then(|| self.bytes())
+    }
+
     /// Returns the bytes that are kept.
     pub fn bytes(&self) -> &[u8] {
         &self.bytes[..usize::from(self.length)]

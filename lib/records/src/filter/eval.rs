@@ -11,7 +11,9 @@ use kr_client::RecordRef;
 use kr_schema::{Format, stored_time};
 
 use super::lex::SyntaxError;
-use super::parse::{Comparison, Constant, Expr, Operand, Step, parse};
+use super::parse::{Comparison, Constant, Expr, Operand, parse};
+use super::record_path::{RecordPath, json_of};
+use super::text::TextTest;
 use super::{number, path};
 use crate::schemas::{DecodedRecord, Fields, Outcome, RecordField};
 
@@ -26,6 +28,7 @@ impl Filter {
     /// Parses an expression. Relative times such as `-1h` refer to `now`.
     pub fn parse(text: &str, now: Timestamp) -> Result<Self, SyntaxError> {
         let mut expr = parse(text, now)?;
+        prepare(&mut expr);
         order(&mut expr);
         Ok(Self { fields: fields(&expr), expr })
     }
@@ -33,6 +36,11 @@ impl Filter {
     /// Returns the fields that must be decoded for the test.
     pub fn fields(&self) -> Fields<bool> {
         self.fields
+    }
+
+    /// Returns the paths in the condition.
+    pub fn paths(&self) -> Vec<RecordPath> {
+        paths(&self.expr)
     }
 
     /// Returns true if a record meets the condition, or might if it could be decoded.
@@ -55,6 +63,45 @@ fn fields(expr: &Expr) -> Fields<bool> {
         Expr::Compare(left, _, right) => of(left).or(of(right)),
         Expr::Matches(operand, _) | Expr::Holds(operand) => of(operand),
     }
+}
+
+fn paths(expr: &Expr) -> Vec<RecordPath> {
+    match expr {
+        Expr::All(parts) | Expr::Any(parts) => parts.iter().flat_map(paths).collect(),
+        Expr::Not(inner) => paths(inner),
+        Expr::Compare(left, _, right) => [left, right].into_iter().filter_map(RecordPath::of).collect(),
+        Expr::Matches(operand, _) | Expr::Holds(operand) => Vec::from_iter(RecordPath::of(operand)),
+    }
+}
+
+/// Replaces comparisons with constants by prepared tests.
+fn prepare(expr: &mut Expr) {
+    let (left, comparison, text) = match expr {
+        Expr::All(parts) | Expr::Any(parts) => return parts.iter_mut().for_each(prepare),
+        Expr::Not(inner) => return prepare(inner),
+        Expr::Compare(left, comparison, Operand::Constant(Constant::Text(text))) => {
+            (left.clone(), *comparison, text.as_str())
+        }
+        Expr::Compare(left, comparison, Operand::Constant(Constant::Number(digits))) => {
+            (left.clone(), *comparison, number::shortest(digits))
+        }
+        _ => return,
+    };
+    *expr = match comparison {
+        Comparison::Contains => Expr::Matches(left, TextTest::part(text)),
+        Comparison::StartsWith => Expr::Matches(left, TextTest::start(text)),
+        Comparison::EndsWith => Expr::Matches(left, TextTest::end(text)),
+        // Only a value that contains the text needs to be parsed.
+        Comparison::Equal if matches!(left, Operand::ValuePath(_)) && equals_only_strings(text) => {
+            Expr::All(vec![Expr::Matches(Operand::Value, TextTest::part(text)), expr.clone()])
+        }
+        _ => return,
+    };
+}
+
+/// Returns false if a text can be equal to a value with another spelling: a number, a time, an object or an array.
+fn equals_only_strings(text: &str) -> bool {
+    text.trim().parse::<f64>().is_err() && stored_time(text).is_none() && !text.starts_with(['{', '['])
 }
 
 /// Sorts conditions by cost. The order of operands does not affect the result of `&&` and `||`.
@@ -114,9 +161,9 @@ impl Subject<'_> {
             Expr::Any(parts) => self.first_with(parts, true)?,
             Expr::Not(inner) => !self.holds(inner)?,
             _ if RecordField::BOTH.into_iter().any(is_unknown) => return None,
-            Expr::Matches(operand, regex) => self.any_of(operand, |found| match found {
+            Expr::Matches(operand, test) => self.any_of(operand, |found| match found {
                 Found::Null => false,
-                found => regex.is_match(&found.text()),
+                found => test.matches(&found.text()),
             }),
             Expr::Holds(Operand::Key) => self.record.key.is_some_and(|key| !key.is_empty()),
             Expr::Holds(Operand::Value) => self.record.value.is_some_and(|value| !value.is_empty()),
@@ -159,25 +206,30 @@ impl Subject<'_> {
         matches!(decoded.outcome, Outcome::Json { format: Format::Avro, .. })
     }
 
-    /// Returns true if a test holds for an operand, or for any header with its name.
+    /// Returns true if a test holds for an operand, for any header with its name, or for any element of `[*]`.
     fn any_of(&self, operand: &Operand, mut test: impl FnMut(&Found<'_>) -> bool) -> bool {
-        if let Operand::Header(name) = operand {
-            let mut values = self
-                .record
-                .headers
-                .clone()
-                .filter(|(key, _)| *key == name.as_bytes())
-                .map(|(_, value)| value);
-            return match values.next() {
-                None => test(&Found::Null),
-                Some(first) => std::iter::once(first).chain(values).any(|value| test(&Found::of(value))),
-            };
-        }
-        if *operand == Operand::Headers && self.record.headers.len() > 0 {
-            let mut headers = self.record.headers.clone();
-            return headers.any(|(name, value)| test(&Found::of(Some(name))) || test(&Found::of(value)));
-        }
-        test(&self.find(operand))
+        let mut is_present = false;
+        let mut test_present = |found: Found<'_>| {
+            is_present = true;
+            test(&found)
+        };
+        let mut at_path = |field, steps| {
+            let Some(json) = json_of(field, self.record, self.decoded) else { return false };
+            path::any(json, steps, &mut |json| test_present(Found::of_json(json).unwrap_or(Found::Null)))
+        };
+        let headers = || self.record.headers.clone();
+        let holds = match operand {
+            Operand::KeyPath(steps) => at_path(RecordField::Key, steps),
+            Operand::ValuePath(steps) => at_path(RecordField::Value, steps),
+            Operand::Header(wanted) => headers().any(|(name, value)| {
+                name == wanted.as_bytes() && test_present(Found::of_header(name, value))
+            }),
+            Operand::Headers => headers().any(|(name, value)| {
+                test_present(Found::of(Some(name))) || test_present(Found::of_header(name, value))
+            }),
+            single => test_present(self.find(single)),
+        };
+        if is_present { holds } else { test(&Found::Null) }
     }
 
     fn find<'b>(&'b self, operand: &'b Operand) -> Found<'b> {
@@ -197,10 +249,10 @@ impl Subject<'_> {
             }
             Operand::Key => self.whole(RecordField::Key),
             Operand::Value => self.whole(RecordField::Value),
-            // `any_of` tests each header.
-            Operand::Header(_) | Operand::Headers => Found::Null,
-            Operand::KeyPath(steps) => Found::at(self.decoded.key.json().or(record.key), steps),
-            Operand::ValuePath(steps) => Found::at(self.decoded.value.json().or(record.value), steps),
+            // These can have several values, which `any_of` tests.
+            Operand::Header(_) | Operand::Headers | Operand::KeyPath(_) | Operand::ValuePath(_) => {
+                Found::Null
+            }
         }
     }
 
@@ -209,7 +261,7 @@ impl Subject<'_> {
         // A test for a tombstone decodes nothing, so the JSON may be that of an earlier record.
         match field.of(self.record).and(self.decoded[field].json()) {
             Some(json @ ([b'{' | b'[', ..] | b"null")) => Found::of(Some(json)),
-            Some(json) => Found::at(Some(json), &[]),
+            Some(json) => str::from_utf8(json).ok().and_then(Found::of_json).unwrap_or(Found::Null),
             None => Found::of(field.of(self.record)),
         }
     }
@@ -220,10 +272,8 @@ impl<'a> Found<'a> {
         bytes.map_or(Self::Null, |bytes| Self::Bytes(Cow::Borrowed(bytes)))
     }
 
-    /// Returns the value at a path in JSON; null if there is none.
-    fn at(json: Option<&'a [u8]>, steps: &[Step]) -> Self {
-        let text = json.and_then(|json| std::str::from_utf8(json).ok());
-        text.and_then(|json| path::find(json, steps)).and_then(Self::of_json).unwrap_or(Self::Null)
+    fn of_header(name: &[u8], value: Option<&'a [u8]>) -> Self {
+        value.map_or(Self::Null, |value| Self::Bytes(crate::headers::decoded(name, value)))
     }
 
     /// Converts a JSON value. Objects and arrays become their text without blanks.
@@ -263,9 +313,9 @@ impl<'a> Found<'a> {
 
 fn compare(left: &Found<'_>, comparison: Comparison, right: &Found<'_>, has_times: bool) -> bool {
     match comparison {
-        Comparison::Contains => holds_in(left, right, |text, part| {
-            part.is_empty() || text.windows(part.len()).any(|window| window == part)
-        }),
+        Comparison::Contains => {
+            holds_in(left, right, |text, part| memchr::memmem::find(text, part).is_some())
+        }
         Comparison::StartsWith => holds_in(left, right, |text, part| text.starts_with(part)),
         Comparison::EndsWith => holds_in(left, right, |text, part| text.ends_with(part)),
         _ => {
@@ -368,6 +418,7 @@ mod tests {
             "value.id == 9007199254740993 && value.id > 9007199254740992 && value.id ends_with 93",
             "value.price == 12345678901234567.1 && value.price < 12345678901234567.11 && value.text == 'ä'",
             "headers == 'green' && headers == 'n' && headers != 'blue' && headers.x == 'red'",
+            "value.user.tags[*] == 'b c' && value.user.tags[*] != 'c' && value.user.name[*] == null",
             "value.paid == true && value.paid != false",
         ] {
             assert!(holds(expr), "{expr}");
@@ -377,6 +428,8 @@ mod tests {
             "header('x') != 'red'",
             "value.amount > 'much'",
             "value.user > 3",
+            "value.user.tags[*] != 'a'",
+            "value.text == 'ada'",
             "value.nothing < 3",
             "key.a == 1",
             "timestamp > '-30s'",

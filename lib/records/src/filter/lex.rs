@@ -52,8 +52,8 @@ impl fmt::Display for Lexeme {
 }
 
 /// Operators and brackets, longest first.
-const SIGNS: [&str; 18] =
-    ["==", "!=", "<=", ">=", "=~", "!~", "&&", "||", "(", ")", "[", "]", ".", "<", ">", "=", "!", ","];
+const SIGNS: [&str; 19] =
+    ["==", "!=", "<=", ">=", "=~", "!~", "&&", "||", "(", ")", "[", "]", ".", "<", ">", "=", "!", ",", "*"];
 
 /// Splits an expression into tokens. The last one is [`Lexeme::End`].
 pub fn lex(text: &str) -> Result<Vec<(usize, Lexeme)>, SyntaxError> {

@@ -5,6 +5,7 @@
 //! test    = operand (op operand)?        op  = == != < <= > >= =~ !~ contains starts_with ends_with
 //! operand = key | value | topic | partition | offset | timestamp | size
 //!         | key.a.b | value.a[0]["b c"]  (a path into JSON)
+//!         | value.items[*].id            (true if any element matches)
 //!         | header("name")               (true if any header with this name matches)
 //!         | headers                      (true if the name or value of any header matches)
 //!         | "text" | 12.5 | true | false | null | ( expr )
@@ -21,6 +22,9 @@ mod number;
 mod parse;
 mod path;
 mod query;
+mod record_path;
+mod text;
 
 pub use eval::Filter;
 pub use query::Query;
+pub use record_path::{MissingPaths, RecordPath};

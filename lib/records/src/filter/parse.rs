@@ -4,6 +4,7 @@ use jiff::Timestamp;
 use regex::bytes::Regex;
 
 use super::lex::{Lexeme, SyntaxError, lex};
+use super::text::TextTest;
 use kr_text::{time, zone};
 
 /// Condition.
@@ -17,8 +18,8 @@ pub enum Expr {
     Not(Box<Expr>),
     /// Comparison of two operands.
     Compare(Operand, Comparison, Operand),
-    /// The text contains a match of the regular expression.
-    Matches(Operand, Regex),
+    /// The text of the operand passes a test.
+    Matches(Operand, TextTest),
     /// A single operand, which is true if it is present and not empty or false.
     Holds(Operand),
 }
@@ -47,7 +48,7 @@ pub enum Comparison {
 }
 
 /// Operand of a comparison.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operand {
     /// Constant.
     Constant(Constant),
@@ -76,7 +77,7 @@ pub enum Operand {
 }
 
 /// Constant value.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Constant {
     /// Text.
     Text(String),
@@ -95,6 +96,8 @@ pub enum Step {
     Field(String),
     /// Element of an array, starting at 0.
     Element(usize),
+    /// All elements of an array.
+    Each,
 }
 
 /// Parses an expression. Relative times refer to `now`.
@@ -200,7 +203,7 @@ impl Parser {
                 let last = reason.lines().last().unwrap_or_default().trim_start_matches("error: ");
                 SyntaxError::at(column, format!("invalid regular expression: {last}"))
             })?;
-            let test = Expr::Matches(left, regex);
+            let test = Expr::Matches(left, TextTest::regex(regex));
             return Ok(if is_negated { Expr::Not(Box::new(test)) } else { test });
         }
         let Operator::Compare(comparison) = operator else { return Ok(Expr::Holds(left)) };
@@ -336,12 +339,14 @@ impl Parser {
             } else if self.take_if("[", "") {
                 let step = match self.peek().clone() {
                     Lexeme::Text(name) => Step::Field(name),
+                    Lexeme::Sign("*") => Step::Each,
                     Lexeme::Number(number) if number.bytes().all(|byte| byte.is_ascii_digit()) => {
                         Step::Element(number.parse().unwrap_or(usize::MAX))
                     }
                     other => {
-                        return Err(self
-                            .syntax_error(format!("expected an index or a name in quotes, found {other}")));
+                        return Err(self.syntax_error(format!(
+                            "expected an index, * or a name in quotes, found {other}"
+                        )));
                     }
                 };
                 self.take();
@@ -381,7 +386,7 @@ mod tests {
             ("key == 'a' value", "column 12: unexpected `value`"),
             ("(key == 'a'", "column 12: expected `)`, found the end"),
             ("header(x) == 1", "column 8: expected a header name in quotes, found `x`"),
-            ("value.a[b]", "column 9: expected an index or a name in quotes, found `b`"),
+            ("value.a[b]", "column 9: expected an index, * or a name in quotes, found `b`"),
             ("value.[0]", "column 7: expected the name of a field, found `[`"),
             ("key =~ '('", "column 8: invalid regular expression: unclosed group"),
             ("key =~ 3", "column 8: expected a regular expression in quotes"),

@@ -1,4 +1,4 @@
-//! Finds a value in JSON text by its path. It builds no tree, so it allocates nothing and keeps every digit of a number.
+//! Finds a value in JSON text by its path. It builds no tree, so it keeps every digit of a number.
 
 use std::fmt;
 
@@ -8,8 +8,18 @@ use serde_json::value::RawValue;
 
 use super::parse::Step;
 
-/// Returns the text of the value at a path. Returns `None` if there is none, or if the JSON is invalid.
-pub fn find<'a>(json: &'a str, steps: &[Step]) -> Option<&'a str> {
+/// Passes the text of each value at a path to a test, and returns true as soon as that does.
+pub fn any<'a>(json: &'a str, steps: &[Step], test: &mut dyn FnMut(&'a str) -> bool) -> bool {
+    let Some(each) = steps.iter().position(|step| *step == Step::Each) else {
+        return find(json, steps).is_some_and(test);
+    };
+    let elements =
+        find(json, &steps[..each]).and_then(|array| serde_json::from_str::<Vec<&RawValue>>(array).ok());
+    elements.into_iter().flatten().any(|element| any(element.get(), &steps[each + 1..], test))
+}
+
+/// Returns the text of the value at a path without `[*]`. Returns `None` if there is none, or if the JSON is invalid.
+fn find<'a>(json: &'a str, steps: &[Step]) -> Option<&'a str> {
     steps.iter().try_fold(json, |json, step| {
         let mut parser = serde_json::Deserializer::from_str(json);
         let child = parser.deserialize_any(Child(step)).ok()??;

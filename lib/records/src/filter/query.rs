@@ -7,6 +7,7 @@ use jiff::Timestamp;
 
 use super::eval::Filter;
 use super::lex::{Lexeme, SyntaxError, lex};
+use super::text::REGEX_SIGNS;
 
 /// Names with which an expression starts.
 const FIELDS: [&str; 10] =
@@ -68,9 +69,7 @@ fn expression_for_text(text: &str) -> String {
         match character {
             // Both the quoted text and the regular expression remove one level of backslashes.
             '\\' => pattern.push_str(r"\\\\"),
-            '"' | '.' | '+' | '*' | '?' | '(' | ')' | '|' | '[' | ']' | '{' | '}' | '^' | '$' => {
-                pattern.extend(['\\', character]);
-            }
+            sign if sign == '"' || REGEX_SIGNS.contains(sign) => pattern.extend(['\\', sign]),
             _ => pattern.push(character),
         }
     }

@@ -6,6 +6,8 @@
 pub mod read;
 pub mod write;
 
+use crate::filter::RecordPath;
+
 /// Table of tokens for `--help`.
 pub const TOKENS: &str = "\
 Tokens of a format (-f):
@@ -15,6 +17,7 @@ Tokens of a format (-f):
   %H     header count     %T %d  timestamp in ms  %[ %| %]  log start, last stable, high watermark
   %V %S  bytes in value   %K  bytes in key        %R  bytes in value, as 4 bytes, big-endian
   %h{%k=%v }  each header in its own format       %a{compression}, %a{timestamp-type}, %a{transactional}
+  %{value.user.name}  %{key.id}  %{value.items[*].sku}  %{header(\"trace\")}  print a path of --where
   %%  %{  %}  percent sign and braces; \\n \\t \\r \\0 \\\\ \\xFF bytes
 A modifier in braces changes a token: %v{hex}, %k{base64}, %v{json}, %v{unpack[>iQs]}; %o{hex16}, %K{big32},
 %p{little16}, %V{byte}; %d{rfc3339}, %d{strftime[%F %T]}.";
@@ -98,6 +101,8 @@ pub enum Piece {
     Token(Token, Option<String>),
     /// `%h{...}`: format that is applied to each header.
     EachHeader(Vec<Piece>),
+    /// `%{value.a}`: part of the record, with the optional modifier in braces.
+    Path(RecordPath, Option<String>),
 }
 
 /// Parses a format. The error is a message for the user.
@@ -106,6 +111,15 @@ pub fn parse(text: &str) -> Result<Vec<Piece>, String> {
     let mut literal = Vec::new();
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
+        if c == '%'
+            && let Some(path) = path(&mut chars)
+        {
+            if !literal.is_empty() {
+                pieces.push(Piece::Literal(std::mem::take(&mut literal)));
+            }
+            pieces.push(Piece::Path(path, braces(&mut chars)?));
+            continue;
+        }
         match c {
             '%' => match chars.next() {
                 Some(c @ ('%' | '{' | '}')) => literal.push(c as u8),
@@ -132,6 +146,14 @@ pub fn parse(text: &str) -> Result<Vec<Piece>, String> {
     Ok(pieces)
 }
 
+/// Parses a path in braces, if there is one. Before any other text, `%{` is a literal brace.
+fn path(chars: &mut std::str::Chars<'_>) -> Option<RecordPath> {
+    let (inner, rest) = chars.as_str().strip_prefix('{')?.split_once('}')?;
+    let path = RecordPath::parse(inner)?;
+    *chars = rest.chars();
+    Some(path)
+}
+
 fn header_format(inner: &str) -> Result<Vec<Piece>, String> {
     let wrong =
         || format!("only %k, %v, %K and %V work in %h{{..}}: {}", inner.chars().take(80).collect::<String>());
@@ -145,7 +167,7 @@ fn header_format(inner: &str) -> Result<Vec<Piece>, String> {
         Piece::Token(token, _) => {
             matches!(token, Token::Key | Token::Value | Token::KeyLength | Token::ValueLength)
         }
-        Piece::EachHeader(_) => false,
+        Piece::EachHeader(_) | Piece::Path(..) => false,
     };
     if pieces.iter().all(is_of_header) { Ok(pieces) } else { Err(wrong()) }
 }

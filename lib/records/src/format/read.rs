@@ -157,6 +157,7 @@ fn step(piece: Piece) -> Result<Step, String> {
         Piece::EachHeader(pieces) => {
             return Ok(Step::EachHeader(pieces.into_iter().map(step).collect::<Result<_, _>>()?));
         }
+        Piece::Path(path, _) => return Err(format!("%{{{path}}} can only be printed")),
         Piece::Token(token, modifier) => (token, modifier),
     };
 

@@ -15,6 +15,8 @@ use kr_wire::batch::TimestampType;
 use kr_wire::ids::LeaderEpoch;
 
 use super::{NumberForm, Piece, Token, no_modifier, parse};
+use crate::filter::RecordPath;
+use crate::headers;
 use crate::schemas::{DecodedRecord, Fields, RecordField};
 use kr_text::escape::escape;
 
@@ -23,6 +25,8 @@ use kr_text::escape::escape;
 pub struct DataStyle {
     /// True if the output is a terminal.
     pub for_terminal: bool,
+    /// True if headers that are known to be binary numbers are printed as digits.
+    pub decodes_headers: bool,
     /// Print NULL for missing values.
     pub shows_null: bool,
     /// Maximum number of bytes of keys and values.
@@ -55,6 +59,8 @@ pub struct RecordWriter {
 enum Part {
     Literal(Vec<u8>),
     Data(Token, DataForm),
+    Path(RecordPath),
+    JsonPath(RecordPath),
     Number(Token, NumberForm),
     Time(TimeForm),
     Headers,
@@ -103,9 +109,18 @@ impl RecordWriter {
         Ok(Self { parts, style, fields })
     }
 
-    /// Returns the fields that are printed as JSON if they have a schema.
+    /// Returns the fields that are decoded if they have a schema.
     pub fn fields(&self) -> Fields<bool> {
-        self.fields
+        self.paths().iter().map(RecordPath::fields).fold(self.fields, Fields::or)
+    }
+
+    /// Returns the paths in the format.
+    pub fn paths(&self) -> Vec<RecordPath> {
+        let path = |part: &Part| match part {
+            Part::Path(path) | Part::JsonPath(path) => Some(path.clone()),
+            _ => None,
+        };
+        self.parts.iter().filter_map(path).collect()
     }
 
     /// Prints a record.
@@ -128,6 +143,12 @@ impl RecordWriter {
                 Part::Number(Token::KeyLength, form) => form.write(out, size(RecordField::Key)),
                 Part::Number(Token::ValueLength, form) => form.write(out, size(RecordField::Value)),
                 Part::Number(token, form) => form.write(out, number(*token, subject)),
+                Part::Path(path) => {
+                    self.data(out, path.text(record, subject.decoded).as_deref(), &DataForm::Plain)
+                }
+                Part::JsonPath(path) => {
+                    self.data(out, Some(&path.json(record, subject.decoded)), &DataForm::Plain)
+                }
                 Part::Time(form) => form.write(out, record.timestamp_ms),
                 Part::Headers => self.headers(out, record),
                 Part::EachHeader(parts) => self.each_header(out, record, parts),
@@ -143,7 +164,7 @@ impl RecordWriter {
             }
             self.data(out, Some(key), &DataForm::Plain);
             out.push(b'=');
-            self.data(out, value, &DataForm::Plain);
+            self.header_value(out, key, value, &DataForm::Plain);
         }
     }
 
@@ -153,12 +174,21 @@ impl RecordWriter {
                 match part {
                     Part::Literal(bytes) => out.extend_from_slice(bytes),
                     Part::Data(Token::Key, form) => self.data(out, Some(key), form),
-                    Part::Data(_, form) => self.data(out, value, form),
+                    Part::Data(_, form) => self.header_value(out, key, value, form),
                     Part::Number(Token::KeyLength, form) => form.write(out, length(Some(key))),
                     Part::Number(_, form) => form.write(out, length(value)),
                     _ => {}
                 }
             }
+        }
+    }
+
+    fn header_value(&self, out: &mut Vec<u8>, name: &[u8], value: Option<&[u8]>, form: &DataForm) {
+        match (value, form) {
+            (Some(value), DataForm::Plain | DataForm::Json) if self.style.decodes_headers => {
+                self.data(out, Some(&headers::decoded(name, value)), form);
+            }
+            _ => self.data(out, value, form),
         }
     }
 
@@ -220,6 +250,9 @@ fn part(piece: Piece) -> Result<Part, String> {
         Piece::EachHeader(pieces) => {
             return Ok(Part::EachHeader(pieces.into_iter().map(part).collect::<Result<_, _>>()?));
         }
+        Piece::Path(path, None) => return Ok(Part::Path(path)),
+        Piece::Path(path, Some(modifier)) if modifier == "json" => return Ok(Part::JsonPath(path)),
+        Piece::Path(path, Some(_)) => return Err(format!("%{{{path}}} takes only the modifier {{json}}")),
         Piece::Token(token, modifier) => (token, modifier),
     };
     let modifier = modifier.as_deref();

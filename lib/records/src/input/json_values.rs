@@ -5,12 +5,21 @@
 use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 
+/// Length in bytes from which the start of an array is taken for one, although its end has not been read.
+const CERTAIN_ARRAY_BYTES: usize = 4096;
+
+/// Message for an array that may be one record or many.
+const SPREAD_ARRAY: &str = "it begins a JSON array of several lines: write it as one record with --file-per-record, \
+    its elements with `jq -c '.[]' FILE | kr produce TOPIC`, or its lines with --binary";
+
 /// Forms of JSON that are accepted besides one value per line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum JsonLayout {
     /// None: each line is a record.
     #[default]
     Lines,
+    /// An object may span several lines, and becomes one. Input is plain lines from the first line that starts no object.
+    Documents,
     /// An object or array may span several lines.
     Values,
     /// An object may span several lines, and each element of an array is a record.
@@ -95,8 +104,44 @@ impl JsonValues {
             return JsonPart::Separator(blanks + 1);
         }
         match line_length() {
+            Some(length) if self.layout == JsonLayout::Documents => self.document(rest, length, is_all),
             Some(length) if !self.is_line(&rest[..length]) => self.spread_value(rest, length, is_all),
             _ => JsonPart::Line,
+        }
+    }
+
+    /// Examines input that need not be JSON. Its first line is complete.
+    fn document(&mut self, rest: &[u8], line_length: usize, is_all: bool) -> JsonPart {
+        let (line, later) = rest.split_at(line_length + 1);
+        let is_open = || serde_json::from_slice::<IgnoredAny>(line).is_err_and(|error| error.is_eof());
+        let is_array = match line.trim_ascii() {
+            [] | [b'{', .., b'}'] => return JsonPart::Line,
+            [first @ (b'{' | b'['), ..] if is_open() => *first == b'[',
+            [b'{', ..] => return JsonPart::Line,
+            _ => {
+                if self.has_only_lines() {
+                    self.layout = JsonLayout::Lines;
+                }
+                return JsonPart::Line;
+            }
+        };
+
+        match value_length(rest, is_all) {
+            Ok(None) if !is_array || rest.len() < CERTAIN_ARRAY_BYTES => JsonPart::Incomplete,
+            Ok(Some(length)) if !is_array => match rest[length..].trim_ascii_start().first() {
+                Some(b',') => {
+                    self.invalid("a comma follows it: remove the commas between the documents".to_owned())
+                }
+                _ => {
+                    self.place = Place::BetweenValues;
+                    JsonPart::Value(length)
+                }
+            },
+            Ok(_) => JsonPart::Invalid(SPREAD_ARRAY.to_owned()),
+            Err(error) if starts_indented_json(line, later) => self.invalid(format!(
+                "invalid JSON: {error} of the record; --binary writes each line as a record"
+            )),
+            Err(_) => JsonPart::Line,
         }
     }
 
@@ -153,6 +198,15 @@ impl JsonValues {
         self.place = Place::BetweenValues;
         JsonPart::Invalid(reason)
     }
+}
+
+/// Returns true if a text is a lone bracket, and the later lines start with an indented name or object.
+pub(super) fn starts_indented_json(text: &[u8], later: &[u8]) -> bool {
+    matches!(later, [b' ' | b'\t', ..])
+        && matches!(
+            (text.trim_ascii(), later.trim_ascii_start()),
+            (b"{", [b'"', ..]) | (b"[", [b'{' | b'"', ..])
+        )
 }
 
 /// Returns the length of the first value, or `None` if more input is needed.

@@ -8,13 +8,14 @@ use std::sync::Arc;
 use bytes::{Bytes, BytesMut};
 use kr_client::NewRecord;
 
-use super::json_values::{JsonPart, JsonValues};
+use super::json_values::{JsonLayout, JsonPart, JsonValues, starts_indented_json};
 use super::read_buffer::ReadBuffer;
 use super::{
     BadInput, Cut, Input, InputEvent, InputRules, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding,
     READ_BYTES, find,
 };
 use crate::format::read::{Found, RecordReader};
+use crate::json_text;
 use crate::recipe::Recipe;
 use crate::schemas::FieldMarks;
 
@@ -289,6 +290,9 @@ impl<'a> Splitter<'a> {
         let rest = &self.buffer[self.start..];
         match part {
             JsonPart::Separator(length) => Some(Chunk::blank(length)),
+            JsonPart::Value(length) if self.recipe.json_layout == JsonLayout::Documents => {
+                Some(Chunk::of(self.recipe.record(json_text::compact(&rest[..length]).into()), length))
+            }
             JsonPart::Value(length) => {
                 self.copies.extend_from_slice(&rest[..length]);
                 Some(Chunk::of(self.recipe.record(self.copies.split().freeze()), length))
@@ -330,6 +334,9 @@ impl<'a> Splitter<'a> {
             if self.has_returns && self.buffer[line.clone()].ends_with(b"\r") {
                 line.end -= 1;
             }
+            if self.has_indented_value(line.clone(), length) {
+                return self.cut_json(JsonPart::Invalid(INDENTED_VALUE.to_owned()), is_all);
+            }
             return Some(Chunk { record: self.parse_line(line), length });
         }
 
@@ -347,6 +354,18 @@ impl<'a> Splitter<'a> {
             return Some(Chunk::of(Err(OLD_MAC.to_owned()), length));
         }
         Some(Chunk { record: self.parse_line(self.start..self.buffer.len()), length })
+    }
+
+    /// Returns true if the value after the key of a line continues in the next ones. `length` includes the line end.
+    fn has_indented_value(&self, line: Range<usize>, length: usize) -> bool {
+        let Some(delimiter) = self.recipe.key_delimiter.as_ref().filter(|_| self.has_returns) else {
+            return false;
+        };
+        let later = &self.buffer[line.start + length..];
+        let line = &self.buffer[line];
+        matches!(line.last(), Some(b'{' | b'['))
+            && find(line, delimiter)
+                .is_some_and(|at| starts_indented_json(&line[at + delimiter.len()..], later))
     }
 
     fn cut_by_format(&mut self, format: &RecordReader, is_all: bool) -> Option<Chunk> {
@@ -395,6 +414,9 @@ impl<'a> Splitter<'a> {
 fn reparse_length(length: usize) -> usize {
     if length < REPARSE_BYTES { 0 } else { length + length / 4 }
 }
+
+/// Message for a key that is followed by JSON of several lines.
+const INDENTED_VALUE: &str = "its JSON value continues in the next line: put each record on one line, or name the text between records with -D";
 
 /// Message for files that have only CR line ends.
 pub(super) const OLD_MAC: &str =

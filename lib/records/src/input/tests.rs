@@ -271,3 +271,48 @@ async fn input_longer_than_the_buffer_or_the_limit_is_saved_completely() {
     let (bytes, _) = saved(&[&input], Cut::Format(RecordReader::parse("%V:%v").unwrap())).await;
     assert!(bytes == input);
 }
+
+fn documents(input: &str) -> Vec<String> {
+    let recipe = Recipe { json_layout: JsonLayout::Documents, ..Recipe::plain("t") };
+    records(input.as_bytes(), Cut::Delimiter(b"\n".to_vec()), recipe)
+}
+
+#[test]
+fn indented_documents_give_the_records_of_their_lines() {
+    let (one, other) = (json!({ "id": 1, "note": "a } b", "items": [{ "n": 2 }] }), json!({ "id": 2 }));
+    let expected = documents(&format!("{one}\n{other}\n"));
+    for input in [format!("{one:#}\n\n{other:#}\n"), format!("{one:#}{other:#}"), format!("{one}\n{other:#}")]
+    {
+        assert_eq!(documents(&input), expected, "{input}");
+        assert_eq!(documents(&input.replace('\n', "\r\n")), expected, "{input}");
+    }
+}
+
+#[test]
+fn text_with_brackets_stays_lines() {
+    for input in [
+        "[INFO] started\n{\n  \"a\": 1\n}\n",
+        "{\n  return 1;\n}\n",
+        "[1, 2]\n[3]\n",
+        "{\"cut\":\n{\"id\":2}\n{\"id\":3}\n",
+        "{name} has left\n\n[\n",
+    ] {
+        assert_eq!(
+            documents(input),
+            records(input.as_bytes(), Cut::Delimiter(b"\n".to_vec()), Recipe::plain("t"))
+        );
+    }
+}
+
+#[test]
+fn ambiguous_or_broken_json_gives_no_record_and_names_an_option() {
+    for (input, option) in
+        [("[\n  {\"id\": 1}\n]\n", "--file-per-record"), ("{\n  \"id\": 1,\n}\n", "--binary")]
+    {
+        assert!(matches!(&documents(input)[..], [only] if only.contains(option)), "{input}");
+    }
+
+    let recipe = Recipe { key_delimiter: Some(b":".to_vec()), ..Recipe::plain("t") };
+    assert!(recipe.record(r#"{"id":1}:paid"#.into()).unwrap_err().contains("-K"));
+    assert_eq!(recipe.record(r#"[1]:{"id":1}"#.into()).unwrap().0.key.unwrap(), "[1]");
+}

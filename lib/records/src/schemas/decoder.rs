@@ -37,16 +37,47 @@ pub struct DecoderOptions {
     pub registry: Option<Registry>,
     /// Schemas of the ids in the records, if there is no registry.
     pub known: BTreeMap<SchemaId, Arc<Schema>>,
-    /// Schemas that the user has named.
-    pub fixed: Fields<Option<FixedSchema>>,
-    /// Types of the fields that are binary numbers. They have no schema.
-    pub numbers: Fields<Option<NumberType>>,
     /// Spelling of values.
     pub style: JsonStyle,
     /// True if a binary value without a schema id is a failure.
     pub expects_schemas: bool,
     /// True if an unavailable registry is asked again later.
     pub retries: bool,
+}
+
+/// Loaded format of keys or values. The default follows the schema ids in the data.
+#[derive(Clone, Debug, Default)]
+pub struct FieldDecoding {
+    /// Schema that the user has named.
+    pub schema: Option<FixedSchema>,
+    /// Type of a binary number, which has no schema.
+    pub number: Option<NumberType>,
+}
+
+/// State for the topics that share a format.
+#[derive(Debug, Default)]
+struct FormatDecoder {
+    fixed: Fields<Option<FixedDecoder>>,
+    numbers: Fields<Option<NumberType>>,
+}
+
+/// Formats of all topics.
+#[derive(Debug, Default)]
+struct FormatDecoders {
+    /// Position in `of_topics` by topic.
+    positions: BTreeMap<Arc<str>, usize>,
+    of_topics: Vec<FormatDecoder>,
+    of_others: FormatDecoder,
+}
+
+impl FormatDecoders {
+    fn of(&self, topic: &str) -> &FormatDecoder {
+        self.positions.get(topic).map_or(&self.of_others, |at| &self.of_topics[*at])
+    }
+
+    fn of_mut(&mut self, topic: &str) -> &mut FormatDecoder {
+        self.positions.get(topic).map_or(&mut self.of_others, |at| &mut self.of_topics[*at])
+    }
 }
 
 /// Schema that a record needs. The same id can mean another schema in another topic, which has another schema context.
@@ -70,8 +101,10 @@ pub struct RecordDecoder {
     outage: Option<(kr_registry::Error, Instant)>,
     /// True if the registry has denied access to the schema of a value.
     is_denied: bool,
-    fixed: Fields<Option<FixedDecoder>>,
+    formats: FormatDecoders,
     has_skipped_frames: bool,
+    /// First topic in which a binary value had neither a schema id nor a format.
+    unknown_binary: Option<Arc<str>>,
     /// Type that a key or value probably has, although none was named.
     guessed_numbers: Fields<Option<NumberType>>,
     decoded: DecodedRecord,
@@ -80,9 +113,46 @@ pub struct RecordDecoder {
 impl RecordDecoder {
     /// Creates a decoder that has loaded nothing.
     pub fn new(options: DecoderOptions) -> Self {
-        let Fields { key, value } = options.fixed.clone();
-        let fixed = Fields { key: key.map(FixedDecoder::new), value: value.map(FixedDecoder::new) };
-        Self { options, fixed, ..Self::default() }
+        Self { options, ..Self::default() }
+    }
+
+    /// Sets the format of some topics. Without topics, it applies to all that have no other.
+    pub fn set_format(&mut self, topics: &[Arc<str>], Fields { key, value }: Fields<FieldDecoding>) {
+        let decoder = FormatDecoder {
+            fixed: Fields {
+                key: key.schema.map(FixedDecoder::new),
+                value: value.schema.map(FixedDecoder::new),
+            },
+            numbers: Fields { key: key.number, value: value.number },
+        };
+        let FormatDecoders { positions, of_topics, of_others } = &mut self.formats;
+        if topics.is_empty() {
+            *of_others = decoder;
+        } else {
+            positions.extend(topics.iter().map(|topic| (Arc::clone(topic), of_topics.len())));
+            of_topics.push(decoder);
+        }
+    }
+
+    /// Returns a topic in which a value was binary, and neither a schema id nor a format said what it is.
+    pub fn unknown_binary(&self) -> Option<&str> {
+        self.unknown_binary.as_deref()
+    }
+
+    /// Returns the text of a key without its record, if the format of the topic describes it.
+    pub fn key_text(&mut self, topic: &str, key: &[u8]) -> Option<String> {
+        let format = self.formats.of_mut(topic);
+        if let Some(number) = format.numbers.key {
+            return number.decode(key);
+        }
+        let mut json = Vec::new();
+        format
+            .fixed
+            .key
+            .as_mut()?
+            .decode(topic, (key, Frame::read(key, None)), self.options.style, &mut json)
+            .ok()?;
+        String::from_utf8(json).ok()
     }
 
     /// Returns the result of the last calls of [`RecordDecoder::decode`].
@@ -108,7 +178,8 @@ impl RecordDecoder {
     /// Returns a warning for keys and for values if the named schema may have misread some.
     pub fn doubts(&self) -> impl Iterator<Item = String> {
         RecordField::BOTH.into_iter().filter_map(|field| {
-            let id = self.fixed[field].as_ref()?.doubtful_id?;
+            let mut formats = self.formats.of_topics.iter().chain([&self.formats.of_others]);
+            let id = formats.find_map(|format| format.fixed[field].as_ref()?.doubtful_id)?;
             Some(format!(
                 "{field}s with schema id {id} were decoded with --{field}-schema, so their fields may be wrong; \
                  use --decode instead for the schema of each record"
@@ -118,11 +189,12 @@ impl RecordDecoder {
 
     /// Returns true if the keys of a topic are known to have a schema. Fails if the registry is unavailable.
     pub async fn decodes_keys_of(&mut self, topic: &str) -> Result<bool, kr_registry::Error> {
-        if self.options.numbers.key.is_some() {
+        let format = self.formats.of(topic);
+        if format.numbers.key.is_some() {
             return Ok(false);
         }
-        let (None, Some(registry)) = (&self.options.fixed.key, &self.options.registry) else {
-            return Ok(self.options.fixed.key.is_some());
+        let (None, Some(registry)) = (&format.fixed.key, &self.options.registry) else {
+            return Ok(format.fixed.key.is_some());
         };
 
         match registry.version(&RecordField::Key.subject(topic), Version::Latest).await {
@@ -137,9 +209,10 @@ impl RecordDecoder {
     /// Returns a schema that must be loaded before these fields of a record can be decoded.
     pub fn missing(&self, record: &RecordRef<'_>, fields: Fields<bool>) -> Option<MissingSchema> {
         self.options.registry.as_ref()?;
+        let format = self.formats.of(record.topic);
         let is_paused = |(_, since): &(_, Instant)| !self.options.retries || since.elapsed() < RETRY_PAUSE;
         RecordField::BOTH.into_iter().find_map(|field| {
-            let may_have_schema = fields[field] && self.options.numbers[field].is_none();
+            let may_have_schema = fields[field] && format.numbers[field].is_none();
             if !may_have_schema || self.unknown_ids[field] >= UNKNOWN_IDS_MAX {
                 return None;
             }
@@ -148,7 +221,7 @@ impl RecordDecoder {
             let id = frame(record, field, data).ok()?.id;
             let is_loaded =
                 || self.schemas.get(&(field, id)).is_some_and(|topics| topics.contains_key(record.topic));
-            let is_missing = match &self.fixed[field] {
+            let is_missing = match &format.fixed[field] {
                 Some(fixed) => fixed.needs(record.topic, id),
                 None => !is_loaded() && !self.outage.as_ref().is_some_and(is_paused),
             };
@@ -168,7 +241,7 @@ impl RecordDecoder {
         MissingSchema { topic, field, id }: MissingSchema,
     ) -> Result<(), kr_registry::Error> {
         let Some(registry) = &self.options.registry else { return Ok(()) };
-        if let Some(fixed) = &mut self.fixed[field] {
+        if let Some(fixed) = &mut self.formats.of_mut(&topic).fixed[field] {
             fixed.load(registry, topic, field, id).await;
             return Ok(());
         }
@@ -200,11 +273,12 @@ impl RecordDecoder {
             self.decoded[field].json.clear();
             self.decoded[field].outcome = Outcome::Stored;
             let Some(data) = field.of(record) else { continue };
-            let outcome = if let Some(number) = self.options.numbers[field] {
+            let format = self.formats.of_mut(record.topic);
+            let outcome = if let Some(number) = format.numbers[field] {
                 let json = number.to_json(data);
                 json.map(|json| self.decoded[field].json.extend(json.as_bytes()))
                     .map(|()| Outcome::Number(number))
-            } else if let Some(fixed) = &mut self.fixed[field] {
+            } else if let Some(fixed) = &mut format.fixed[field] {
                 let framed = (data, frame(record, field, data));
                 fixed.decode(record.topic, framed, self.options.style, &mut self.decoded[field].json)
             } else {
@@ -233,6 +307,13 @@ impl RecordDecoder {
         data: &[u8],
     ) -> Result<Outcome, String> {
         let frame = frame(record, field, data);
+        if field == RecordField::Value
+            && matches!(frame, Err(FrameError::Absent))
+            && starts_like_binary(data)
+            && !is_internal(record)
+        {
+            self.unknown_binary.get_or_insert_with(|| Arc::clone(record.topic));
+        }
         if self.options.registry.is_none() && self.options.known.is_empty() {
             self.has_skipped_frames |= field == RecordField::Value && frame.is_ok() && !is_internal(record);
             return Ok(Outcome::Stored);
@@ -251,6 +332,10 @@ impl RecordDecoder {
                 return Err("the schema id is in a header of Apicurio 2, which is not supported".to_owned());
             }
             Err(FrameError::Absent) if !expects_schema || is_text(data) => return Ok(Outcome::Stored),
+            Err(error @ FrameError::Absent) => {
+                self.unknown_binary.get_or_insert_with(|| Arc::clone(record.topic));
+                error.to_string()
+            }
             // A small binary number starts with zeros, like a frame with the id 0.
             Err(FrameError::IdZero) if !expects_schema && data.len() <= 8 => return Ok(Outcome::Stored),
             Err(error) => error.to_string(),
@@ -304,6 +389,13 @@ fn last_header<'a>(record: &RecordRef<'a>, name: &str) -> Option<&'a [u8]> {
 /// Returns true for Kafka's internal topics, whose keys and values start with a version that looks like a frame.
 fn is_internal(record: &RecordRef<'_>) -> bool {
     record.topic.starts_with("__") && TOPICS.contains(&&**record.topic)
+}
+
+/// Returns true if data starts with a control character that text does not have. Protobuf and Avro mostly do, and the test
+/// costs plain reading nothing.
+fn starts_like_binary(data: &[u8]) -> bool {
+    const ESCAPE: u8 = 0x1b;
+    data.iter().take(2).any(|byte| *byte < b' ' && *byte != ESCAPE && !byte.is_ascii_whitespace())
 }
 
 fn is_text(data: &[u8]) -> bool {

@@ -15,6 +15,7 @@ use kr_schema::{DataError, Format, JsonStyle, Message, Schema, SchemaError, Sche
 
 use super::decoded::{Fields, RecordField};
 use super::name::NamedSchema;
+use crate::json_text;
 use crate::number::NumberType;
 
 /// Size of the memory that consecutive fields share.
@@ -68,6 +69,18 @@ pub enum SchemaChoice {
     Number(NumberType),
 }
 
+/// Origin of a rule. The format in a context gives way to what the input says about itself.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RuleSource {
+    /// The command line.
+    #[default]
+    Options,
+    /// The context.
+    Context,
+    /// The context, for lines of `-J`. These may hold data that is encoded already.
+    ContextForJsonLines,
+}
+
 /// Rule for keys or values.
 #[derive(Debug, Default)]
 pub struct FieldRule {
@@ -75,6 +88,8 @@ pub struct FieldRule {
     pub schema: SchemaChoice,
     /// Name of the Protobuf message. It replaces that of a line.
     pub message: Option<String>,
+    /// Origin.
+    pub source: RuleSource,
 }
 
 /// Rules for all records.
@@ -107,6 +122,9 @@ pub enum EncodeError {
         /// Expected type.
         number: NumberType,
     },
+    /// The text has the length of the binary number, and consists of digits.
+    #[error("the {0} can be the digits of a number, or its stored bytes")]
+    AmbiguousNumber(RecordField, NumberType),
     /// The schema has no such message.
     #[error("no Protobuf message for the {0}: {1}")]
     Message(RecordField, SchemaError),
@@ -177,6 +195,9 @@ impl RecordEncoder {
         for (field, data) in [(RecordField::Key, &mut record.key), (RecordField::Value, &mut record.value)] {
             let Some(json) = data else { continue };
             let mark = marks[field].as_deref();
+            if mark.is_none() && self.is_encoded(field, json)? {
+                continue;
+            }
             if let Some(number) = self.number_for(field, mark) {
                 *json = number.encode(json).ok_or(EncodeError::Number { field, number })?.into();
                 continue;
@@ -205,6 +226,29 @@ impl RecordEncoder {
             *json = self.copy_of_scratch();
         }
         Ok(())
+    }
+
+    /// Returns true for the stored bytes in a line of `kr consume -J`, which the format of a context must not encode again.
+    fn is_encoded(&self, field: RecordField, data: &[u8]) -> Result<bool, EncodeError> {
+        let rule = &self.options.rules[field];
+        match rule.schema {
+            _ if rule.source != RuleSource::ContextForJsonLines => Ok(false),
+            SchemaChoice::Number(number) if data.len() != number.size() => Ok(false),
+            SchemaChoice::Number(number) if number.encode(data).is_some() => {
+                Err(EncodeError::AmbiguousNumber(field, number))
+            }
+            SchemaChoice::Number(_) => Ok(true),
+            _ if json_text::is_json(data) => Ok(false),
+            // Other text is the input for a schema of strings or numbers, or a mistake, unless it is valid data.
+            SchemaChoice::File(LocalSchema { ref schema, .. })
+            | SchemaChoice::Registered(NamedSchema { ref schema, .. }) => {
+                let is_text = str::from_utf8(data).is_ok_and(|text| !text.contains(char::is_control));
+                let message =
+                    rule.message.as_ref().and_then(|name| schema.message(name).ok()).unwrap_or_default();
+                Ok(!is_text || schema.decode(data, &message, self.options.style, &mut Vec::new()).is_ok())
+            }
+            SchemaChoice::OfLine | SchemaChoice::OfTopic => Ok(false),
+        }
     }
 
     /// Returns the Protobuf message of a field: the one on the command line, or else the one that its line names.
@@ -286,8 +330,17 @@ impl RecordEncoder {
         mark: Option<&FieldMark>,
     ) -> Result<Option<NamedSchema>, EncodeError> {
         use SchemaChoice::{File, OfLine, OfTopic};
-        match (mark, &self.options.rules[field].schema) {
+        let rule = &self.options.rules[field];
+        let follows_line = rule.source != RuleSource::Options;
+        let has_id =
+            matches!(mark, Some(FieldMark::Decoded { id: Some(_), .. })) && self.options.registry.is_some();
+        match (mark, if follows_line && has_id { &OfLine } else { &rule.schema }) {
             (Some(FieldMark::Undecoded), _) => Ok(None),
+            (Some(FieldMark::Decoded { id: None, .. }), _)
+                if follows_line && self.options.place.is_none() =>
+            {
+                Ok(self.selected(topic, field).await?.map(|named| NamedSchema { id: None, ..named }))
+            }
             (Some(FieldMark::Decoded { id: None, .. }), OfLine) => Err(EncodeError::NoSchema(field)),
             (Some(FieldMark::Decoded { id: Some(id), .. }), OfLine | OfTopic) => {
                 let key = (field, Arc::clone(topic), *id);
@@ -328,6 +381,22 @@ impl RecordEncoder {
         }
     }
 
+    /// Returns true if the data of a schema file gets an id. A context may have a registry for its other topics.
+    async fn needs_id(
+        &self,
+        registry: &Registry,
+        field: RecordField,
+        subject: &str,
+    ) -> Result<bool, EncodeError> {
+        Ok(match self.options.place {
+            Some(place) => place != IdPlace::Nowhere,
+            None => {
+                self.options.rules[field].source == RuleSource::Options
+                    || registry.has_subject(subject).await?
+            }
+        })
+    }
+
     /// Returns the schema that the command line selects for a field of a topic. The result is cached for each topic.
     async fn selected(
         &mut self,
@@ -352,7 +421,7 @@ impl RecordEncoder {
                 }
             }
             SchemaChoice::File(file) => Some(match registry {
-                Some(registry) if self.options.place != Some(IdPlace::Nowhere) => {
+                Some(registry) if self.needs_id(registry, field, &subject).await? => {
                     let version = registry.find(&subject, &file.schema).await?;
                     let version = version.ok_or(EncodeError::NotRegistered(field, subject))?;
                     NamedSchema::of_version(registry, &version).await?

@@ -15,9 +15,10 @@ mod tests;
 
 pub use advisor::{SchemaAdvisor, SchemaWarning};
 pub use decoded::{Decoded, DecodedRecord, Fields, Outcome, RecordField};
-pub use decoder::{DecoderOptions, MissingSchema, RecordDecoder};
+pub use decoder::{DecoderOptions, FieldDecoding, MissingSchema, RecordDecoder};
 pub use encoder::{
-    EncodeError, EncoderOptions, FieldMark, FieldMarks, FieldRule, IdPlace, RecordEncoder, SchemaChoice,
+    EncodeError, EncoderOptions, FieldMark, FieldMarks, FieldRule, IdPlace, RecordEncoder, RuleSource,
+    SchemaChoice,
 };
 pub use fixed::FixedSchema;
 pub use name::{NamedSchema, SchemaName};

@@ -1,5 +1,6 @@
 //! Names of schemas on the command line: a file, an id, or a subject with an optional version.
 
+use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::Arc;
@@ -42,6 +43,17 @@ impl FromStr for SchemaName {
                 (_, Ok(guid)) => Self::Id(SchemaId::Guid(guid)),
                 _ => Self::Subject(text.to_owned(), Version::Latest),
             }),
+        }
+    }
+}
+
+impl fmt::Display for SchemaName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::File(path) => write!(f, "{}", path.display()),
+            Self::Id(id) => write!(f, "{id}"),
+            Self::Subject(subject, _) if subject.parse().as_ref() == Ok(self) => f.write_str(subject),
+            Self::Subject(subject, version) => write!(f, "{subject}@{version}"),
         }
     }
 }

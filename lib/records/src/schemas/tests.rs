@@ -17,11 +17,12 @@ const PAIR: &str =
 
 fn decoder(schema: &str) -> RecordDecoder {
     let schema = Arc::new(Schema::parse(Format::Avro, schema, &[]).unwrap());
-    let fixed = Fields {
-        key: None,
-        value: Some(FixedSchema { schema, message: Message::default(), id: None, is_any_version: false }),
-    };
-    RecordDecoder::new(DecoderOptions { fixed, ..DecoderOptions::default() })
+    let mut decoding = Fields::<FieldDecoding>::default();
+    decoding.value.schema =
+        Some(FixedSchema { schema, message: Message::default(), id: None, is_any_version: false });
+    let mut decoder = RecordDecoder::default();
+    decoder.set_format(&[], decoding);
+    decoder
 }
 
 fn record(value: Option<&[u8]>) -> ConsumedRecord {

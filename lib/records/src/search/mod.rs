@@ -22,9 +22,10 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use crate::display::FoundRecord;
-use crate::filter::{Filter, Query};
+use crate::filter::{Filter, MissingPaths, Query};
 use crate::notice;
 use crate::schemas::{DecoderOptions, Fields, MissingSchema, RecordDecoder};
+use crate::topic_format::TopicFormat;
 pub use page::PAGE_RECORDS;
 use page::{Direction, Page};
 
@@ -33,6 +34,15 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Schema registry of a cluster, if it has one, or the reason why its settings cannot be used.
 pub type ConfiguredRegistry = Result<Option<Registry>, Arc<str>>;
+
+/// All that is needed to decode the records of a topic.
+#[derive(Clone, Debug)]
+pub struct RecordSchemas {
+    /// Registry of the cluster.
+    pub registry: ConfiguredRegistry,
+    /// Format that the context stores for the topic.
+    pub format: TopicFormat,
+}
 
 /// Records to search for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -113,6 +123,8 @@ pub struct SearchProgress {
     pub has_newer: bool,
     /// True while a schema is requested.
     pub waits_for_schema: bool,
+    /// Sentences about the paths of the query that no record had.
+    pub missing_paths: Vec<String>,
     /// Problems, worst first.
     pub problems: Vec<PartitionProblem>,
 }
@@ -135,6 +147,9 @@ pub struct Search {
     decoder: RecordDecoder,
     /// Reason why the configured registry cannot be used.
     registry_error: Option<Arc<str>>,
+    /// Reason why the format of the topic cannot be used.
+    format_error: Option<String>,
+    missing_paths: MissingPaths,
     waiting: Option<WaitingChunk>,
 }
 
@@ -151,7 +166,7 @@ impl Search {
     pub async fn start(
         client: &Client,
         request: SearchRequest,
-        registry: ConfiguredRegistry,
+        RecordSchemas { registry, format }: RecordSchemas,
     ) -> Result<Self, Error> {
         let mut partition_count = 0;
         for (_, topic) in client.describe_topics(&[&request.topic]).await? {
@@ -173,13 +188,22 @@ impl Search {
         }
 
         let registry = if request.is_raw { Ok(None) } else { registry };
-        let decoder = RecordDecoder::new(DecoderOptions {
+        let mut decoder = RecordDecoder::new(DecoderOptions {
             registry: registry.clone().unwrap_or_default(),
             retries: request.start == SearchStart::Follow,
             ..DecoderOptions::default()
         });
+        let mut format_error = None;
+        if !request.is_raw {
+            match format.decoding(registry.as_ref().ok().and_then(Option::as_ref)).await {
+                Ok(decoding) => decoder.set_format(&[], decoding),
+                Err(error) => format_error = Some(format!("the format of the topic is not used: {error}")),
+            }
+        }
 
         let mut search = Self {
+            format_error,
+            missing_paths: MissingPaths::new(request.query.iter().flat_map(|query| query.filter.paths())),
             client: client.clone(),
             request,
             began: Instant::now(),
@@ -251,11 +275,10 @@ impl Search {
         // An unusable registry is a problem only once a record has needed it.
         let unusable = if self.decoder.has_skipped_frames() { self.registry_error.as_deref() } else { None };
         let of_registry = self.decoder.outage().map(ToString::to_string).or(unusable.map(str::to_owned));
-        let of_registry = of_registry.map(|reason| PartitionProblem {
-            kind: ProblemKind::Registry,
-            partitions: Vec::new(),
-            reason,
-        });
+        let of_registry =
+            self.format_error.clone().or(of_registry).or_else(|| self.decoder.doubts().next()).map(
+                |reason| PartitionProblem { kind: ProblemKind::Registry, partitions: Vec::new(), reason },
+            );
 
         SearchProgress {
             records: self.page.records(),
@@ -266,6 +289,7 @@ impl Search {
             covered: self.page.covered(),
             has_older: self.page.has_older(),
             has_newer: self.page.has_newer(),
+            missing_paths: self.missing_paths.notes().collect(),
             waits_for_schema: self.waiting.is_some(),
             problems: of_registry.into_iter().chain(problems).collect(),
         }
@@ -442,7 +466,9 @@ impl Search {
                     return Ok(Some(schema));
                 }
                 self.tested += 1;
-                if filter.is_none_or(|filter| filter.holds(&record, self.decoder.decode(&record, tested))) {
+                let decoded = self.decoder.decode(&record, tested);
+                self.missing_paths.observe(&record, decoded);
+                if filter.is_none_or(|filter| filter.holds(&record, decoded)) {
                     let decoded = self.decoder.decode(&record, Fields::BOTH.without(tested)).clone();
                     self.page.insert(FoundRecord { stored: record.to_record(), decoded });
                 }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use kr_records::analysis::{Analysis, FrequentKey};
 use kr_records::distribution::{Distribution, Percentiles};
-use kr_records::number::NumberType;
 use kr_records::schemas::RecordField;
 
 use crate::commands::prelude::*;
@@ -118,7 +117,7 @@ pub(super) struct SchemaFigures {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct KeyFigures {
-    /// Text, a number with --key-type, or else 0x and hexadecimal digits. Three dots replace parts of a long key.
+    /// Text, the decoded key if its format is known, or else 0x and hexadecimal digits. Three dots replace parts of a long key.
     pub key: String,
     /// Partition of its first counted record.
     pub partition: i32,
@@ -180,9 +179,14 @@ impl TopicAnalysis {
         }
     }
 
-    pub(super) fn set_keys(&mut self, analysis: &Analysis, count: usize, key_type: Option<NumberType>) {
+    pub(super) fn set_keys(
+        &mut self,
+        analysis: &Analysis,
+        count: usize,
+        mut decode: impl FnMut(&[u8]) -> Option<String>,
+    ) {
         let figures = |key: FrequentKey| KeyFigures {
-            key: show_key(&key, key_type),
+            key: key.key.whole().and_then(&mut decode).unwrap_or_else(|| key.key.to_string()),
             partition: key.partition.0,
             records: key.records,
             records_at_most: key.records_max,
@@ -206,11 +210,6 @@ impl Sizes {
             records_per_batch: spread(&analysis.batch_records),
         }
     }
-}
-
-fn show_key(frequent: &FrequentKey, key_type: Option<NumberType>) -> String {
-    let number = key_type.and_then(|key_type| key_type.decode(frequent.key.bytes()));
-    number.unwrap_or_else(|| frequent.key.to_string())
 }
 
 impl PartitionFigures {

@@ -17,6 +17,7 @@ use kr_maps::CollectMap;
 use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::number::NumberType;
+use kr_records::schemas::RecordField;
 use kr_text::causes::with_causes;
 use kr_text::duration::parse_duration;
 use kr_text::shell::operand;
@@ -27,6 +28,7 @@ use self::document::{PartitionFigures, TopicAnalysis};
 use self::sample::{Figures, SampleLimits};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::number::type_parser;
+use crate::inputs::record_options::schemas::{DecodeFlags, RecordSchemaArgs};
 
 declare!("topic analyze", selects: Cluster, needs: [Records], covers: Visible);
 
@@ -74,6 +76,14 @@ pub async fn run(args: &AnalyzeArgs, context: &mut Context) -> Result<Exit, CliE
     if args.window.is_zero() {
         return Err(CliError::usage("--window must be longer than 0"));
     }
+    let mut schemas = RecordSchemaArgs::default();
+    if let Some(number) = args.key_type {
+        schemas.set_default_number(RecordField::Key, number);
+    }
+    let is_implied = context.config.topic_formats.of(&args.topic).describes(RecordField::Key);
+    let flags = DecodeFlags { is_implied, ..DecodeFlags::default() };
+    let mut decoder = schemas.decoder(flags, &[args.topic.as_str().into()], context).await?;
+
     let client = context.client().await?;
     let (_, topic) = client
         .describe_topics(&[&args.topic])
@@ -100,7 +110,7 @@ pub async fn run(args: &AnalyzeArgs, context: &mut Context) -> Result<Exit, CliE
     };
     let sample = sample::read(&client, limits, &mut figures, &mut failures, context).await?;
     let mut item = TopicAnalysis::of(&topic.name, args.window, figures.into_values().collect(), &sample);
-    item.set_keys(&sample.analysis, args.top, args.key_type);
+    item.set_keys(&sample.analysis, args.top, |key| decoder.key_text(&topic.name, key));
     item.has_bars = context.io.stdout_is_terminal;
     context.show(&Report { failures, ..Report::of(vec![item]) })
 }
