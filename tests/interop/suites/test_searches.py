@@ -1,0 +1,127 @@
+"""Random searches find the records of a model, however other libraries have stored them, in the command and on the screen.
+
+KR_INTEROP_SEED sets the seed.
+"""
+
+import json
+import os
+import random
+import re
+import unittest
+
+from cluster import KR, Cluster
+from serializers import HOME, SOURCES
+from waiting import run, until
+
+SEED = os.environ.get("KR_INTEROP_SEED", "1")
+PYTHON = HOME / "python/bin/python"
+TOPICS = ["compact", "indented", "escaped", "avro", "protobuf", "bare-avro", "bare-protobuf"]
+WORDS = ["Müller", "MÜLLER", "Zoë", "東京", "a/b", 'say "hi"', "C:\\new", "x, y", "ok😀", "<b>&", "plain", "u00fc"]
+PROTO = """syntax = "proto3";
+message Item { string sku = 1; }
+message Order { string name = 1; int32 total = 2; repeated Item items = 3; }"""
+
+
+def avro_record(title, **fields):
+    return {"type": "record", "name": title, "fields": [{"name": name, "type": kind} for name, kind in fields.items()]}
+
+
+def quoted(text):
+    return json.dumps(text, ensure_ascii=False)
+
+
+def skus(document):
+    return [item["sku"] for item in document["items"]]
+
+
+def texts(document):
+    return [document["name"], *skus(document)]
+
+
+def searches(rng):
+    """Returns expressions, each with its meaning for a document."""
+    word, total = rng.choice(WORDS), rng.randint(1, 9)
+    field = '"total":' + rng.choice(["", " "]) + str(total)
+    return {
+        f"value contains {quoted(word)}": lambda order: any(word in text for text in texts(order)),
+        f"value contains {quoted(field)}": lambda order: order["total"] == total,
+        f"value.name == {quoted(word)}": lambda order: order["name"] == word,
+        f"value.items[*].sku == {quoted(word)}": lambda order: word in skus(order),
+        f"value.items[0].sku != {quoted(word)} && value.total > {total}": lambda order: skus(order)[0] != word and order["total"] > total,
+    }
+
+
+def plain_search(word):
+    return {word: lambda order: any(word.lower() in text.lower() for text in texts(order))}
+
+
+class SearchSuite(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(Cluster("searches", "-n", "1", "--schema-registry=0", *(f"--topic={name}:2" for name in TOPICS)))
+        rng = random.Random(SEED)
+        cls.documents = [
+            {"name": rng.choice(WORDS), "total": rng.randint(1, 9), "items": [{"sku": sku} for sku in rng.sample(WORDS, rng.randint(1, 3))]}
+            for _ in range(30)
+        ]
+
+        home = cls.cluster.home
+        items = {"type": "array", "items": avro_record("Item", sku="string")}
+        (home / "order.avsc").write_text(json.dumps(avro_record("Order", name="string", total="int", items=items)))
+        (home / "order.proto").write_text(PROTO)
+        run([PYTHON, "-m", "grpc_tools.protoc", f"-I{home}", f"--python_out={home}", "order.proto"])
+        registry = cls.cluster.kr_json("context", "show")["items"][0]["properties"]["schema.registry.url"]
+        lines = "".join(json.dumps(document) + "\n" for document in cls.documents)
+        run([PYTHON, SOURCES / "spellings.py", cls.cluster.bootstrap, registry, home], stdin=lines.encode())
+
+        edit = ["context", "edit", cls.cluster.name, "--topic"]
+        cls.cluster.kr(*edit, "bare-*", "--value-schema", home / "order.avsc")
+        cls.cluster.kr(*edit, "bare-protobuf", "--value-schema", home / "order.proto", "--value-message", "Order")
+
+    def expected(self, holds):
+        return {f"#{number}#" for number, document in enumerate(self.documents) if holds(document)}
+
+    def consume(self, topic, *options):
+        return set(self.cluster.kr("consume", topic, *options).stdout.decode().splitlines())
+
+    def test_command_finds_the_records_of_the_model(self):
+        rng = random.Random(SEED)
+        for expression, holds in {text: holds for _ in range(15) for text, holds in searches(rng).items()}.items():
+            for topic in TOPICS:
+                found = self.consume(topic, "--decode", "--where", expression, "-f", "%k\n")
+                self.assertEqual(found, self.expected(holds), f"{topic}: {expression}")
+
+    def test_paths_print_the_fields_of_the_model(self):
+        expected = {f"#{number}# {order['name']} {','.join(skus(order))}" for number, order in enumerate(self.documents)}
+        for topic in TOPICS:
+            self.assertEqual(self.consume(topic, "-f", "%k %{value.name} %{value.items[*].sku}\n"), expected, topic)
+
+    def tmux(self, *words):
+        command = ["tmux", "-u", "-f", "/dev/null", "-S", self.cluster.home / "tmux", *words]
+        return run(command, env=self.cluster.env | {"LC_ALL": "C.UTF-8"}).stdout.decode()
+
+    def wait_for(self, text, keys=None):
+        def is_shown():
+            page = self.tmux("capture-pane", "-p")
+            return text in page and keys in (None, set(re.findall(r"#\d+#", page)))
+
+        until(f"the screen shows {text} and {keys}", is_shown, 30, state=lambda: self.tmux("capture-pane", "-p"))
+
+    def enter(self, key, text):
+        self.tmux("send-keys", key, "C-u")
+        self.tmux("send-keys", "-l", "--", text)
+        self.tmux("send-keys", "Enter")
+
+    def test_screen_finds_the_records_of_the_model(self):
+        rng = random.Random(SEED)
+        self.tmux("new", "-d", "-x", "200", "-y", "90", KR, "tui", "--no-record")
+        self.addCleanup(self.tmux, "kill-server")
+        self.wait_for("partitions")
+        for topic in TOPICS:
+            self.enter(":", f"records {topic}")
+            self.wait_for(f" {topic}-")
+            for text, holds in (searches(rng) | plain_search("müller") | plain_search(rng.choice(WORDS))).items():
+                self.enter("/", text)
+                self.wait_for("all records searched", self.expected(holds))
+                self.enter("/", "")
+                self.wait_for("all listed")
