@@ -92,13 +92,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let (causes, ignored) = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
     if let Scope::UnknownName(name) = scope {
-        let message = format!("no partition, topic, group or node \"{name}\" was found");
-        if causes.is_empty() && failures.is_empty() {
-            return Err(
-                CliError::failed(message).hint("see `kr topic list`, `kr group list` and `kr cluster info`")
-            );
-        }
-        context.warn(&format!("warning: {message}, but the lists may be incomplete"));
+        report_unknown_name(&client, name, causes.is_empty(), failures.is_empty(), context).await?;
     }
 
     let result = DiagnosisAnswer {
@@ -131,6 +125,29 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     }
     excused.describe().iter().chain(&ignored).for_each(|sentence| context.note(sentence));
     Ok(exit.finish(context))
+}
+
+/// Fails for a name that was not found, or only warns if an incident or a failed request can be the reason.
+async fn report_unknown_name(
+    client: &Client,
+    name: &str,
+    has_no_cause: bool,
+    is_complete: bool,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let message = format!("no partition, topic, group or node \"{name}\" was found");
+    let lists = "see `kr topic list`, `kr group list` and `kr cluster info`";
+    if has_no_cause && is_complete {
+        return Err(CliError::failed(message).hint(lists));
+    }
+    if has_no_cause && context.wants_answer() && client.sees_only_own_topics().await {
+        leave_denials_to_diagnosis(context);
+        return Err(
+            CliError::new(Kind::Denied, format!("{message} among those that this user can see")).hint(lists)
+        );
+    }
+    context.warn(&format!("warning: {message}, but the lists may be incomplete"));
+    Ok(())
 }
 
 /// Part of the cluster to explain.

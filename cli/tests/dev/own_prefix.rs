@@ -56,6 +56,7 @@ fn data_beyond_the_prefix_gets_no_all_clear() {
         team.expect(line, 0, "Healthy: the 1 topic and 1 group that this user can see");
     }
     team.expect("doctor -o prometheus", 0, "kr_doctor_check_skipped");
+    team.expect("explain team.odrers", 5, "among those that this user can see");
     team.expect("doctor --only Q01", 5, "Health unknown");
     team.expect("wait --for isr-full", 5, "cannot confirm");
     team.expect("topic list", 0, "note: limited to what this user can see: topics");
