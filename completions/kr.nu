@@ -1916,6 +1916,22 @@ module completions {
     [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
   }
 
+  def "nu-complete kr context add value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr context add key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr context add schema_id_in" [] {
+    [ "prefix" "header" "none" ]
+  }
+
+  def "nu-complete kr context add partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
   # Add a context
   export extern "kr context add" [
     --read-only: string@"nu-complete kr context add read_only" # Refuse all changes to this cluster; --read-only=false allows them again
@@ -1932,6 +1948,16 @@ module completions {
     --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'; billing=none removes it
     --expect-denied: string@"nu-complete kr context add expect_denied" # Do not fail the diagnosis if the cluster denies this data
     --use                     # Make it the current context
+    --topic: string           # Store the following options for these topics; * stands for any text
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr context add value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr context add key_type" # Treat keys as binary numbers
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --schema-id-in: string@"nu-complete kr context add schema_id_in" # Place of the schema id in new records
+    --partitioner: string@"nu-complete kr context add partitioner" # Hash function with which the producers select the partition of a key
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -1973,6 +1999,22 @@ module completions {
     [ "topics" "topic-configs" "broker-configs" "disks" "quorum" "reassignments" "groups" "lag" "transactions" ]
   }
 
+  def "nu-complete kr context edit value_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr context edit key_type" [] {
+    [ "short" "int" "long" "float" "double" ]
+  }
+
+  def "nu-complete kr context edit schema_id_in" [] {
+    [ "prefix" "header" "none" ]
+  }
+
+  def "nu-complete kr context edit partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
   # Change a context with options, or in an editor
   export extern "kr context edit" [
     --read-only: string@"nu-complete kr context edit read_only" # Refuse all changes to this cluster; --read-only=false allows them again
@@ -1988,7 +2030,17 @@ module completions {
     --ignore-topic: string    # Report no problems of these topics; * stands for any text
     --max-lag: string         # Age that the unread records of these groups may have, such as billing=5m or '*=1h'; billing=none removes it
     --expect-denied: string@"nu-complete kr context edit expect_denied" # Do not fail the diagnosis if the cluster denies this data
-    --unset: string           # Remove a property or key, such as sasl.username, protected or color
+    --unset: string           # Remove a property or key, such as sasl.username, protected or color; with --topic, one such as value-schema
+    --topic: string           # Store the following options for these topics; * stands for any text
+    --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
+    --key-schema: path        # Schema of the keys, in the same forms
+    --value-type: string@"nu-complete kr context edit value_type" # Treat values as binary numbers, as Java's serializers write them
+    --key-type: string@"nu-complete kr context edit key_type" # Treat keys as binary numbers
+    --value-message: string   # Protobuf message of the values [default: the one that the record names, or the first]
+    --key-message: string     # Protobuf message of the keys
+    --include(-I): path       # Also search this directory for the imports of a schema file; may be repeated
+    --schema-id-in: string@"nu-complete kr context edit schema_id_in" # Place of the schema id in new records
+    --partitioner: string@"nu-complete kr context edit partitioner" # Hash function with which the producers select the partition of a key
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -2982,13 +3034,13 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
+    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key [default: that of the context, or murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
     --format(-f): string      # Format of the input; --help lists its tokens
     --ignore: string@"nu-complete kr topic produce ignore" # Ignore these fields of the input
-    --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
+    --binary                  # Write the input byte for byte: keep CR, byte-order marks, UTF-16 and the lines of JSON, and apply no stored schema
     --file-per-record         # Write each file as one record
     --file-key: string@"nu-complete kr topic produce file_key" # Use the name of each file as the key of its record
     --compression(-z): string@"nu-complete kr topic produce compression" # Compression codec [default: none]
@@ -3075,8 +3127,8 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr topic consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
-    --partitioner: string@"nu-complete kr topic consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
+    --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
+    --partitioner: string@"nu-complete kr topic consume partitioner" # Only read the partition that this partitioner selects for the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr topic consume output" # Output format: value or json
@@ -5364,13 +5416,13 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
+    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: that of the context, or murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
     --format(-f): string      # Format of the input; --help lists its tokens
     --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
-    --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
+    --binary                  # Write the input byte for byte: keep CR, byte-order marks, UTF-16 and the lines of JSON, and apply no stored schema
     --file-per-record         # Write each file as one record
     --file-key: string@"nu-complete kr produce file_key" # Use the name of each file as the key of its record
     --compression(-z): string@"nu-complete kr produce compression" # Compression codec [default: none]
@@ -5457,8 +5509,8 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
-    --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
+    --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
+    --partitioner: string@"nu-complete kr consume partitioner" # Only read the partition that this partitioner selects for the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr consume output" # Output format: value or json
@@ -5552,8 +5604,8 @@ module completions {
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key, unless keys have a schema
-    --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
+    --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
+    --partitioner: string@"nu-complete kr tail partitioner" # Only read the partition that this partitioner selects for the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr tail output" # Output format: value or json
@@ -5759,7 +5811,7 @@ module completions {
     --topic(-t): string       # Topic to take the number of partitions from
     --partitions: string      # Number of partitions, instead of --topic
     --key-type: string@"nu-complete kr key partition key_type" # Hash the keys as binary numbers, as Java's serializers write them
-    --partitioner: string@"nu-complete kr key partition partitioner" # Partitioner of the producer
+    --partitioner: string@"nu-complete kr key partition partitioner" # Partitioner of the producer [default: that of the context, or murmur2]
     --output(-o): string@"nu-complete kr key partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order

@@ -216,7 +216,7 @@ async fn prepare(
     let flags = DecodeFlags { is_implied: needs_decoding, ..DecodeFlags::default() };
     let mut decoder =
         RecordSchemaArgs::default().decoder(flags, std::slice::from_ref(&request.topic), context).await?;
-    let mut missing_paths = MissingPaths::new(filter.iter().flat_map(Filter::paths));
+    let mut missing_paths = filter.as_ref().map(Filter::missing_paths).unwrap_or_default();
 
     let client = context.client().await?;
     let matches = async |record: &ConsumedRecord| match &filter {

@@ -54,7 +54,7 @@ fn format_of_a_project_serves_all_commands_and_pipes_keep_the_bytes() {
     assert_eq!(project.out("consume parcels --where value.city=='Rome'"), "\n\u{4}Rome");
     assert_eq!(project.out("consume parcels --decode -n 1 -f %k|%v"), format!("4711|{PARCEL}"));
     assert_eq!(project.out("consume parcels --key 4711 -f %{value.city},"), "Oslo,Rome,");
-    assert!(!project.out("consume parcels --value-message Box").contains("city"));
+    assert!(!project.out("consume parcels --value-message Box").contains("Oslo"));
 
     project.out("group create billing -t parcels --to earliest");
     assert!(project.out("group peek billing --decode").contains(PARCEL));
@@ -76,6 +76,10 @@ fn hint_leads_to_a_stored_format_that_survives_a_restart() {
     let (_, hints) = project.run("consume parcels --decode", 0);
     assert!(hints.contains(edit), "{hints}");
 
+    for line in [&format!("{edit} ../shop.proto"), "consume parcels --decode"] {
+        let (_, notes) = project.run(line, 0);
+        assert!(notes.contains("Box is the first message") && notes.contains("--value-message"), "{notes}");
+    }
     project.run(&format!("{edit} ../shop.proto --value-message Parcle"), 2);
     project.out(&format!("{edit} ../shop.proto --value-message Parcel"));
     project.out("dev down --name dev");
@@ -100,7 +104,9 @@ fn searches_say_what_they_did_not_see() {
 
     for (options, note) in [
         ("--key cart-7 --partitioner murmur2", "and not 2 other partitions"),
-        ("--where value.items.sku=='a'", "use value.items[*].sku"),
+        ("--where value.items.sku=='a'", "did you mean value.items[*].sku"),
+        ("--where value.Items", "did you mean value.items?"),
+        ("--where value.items==1", "use value.items[*]"),
         ("-f %{value.itmes}", "no record had value.itmes"),
         ("-o 00:15", "use -o @00:15"),
     ] {

@@ -255,7 +255,7 @@ impl RecordOutput {
             tested: selection.fields(),
             used: selection.fields().or(layout.fields()),
             purpose: DecodingPurpose::All,
-            untested_paths: MissingPaths::new(selection.filter.iter().flat_map(Filter::paths)),
+            untested_paths: selection.filter.as_ref().map(Filter::missing_paths).unwrap_or_default(),
             unprinted_paths: MissingPaths::new(layout.paths()),
             undecoded: Undecoded::default(),
             layout,

@@ -13,6 +13,7 @@ use kr_text::wildcard;
 use crate::number::NumberType;
 use crate::schemas::{
     FieldDecoding, Fields, FixedSchema, IdPlace, NamedSchema, RecordField, SchemaChoice, SchemaName,
+    describe_default_message,
 };
 
 /// Format of keys, or of values. By default, only a schema id in the data says what it is.
@@ -167,14 +168,20 @@ impl TopicFormat {
         Err(failure)
     }
 
-    /// Checks that the schema files can be read, and have the messages. It sends no request.
-    pub fn check_files(&self) -> Result<(), FormatError> {
+    /// Checks that the schema files can be read, and have the messages. It sends no request. Returns a note for each
+    /// message that was left open.
+    pub fn check_files(&self) -> Result<Vec<String>, FormatError> {
+        let mut notes = Vec::new();
         for field in RecordField::BOTH {
             if let Some(file) = self.file(field)? {
-                self.message(field, &file.schema)?;
+                notes.extend(describe_default_message(
+                    &file.schema,
+                    &self.message(field, &file.schema)?,
+                    field,
+                ));
             }
         }
-        Ok(())
+        Ok(notes)
     }
 
     fn message(&self, field: RecordField, schema: &Schema) -> Result<Message, FormatError> {

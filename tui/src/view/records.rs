@@ -153,8 +153,16 @@ fn completeness(browser: &RecordBrowser, found: &SearchProgress) -> (String, Ton
         _ => {}
     }
 
+    let tests_values = browser.request.query.as_ref().is_some_and(|query| query.filter.fields().value);
+    let untested = found
+        .records
+        .iter()
+        .filter(|record| tests_values && record.decoded.value.failure().is_some())
+        .count();
     if !found.problems.is_empty() {
         ("incomplete".to_owned(), Tone::Warn)
+    } else if untested > 0 {
+        (format!("{untested} of them cannot be decoded and may not match"), Tone::Warn)
     } else if let Some(note) = found.missing_paths.first().filter(|_| !found.records.is_empty()) {
         (note.clone(), Tone::Warn)
     } else if found.has_older || found.has_newer || browser.is_following() {

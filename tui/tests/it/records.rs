@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_client::{BatchFacts, ConsumedRecord, Header, Options};
 use kr_monitor::recording::input::{Mouse, MouseAction};
-use kr_records::search::SearchProgress;
+use kr_records::search::{RecordSchemas, SearchProgress};
 use kr_registry::Registry;
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
@@ -91,7 +91,7 @@ impl Browser {
                     options.set_bootstrap(&self.cluster.bootstrap()).unwrap();
                     self.search = Some(record_search::start(
                         options,
-                        Ok(self.registry.clone()),
+                        RecordSchemas { registry: Ok(self.registry.clone()), format: Default::default() },
                         serial,
                         *request,
                         self.messages.0.clone(),

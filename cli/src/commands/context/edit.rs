@@ -128,7 +128,7 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
         store.set_current(&args.name);
     }
     finish(&mut store, &file)?;
-    args.format.check_result(&store, &args.name)?;
+    args.format.check_result(&store, &args.name, context)?;
     store.write(&file, lock)?;
     context.note(&format!("added context \"{}\" to {}", args.name, file.display()));
     warn_of_streams(&args.safety.protect, context);
@@ -182,7 +182,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
             .hint(format!("use options such as -X KEY=VALUE, or edit {}", file.display())));
     } else {
         finish(&mut store, &file)?;
-        args.format.check_result(&store, &args.name)?;
+        args.format.check_result(&store, &args.name, context)?;
         store.write(&file, lock)?;
     }
 

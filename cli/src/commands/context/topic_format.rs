@@ -70,13 +70,19 @@ impl StoredFormatArgs {
     }
 
     /// Checks the files and messages that the options name, together with what the changed context says of these topics.
-    pub(super) fn check_result(&self, store: &Store, name: &str) -> Result<(), CliError> {
+    pub(super) fn check_result(
+        &self,
+        store: &Store,
+        name: &str,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
         let (Some(pattern), Some(entry)) = (&self.topic, store.contexts.get(name)) else { return Ok(()) };
         if self.fields.format() == TopicFormat::default() {
             return Ok(());
         }
         let format = entry.topic_formats.of(pattern);
         check_messages(&format)?;
-        format.check_files().map_err(format_error)
+        format.check_files().map_err(format_error)?.iter().for_each(|note| context.note(note));
+        Ok(())
     }
 }

@@ -152,7 +152,7 @@ impl Sending {
                 let mut error = encoding::encode_error(*error);
                 if self.has_stored_format {
                     error = error.hint(
-                        "the context stores a format for this topic; --binary writes the input as it is",
+                        "`kr context show` has the stored format of this topic; if the input is encoded already, add --binary",
                     );
                 }
                 CliError { message: format!("cannot produce {origin}: {}", error.message), ..error }

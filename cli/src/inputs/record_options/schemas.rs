@@ -266,11 +266,13 @@ pub fn check_messages(format: &TopicFormat) -> Result<(), CliError> {
 
 /// Says how to decode binary values that have no schema id, once and for all later commands.
 pub fn note_unknown_binary(topic: &str, context: &mut Context) {
-    context.note("hint: values are binary and have no schema id; name their schema with --value-schema FILE or SUBJECT");
+    let has_files = !context.config.topic_formats.of(topic).proto_files.is_empty();
+    let option = if has_files { "--value-message NAME" } else { "--value-schema FILE" };
+    context.note(&format!("hint: values are binary and have no schema id; decode them with {option}, or with --value-schema SUBJECT"));
     if let Some(command) = context.config.expectations.context.clone() {
         let topic = kr_text::shell::option("--topic", topic);
         context.note(&format!(
-            "hint: to keep it, run `{} {topic} --value-schema FILE`{}",
+            "hint: to keep that, run `{} {topic} {option}`{}",
             command.start, command.afterwards
         ));
     }

@@ -11,8 +11,9 @@ use kr_client::RecordRef;
 use kr_schema::{Format, stored_time};
 
 use super::lex::SyntaxError;
+use super::missing_paths::MissingPaths;
 use super::parse::{Comparison, Constant, Expr, Operand, parse};
-use super::record_path::{RecordPath, json_of};
+use super::record_path::json_of;
 use super::text::TextTest;
 use super::{number, path};
 use crate::schemas::{DecodedRecord, Fields, Outcome, RecordField};
@@ -38,9 +39,9 @@ impl Filter {
         self.fields
     }
 
-    /// Returns the paths in the condition.
-    pub fn paths(&self) -> Vec<RecordPath> {
-        paths(&self.expr)
+    /// Returns the paths in the condition, all of them still missing.
+    pub fn missing_paths(&self) -> MissingPaths {
+        MissingPaths::of_condition(&self.expr)
     }
 
     /// Returns true if a record meets the condition, or might if it could be decoded.
@@ -62,15 +63,6 @@ fn fields(expr: &Expr) -> Fields<bool> {
         | Expr::Holds(Operand::Key | Operand::Value) => Fields::default(),
         Expr::Compare(left, _, right) => of(left).or(of(right)),
         Expr::Matches(operand, _) | Expr::Holds(operand) => of(operand),
-    }
-}
-
-fn paths(expr: &Expr) -> Vec<RecordPath> {
-    match expr {
-        Expr::All(parts) | Expr::Any(parts) => parts.iter().flat_map(paths).collect(),
-        Expr::Not(inner) => paths(inner),
-        Expr::Compare(left, _, right) => [left, right].into_iter().filter_map(RecordPath::of).collect(),
-        Expr::Matches(operand, _) | Expr::Holds(operand) => Vec::from_iter(RecordPath::of(operand)),
     }
 }
 
@@ -101,7 +93,10 @@ fn prepare(expr: &mut Expr) {
 
 /// Returns false if a text can be equal to a value with another spelling: a number, a time, an object or an array.
 fn equals_only_strings(text: &str) -> bool {
-    text.trim().parse::<f64>().is_err() && stored_time(text).is_none() && !text.starts_with(['{', '['])
+    text.trim().parse::<f64>().is_err()
+        && stored_time(text).is_none()
+        && instant(text.as_bytes()).is_none()
+        && !text.starts_with(['{', '['])
 }
 
 /// Sorts conditions by cost. The order of operands does not affect the result of `&&` and `||`.
@@ -345,7 +340,10 @@ fn ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
         (Found::Null, Found::Null) => Some(Ordering::Equal),
         (Found::Null, _) | (_, Found::Null) => None,
         (Found::Bool(left), Found::Bool(right)) => Some(left.cmp(right)),
-        (Found::Bytes(left), Found::Bytes(right)) => Some(left.cmp(right)),
+        (Found::Bytes(left), Found::Bytes(right)) => {
+            let as_times = instant(right).and_then(|right| Some(instant(left)?.cmp(&right)));
+            Some(as_times.unwrap_or_else(|| left.cmp(right)))
+        }
         (Found::Bool(value), Found::Bytes(bytes)) | (Found::Bytes(bytes), Found::Bool(value)) => {
             (bytes.as_ref() == value.to_string().as_bytes()).then_some(Ordering::Equal)
         }
@@ -355,6 +353,14 @@ fn ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
             number::compare(left.number(&mut left_digits)?, right.number(&mut right_digits)?)
         }
     }
+}
+
+/// Parses a date and time with its offset from UTC. One instant has many such spellings.
+fn instant(text: &[u8]) -> Option<Timestamp> {
+    if text.get("2026-01-31".len()) != Some(&b'T') {
+        return None;
+    }
+    str::from_utf8(text).ok()?.parse().ok()
 }
 
 /// Compares a decoded date or time with a number, by the number that is stored for it.
@@ -395,7 +401,7 @@ mod tests {
 
     fn holds(expr: &str) -> bool {
         let value = r#"{"amount": 12.5, "user": {"name": "ada", "tags": ["a", "b c"]}, "paid": true, "b c": 1,
-            "id": 9007199254740993, "price": 12345678901234567.10, "text": "\u00e4"}"#;
+            "@at": "2023-11-15T00:13:20.000+02:00", "id": 9007199254740993, "price": 12345678901234567.10, "text": "\u00e4"}"#;
         let record = record("a17", value);
         let now = Timestamp::from_second(1_700_000_060).unwrap();
         Filter::parse(expr, now).unwrap().holds(&record.borrow(), &DecodedRecord::default())
@@ -419,6 +425,7 @@ mod tests {
             "value.price == 12345678901234567.1 && value.price < 12345678901234567.11 && value.text == 'ä'",
             "headers == 'green' && headers == 'n' && headers != 'blue' && headers.x == 'red'",
             "value.user.tags[*] == 'b c' && value.user.tags[*] != 'c' && value.user.name[*] == null",
+            "value.@at == '2023-11-14T22:13:20Z' && value.@at > '-2m' && value.@at < '-30s'",
             "value.paid == true && value.paid != false",
         ] {
             assert!(holds(expr), "{expr}");

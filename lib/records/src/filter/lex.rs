@@ -69,8 +69,9 @@ pub fn lex(text: &str) -> Result<Vec<(usize, Lexeme)>, SyntaxError> {
             '"' | '\'' => quoted(trimmed, first, column)?,
             '0'..='9' => number(trimmed, column)?,
             '-' if trimmed[1..].starts_with(|c: char| c.is_ascii_digit()) => number(trimmed, column)?,
-            c if c.is_alphabetic() || c == '_' => {
-                let end = trimmed.find(|c: char| !(c.is_alphanumeric() || matches!(c, '_' | '-')));
+            c if c.is_alphabetic() || matches!(c, '_' | '@' | '$') => {
+                let end =
+                    trimmed.find(|c: char| !(c.is_alphanumeric() || matches!(c, '_' | '-' | '@' | '$')));
                 let word = &trimmed[..end.unwrap_or(trimmed.len())];
                 (Lexeme::Word(word.to_owned()), word.len())
             }

@@ -18,6 +18,7 @@
 
 mod eval;
 mod lex;
+mod missing_paths;
 mod number;
 mod parse;
 mod path;
@@ -26,5 +27,6 @@ mod record_path;
 mod text;
 
 pub use eval::Filter;
+pub use missing_paths::MissingPaths;
 pub use query::Query;
-pub use record_path::{MissingPaths, RecordPath};
+pub use record_path::RecordPath;

@@ -209,9 +209,26 @@ impl Parser {
         let Operator::Compare(comparison) = operator else { return Ok(Expr::Holds(left)) };
         let column = self.lexemes[self.at].0;
         let right = self.operand()?;
+        if let (Operand::KeyPath(_) | Operand::ValuePath(_), Some(time)) = (&left, self.relative_time(&right))
+            && matches!(
+                comparison,
+                Comparison::Less | Comparison::AtMost | Comparison::More | Comparison::AtLeast
+            )
+        {
+            return Ok(Expr::Compare(left, comparison, Operand::Constant(Constant::Text(time.to_string()))));
+        }
         let has_time = left == Operand::Timestamp || right == Operand::Timestamp;
         let read = |operand| if has_time { self.read_time(operand, column) } else { Ok(operand) };
         Ok(Expr::Compare(read(left)?, comparison, read(right)?))
+    }
+
+    /// Returns the time that `"-1h"` or `"@09:15"` means.
+    fn relative_time(&self, operand: &Operand) -> Option<Timestamp> {
+        let Operand::Constant(Constant::Text(text)) = operand else { return None };
+        if !text.starts_with(['-', '@']) || text.parse::<f64>().is_ok() {
+            return None;
+        }
+        Timestamp::from_millisecond(time::parse_time(text, self.now, &zone::current()).ok()?).ok()
     }
 
     /// Converts text that is compared with the timestamp to a time. A number that looks like seconds is rejected,

@@ -1,5 +1,4 @@
-//! Paths such as `value.items[*].id` and `header("trace")`, which `--where` and `-f` share, and the search for those that no
-//! record has.
+//! Paths such as `value.items[*].id` and `header("trace")`, which `--where` and `-f` share.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -12,9 +11,6 @@ use super::parse::{Expr, Operand, Step, parse};
 use super::path;
 use crate::schemas::{DecodedRecord, Fields, RecordField};
 use crate::{headers, json_text};
-
-/// Number of records in which an array is looked for that explains a missing path.
-const EXPLAINED_RECORDS: u64 = 100;
 
 /// Part of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -83,7 +79,7 @@ impl RecordPath {
     }
 
     /// Returns the JSON of each value.
-    fn values<'a>(&self, record: &RecordRef<'a>, decoded: &'a DecodedRecord) -> Vec<Cow<'a, str>> {
+    pub(super) fn values<'a>(&self, record: &RecordRef<'a>, decoded: &'a DecodedRecord) -> Vec<Cow<'a, str>> {
         let mut values = Vec::new();
         match self {
             Self::Json(field, steps) => {
@@ -101,14 +97,6 @@ impl RecordPath {
             }
         }
         values
-    }
-
-    /// Returns this path with a further `[*]`, if the record has that one.
-    fn through_array(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> Option<Self> {
-        let Self::Json(field, steps) = self else { return None };
-        (0..steps.len())
-            .map(|at| Self::Json(*field, [&steps[..at], &[Step::Each], &steps[at..]].concat()))
-            .find(|path| !path.values(record, decoded).is_empty())
     }
 }
 
@@ -132,52 +120,6 @@ impl fmt::Display for RecordPath {
             Step::Field(name) => write!(f, "[{name:?}]"),
             Step::Element(index) => write!(f, "[{index}]"),
             Step::Each => f.write_str("[*]"),
-        })
-    }
-}
-
-/// Paths that no record has had so far. Such a path is often misspelled.
-#[derive(Debug, Default)]
-pub struct MissingPaths {
-    /// Each path, with a similar one that a record had.
-    paths: Vec<(RecordPath, Option<RecordPath>)>,
-    records: u64,
-}
-
-impl MissingPaths {
-    /// Starts with all paths missing.
-    pub fn new(all: impl IntoIterator<Item = RecordPath>) -> Self {
-        let mut paths = Vec::new();
-        for entry in all.into_iter().map(|path| (path, None)) {
-            if !paths.contains(&entry) {
-                paths.push(entry);
-            }
-        }
-        Self { paths, records: 0 }
-    }
-
-    /// Removes the paths that a record has, or may have although it cannot be decoded.
-    #[inline]
-    pub fn observe(&mut self, record: &RecordRef<'_>, decoded: &DecodedRecord) {
-        if self.paths.is_empty() {
-            return;
-        }
-        self.records += 1;
-        self.paths.retain_mut(|(path, similar)| {
-            if similar.is_none() && self.records <= EXPLAINED_RECORDS {
-                *similar = path.through_array(record, decoded);
-            }
-            let is_unknown =
-                matches!(path, RecordPath::Json(field, _) if decoded[*field].failure().is_some());
-            !is_unknown && path.values(record, decoded).is_empty()
-        });
-    }
-
-    /// Returns a sentence for each missing path, unless there was no record.
-    pub fn notes(&self) -> impl Iterator<Item = String> {
-        self.paths.iter().filter(|_| self.records > 0).map(|(path, similar)| match similar {
-            Some(similar) => format!("no record had {path}; to look into the array, use {similar}"),
-            None => format!("no record had {path}"),
         })
     }
 }

@@ -280,7 +280,9 @@ impl RecordDecoder {
                     .map(|()| Outcome::Number(number))
             } else if let Some(fixed) = &mut format.fixed[field] {
                 let framed = (data, frame(record, field, data));
-                fixed.decode(record.topic, framed, self.options.style, &mut self.decoded[field].json)
+                let outcome =
+                    fixed.decode(record.topic, framed, self.options.style, &mut self.decoded[field].json);
+                outcome.map_err(|reason| if framed.1.is_ok() { reason } else { fixed.explain(reason, field) })
             } else {
                 self.with_registry(record, field, data)
             };

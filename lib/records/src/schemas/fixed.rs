@@ -33,6 +33,17 @@ pub struct FixedSchema {
     pub is_any_version: bool,
 }
 
+/// Names the Protobuf message that is used because none was chosen, and says how to choose one.
+pub(crate) fn describe_default_message(
+    schema: &Schema,
+    message: &Message,
+    field: RecordField,
+) -> Option<String> {
+    let is_default = schema.format() == Format::Protobuf && message.name().is_none();
+    let name = schema.record_name(message).filter(|_| is_default)?;
+    Some(format!("{name} is the first message of the schema, and --{field}-message selects another"))
+}
+
 /// Relation of the schema of an id to the named one.
 #[derive(Debug)]
 enum Relation {
@@ -127,6 +138,14 @@ impl FixedDecoder {
         match message.name().map_or(Ok(Message::default()), |name| own.message(name)) {
             Ok(message) if *is_any_version && has_record => Relation::Version(own, message),
             _ => Relation::Different,
+        }
+    }
+
+    /// Adds the message to the reason for a failure, if that was not chosen.
+    pub(super) fn explain(&self, reason: String, field: RecordField) -> String {
+        match describe_default_message(&self.fixed.schema, &self.fixed.message, field) {
+            Some(message) => format!("{reason}; {message}"),
+            None => reason,
         }
     }
 

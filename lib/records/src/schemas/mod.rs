@@ -21,4 +21,5 @@ pub use encoder::{
     SchemaChoice,
 };
 pub use fixed::FixedSchema;
+pub(crate) use fixed::describe_default_message;
 pub use name::{NamedSchema, SchemaName};

@@ -203,7 +203,11 @@ impl Search {
 
         let mut search = Self {
             format_error,
-            missing_paths: MissingPaths::new(request.query.iter().flat_map(|query| query.filter.paths())),
+            missing_paths: request
+                .query
+                .as_ref()
+                .map(|query| query.filter.missing_paths())
+                .unwrap_or_default(),
             client: client.clone(),
             request,
             began: Instant::now(),
