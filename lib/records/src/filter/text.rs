@@ -26,6 +26,8 @@ pub struct TextTest {
 #[derive(Clone, Debug)]
 enum Matcher {
     Part(Box<Finder<'static>>),
+    /// ASCII text in lower case, which is found in any case. A regular expression takes several times as long for that.
+    AnyCase(Box<Finder<'static>>),
     Start(String),
     End(String),
     Regex(Regex),
@@ -35,6 +37,7 @@ impl Matcher {
     fn finds(&self, text: &[u8]) -> bool {
         match self {
             Self::Part(finder) => finder.find(text).is_some(),
+            Self::AnyCase(finder) => finder.find(&text.to_ascii_lowercase()).is_some(),
             Self::Start(start) => text.starts_with(start.as_bytes()),
             Self::End(end) => text.ends_with(end.as_bytes()),
             Self::Regex(regex) => regex.is_match(text),
@@ -61,7 +64,12 @@ impl TextTest {
     /// Creates the test of `=~`.
     pub fn regex(regex: Regex) -> Self {
         if let Some(text) = literal_of(regex.as_str()) {
-            return Self::of_literal(Matcher::Regex(regex), &text);
+            let matcher = if text.is_ascii() && regex.as_str().starts_with("(?i)") {
+                Matcher::AnyCase(Box::new(Finder::new(&text.to_ascii_lowercase()).into_owned()))
+            } else {
+                Matcher::Regex(regex)
+            };
+            return Self::of_literal(matcher, &text);
         }
         Self {
             letters: None,
@@ -143,7 +151,7 @@ mod tests {
             for text in ["müller", "00", "Mü ller", "[1,3]"] {
                 assert!(!has(text), "{text} in {json}");
             }
-            for pattern in ["(?i)MÜLLER", "M.ller.*tags"] {
+            for pattern in ["(?i)MÜLLER", "(?i)A/B", "M.ller.*tags"] {
                 assert!(
                     TextTest::regex(Regex::new(pattern).unwrap()).matches(json.as_bytes()),
                     "{pattern} in {json}"
