@@ -17,7 +17,7 @@ use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::filter::{Filter, MissingPaths};
 use kr_records::notice;
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
-use kr_records::schemas::{Fields, RecordDecoder, RecordField};
+use kr_records::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::commands::prelude::*;
@@ -223,7 +223,7 @@ async fn prepare(
         Some(filter) => test(filter, &mut decoder, &mut missing_paths, record).await,
         None => Ok(true),
     };
-    let plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
+    let mut plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
 
     warn_of_notices(&plan.tally, context);
     report_omissions(&plan.tally, context);
@@ -234,9 +234,32 @@ async fn prepare(
         );
     }
 
+    if context.io.stdout_is_terminal {
+        decode_examples(&mut plan.tally.examples, &request.topic, context).await;
+    }
     let resend = plan.describe(&client).await;
     let reviewed = change::review(context, Change::ResendRecords(resend.clone()).into()).await?;
     Ok((plan, resend, reviewed))
+}
+
+/// Decodes the records of the preview as far as that works. The stored bytes are sent either way.
+async fn decode_examples(records: &mut [ConsumedRecord], topic: &str, context: &mut Context) {
+    let registry = context.optional_registry();
+    let format = context.config.topic_formats.of(topic).decoding(registry.as_ref()).await;
+    let mut decoder = RecordDecoder::new(DecoderOptions { registry, ..DecoderOptions::default() });
+    decoder.set_format(&[], format.unwrap_or_default());
+
+    for record in records {
+        while let Some(schema) = decoder.missing(&record.borrow(), Fields::BOTH) {
+            let _ = decoder.load(schema).await;
+        }
+        let decoded = decoder.decode(&record.borrow(), Fields::BOTH);
+        for (data, decoded) in [(&mut record.key, &decoded.key), (&mut record.value, &decoded.value)] {
+            if let Some(json) = decoded.json() {
+                *data = Some(json.to_vec().into());
+            }
+        }
+    }
 }
 
 /// Reports the records that are left out, and those that are sent only in part.

@@ -613,7 +613,8 @@ mod tests {
             ("[contexts.a]\n", "context \"a\": `bootstrap_servers` is missing"),
             ("[contexts.a]\nbootstrap = \"x\"\n", "context \"a\": unknown key `bootstrap`"),
         ] {
-            assert_eq!(Store::parse(text).unwrap_err(), why);
+            let error = Store::of_text(text, Path::new("config.toml")).unwrap_err();
+            assert_eq!(error.message, format!("cannot use the configuration config.toml: {why}"));
         }
     }
 

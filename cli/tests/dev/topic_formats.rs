@@ -117,6 +117,28 @@ fn searches_say_what_they_did_not_see() {
 }
 
 #[test]
+fn mistakes_in_a_copy_name_the_missing_option() {
+    let project = Project::new("--topic orders:3 --topic single:1");
+    project.produce("orders -p 2", "paid");
+    project.write("lines", &project.out("consume orders -J"));
+
+    assert!(project.run("produce single lines", 0).1.contains("add -J"));
+    let (_, errors) = project.run("produce single lines -J --timeout 2s", 1);
+    assert!(errors.contains("--ignore partition"), "{errors}");
+    assert!(!project.run("produce single lines -J --ignore partition", 0).1.contains("hint"));
+}
+
+#[test]
+fn plain_topic_beside_a_decoded_one_gets_no_warning() {
+    let project = Project::new("--topic counts:1 --topic notes:1");
+    project.out("context edit dev --topic counts --value-type int");
+    for topic in ["counts", "notes"] {
+        project.produce(topic, "7");
+    }
+    assert_eq!(project.run("consume counts notes --decode", 0), ("7\n7".into(), String::new()));
+}
+
+#[test]
 fn binary_headers_of_dead_letters_are_numbers() {
     let project = Project::new("--topic dead:1");
     let name = "kafka_dlt-original-partition";

@@ -68,6 +68,8 @@ pub enum FeedWarning {
     Encoding(OtherEncoding),
     /// It does not fit the subjects of its topic.
     Schema(SchemaWarning),
+    /// It is the first of its input, and its value is a whole line of `kr consume -J`.
+    JsonLine,
 }
 
 /// A producer with the steps that precede it.
@@ -173,6 +175,9 @@ impl RecordFeed {
 
         if let Some(encoding) = input.encoding {
             warn(origin, FeedWarning::Encoding(encoding));
+        }
+        if origin.number == 1 && record.value.as_deref().is_some_and(crate::json::is_line) {
+            warn(origin, FeedWarning::JsonLine);
         }
         // The registry is asked once for the keys and once for the values of a topic. `check` marks a field as checked.
         while let Some(field) = self.advisor.unchecked(&record, &input.marks) {

@@ -426,6 +426,14 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMa
     Ok((record, marks))
 }
 
+/// Returns true for a line as `kr consume -J` or `kcat -J` prints it. Other JSON lacks the type of the timestamp.
+pub(crate) fn is_line(data: &[u8]) -> bool {
+    let has = |name: &str| memchr::memmem::find(data, name.as_bytes()).is_some();
+    data.starts_with(br#"{"topic":"#)
+        && (has(r#""timestamp_type":"#) || has(r#""tstype":"#))
+        && read(data, None).is_ok()
+}
+
 #[cfg(test)]
 mod tests {
     use kr_client::{BatchFacts, ConsumedRecord};

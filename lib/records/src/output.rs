@@ -179,10 +179,18 @@ pub struct Undecoded {
     pub count: u64,
     /// Position of the first one, and the reason.
     pub first: String,
-    /// Number of other values that were printed as they are stored.
-    pub stored_values: u64,
-    /// True if a value was decoded.
-    pub has_decoded_value: bool,
+    /// The other values, for each topic. The topic of the last record is the last one.
+    topics: Vec<TopicValues>,
+}
+
+/// Values of one topic that were printed.
+#[derive(Debug)]
+struct TopicValues {
+    topic: Arc<str>,
+    /// Number of those that were printed as they are stored.
+    stored: u64,
+    /// True if one was decoded.
+    has_decoded: bool,
 }
 
 /// Writes the number of failures, and the first one.
@@ -196,6 +204,30 @@ impl std::fmt::Display for Undecoded {
 }
 
 impl Undecoded {
+    /// Returns the number of values that were printed as they are stored, although others of their topic were decoded.
+    pub fn stray_values(&self) -> u64 {
+        self.topics.iter().filter(|values| values.has_decoded).map(|values| values.stored).sum()
+    }
+
+    fn count_value(&mut self, record: &RecordRef<'_>, decoded: &DecodedRecord) {
+        let is_own =
+            |values: &TopicValues| Arc::ptr_eq(&values.topic, record.topic) || values.topic == *record.topic;
+        let count = self.topics.len();
+        match self.topics.iter().rposition(is_own) {
+            Some(at) if at + 1 < count => self.topics.swap(at, count - 1),
+            Some(_) => {}
+            None => self.topics.push(TopicValues {
+                topic: Arc::clone(record.topic),
+                stored: 0,
+                has_decoded: false,
+            }),
+        }
+        if let Some(values) = self.topics.last_mut() {
+            values.has_decoded |= decoded.value.json().is_some();
+            values.stored += u64::from(record.value.is_some() && decoded.value.text().is_none());
+        }
+    }
+
     /// Counts a record if its key or value has a failure.
     pub fn add(&mut self, record: &RecordRef<'_>, decoded: &DecodedRecord) {
         let failure =
@@ -408,8 +440,7 @@ impl RecordOutput {
         };
         self.unprinted_paths.observe(record, decoded);
         self.undecoded.add(record, decoded);
-        self.undecoded.has_decoded_value |= decoded.value.json().is_some();
-        self.undecoded.stored_values += u64::from(record.value.is_some() && decoded.value.text().is_none());
+        self.undecoded.count_value(record, decoded);
         match &self.layout {
             RecordLayout::Format(writer) => {
                 writer.write(&mut self.text, Subject { record, decoded, marks, count })

@@ -70,7 +70,8 @@ impl RecordDetail {
             && found.decoded.value.failure().is_none()
         {
             let topic = kr_text::shell::option("--topic", record.topic);
-            let hint = format!("to decode it: kr context edit NAME {topic} --value-schema FILE");
+            let hint =
+                format!("to decode it, run `kr context edit NAME {topic} --value-schema FILE` and restart");
             detail.push(vec![(TokenKind::Punctuation, hint)]);
         }
         detail

@@ -81,8 +81,8 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
         context.warn(&format!("warning: {undecoded}"));
     }
     output.decoder.doubts().for_each(|doubt| context.warn(&format!("warning: {doubt}")));
-    if undecoded.has_decoded_value && undecoded.stored_values > 0 {
-        let count = counted(undecoded.stored_values, "value");
+    if undecoded.stray_values() > 0 {
+        let count = counted(undecoded.stray_values(), "value");
         context.warn(&format!("warning: {count} without a schema id could not be decoded"));
     }
     summarize_numbers(args, output, context);

@@ -284,6 +284,12 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
     if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
         context.warn(&warning);
     }
+    if matches!(window.start, StartAt::Timestamp(ms) if ms > now.as_millisecond())
+        && args.offset.as_ref().is_some_and(|text| text.starts_with('@') && text.contains(':'))
+    {
+        context
+            .note("-o is later than now; a time of an earlier day needs its date, such as 2026-01-31T23:00");
+    }
     let filter = filter::parse(args.condition.as_deref(), now)?;
     let topics = topics(&args, context).await?;
     let mut run = start(&mut args, filter, &topics, context).await?;

@@ -167,7 +167,9 @@ pub(super) fn encode_error(error: EncodeError) -> CliError {
         EncodeError::NoRegistry(_) => {
             failed.hint("name one with --schema-registry-url, or set it in the context")
         }
-        EncodeError::NoSchema(field) => failed.hint(format!("name the same schema with --{field}-schema")),
+        EncodeError::NoSchema(field) => {
+            failed.hint(format!("name the same schema with --{field}-schema, and add --schema-id-in none"))
+        }
         EncodeError::NotRegistered(..) => failed.hint(
             "register it with `kr schema register`, or write data without an id with --schema-id-in none",
         ),

@@ -136,6 +136,11 @@ impl Sending {
         let mut warn = |origin: &Origin, warning| {
             let (reason, hint) = match warning {
                 FeedWarning::Encoding(encoding) => explain_encoding(encoding),
+                FeedWarning::JsonLine if self.is_json => return,
+                FeedWarning::JsonLine => (
+                    "describes a whole record, but is written as a value".to_owned(),
+                    "to copy the records of `kr consume -J`, add -J".to_owned(),
+                ),
                 FeedWarning::Schema(warning) => encoding::explain(warning),
             };
             context.warn(&format!("warning: {origin} {reason}"));

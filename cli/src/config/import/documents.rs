@@ -364,8 +364,11 @@ mod tests {
         assert_eq!(found[0].notes, ["ignored settings: admin_api.addresses"]);
         let found = kcl(&yaml("seed_brokers: [a]\ntls: {server_name: x}\nsasl: {user: u}"), "");
         assert_eq!(found[0].notes, ["ignored settings: tls.server_name, sasl.user"]);
-        let found =
-            kaf(&yaml("clusters: [{version: '', TLS: null, schema-registry-url: 'https://a:b@c'}]"), "");
-        assert_eq!(found[0].notes, ["ignored settings: schema-registry-url"]);
+        let found = kaf(
+            &yaml("clusters: [{version: '1.0', SASL: '', TLS: null, schema-registry-url: 'https://a:b@c'}]"),
+            "",
+        );
+        assert_eq!(found[0].notes, ["ignored settings: version"]);
+        assert_eq!(pairs(&found[0]), [("schema.registry.url", "/clusters/0/schema-registry-url")]);
     }
 }

@@ -18,7 +18,7 @@ mod truth;
 mod workload;
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
 use rand::rngs::StdRng;
@@ -136,7 +136,6 @@ impl Session {
     }
 
     fn visit(&mut self, page: Page) {
-        let began = Instant::now();
         self.terminal.write(&page.key());
         if page != Page::Overview {
             // The selected row determines the details.
@@ -150,7 +149,6 @@ impl Session {
         if page == Page::Overview {
             self.judge_alarms();
         }
-        println!("{}: {page:?} settled in {:.1?}", self.steps.join(", "), began.elapsed());
     }
 
     /// Opens the details of the settled verdict, and compares their counts with it.

@@ -35,10 +35,14 @@ fn key_that_is_not_found_names_the_partition_that_was_read() {
     let home = kr_on(&cluster, &["key", "partition", "k1", "-t", "u", "-o", "name"]).stdout;
     let other = if home.trim_end() == "u-0" { "1" } else { "0" };
     kr_with(&cluster, stdin("k1:a\n"), &["produce", "u", "-K", ":", "-p", other]);
-    let ran = kr_on(&cluster, &["consume", "u", "--key", "k1"]);
+    let ran = kr_on(&cluster, &["consume", "u", "--key", "k1", "--partitioner", "murmur2"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, ""));
-    assert!(ran.stderr.starts_with(&format!("warning: --key reads only partition {home}")), "{}", ran.stderr);
-    let ran = kr_on(&cluster, &["consume", "u", "--key", "k1", "--partitioner", "random"]);
+    assert!(
+        ran.stderr.starts_with(&format!("warning: --key reads only partition {},", home.trim_end())),
+        "{}",
+        ran.stderr
+    );
+    let ran = kr_on(&cluster, &["consume", "u", "--key", "k1"]);
     assert_eq!((ran.stdout.as_str(), ran.stderr.as_str()), ("a\n", ""));
 }
 

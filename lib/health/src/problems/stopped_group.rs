@@ -109,9 +109,9 @@ mod tests {
             let see =
                 |second| group.see(second, "Empty", Vec::new(), &[second - 1, second_partition(second)]);
             let case = (940..=1_000).step_by(5).map(see).reduce(|_, newer| newer).unwrap();
-            super::find(&case).unwrap().reason.unwrap()
+            super::find(&case).unwrap().reason
         };
-        assert_eq!(reason(|second| second - 1), "it commits without members");
-        assert!(reason(|_| 930).starts_with("it commits without members, but not in "));
+        assert_eq!(reason(|second| second - 1), None);
+        assert!(reason(|_| 930).unwrap().starts_with("it commits without members, but not in "));
     }
 }

@@ -13,7 +13,7 @@ use super::originals::Originals;
 use super::progress::{Mark, Progress};
 use super::route::Router;
 use super::source::{Letter, Source};
-use super::tally::Tally;
+use super::tally::{Tally, describe_example};
 use super::{Destination, History, ResendRequest, Scope, headers};
 use crate::change::{Resend, ResendTarget};
 use crate::denied;
@@ -260,7 +260,7 @@ impl ResendPlan {
             group: self.group.clone(),
             targets: self.tally.records.iter().filter_map(target).collect(),
             skipped: self.tally.records.get(&None).copied().unwrap_or(0),
-            examples: self.tally.examples.clone(),
+            examples: self.tally.examples.iter().map(describe_example).collect(),
         }
     }
 }

@@ -37,8 +37,8 @@ pub struct Tally {
     pub done_before: u64,
     /// Number of records that do not match the user's condition.
     pub unmatched: u64,
-    /// Descriptions of the first selected records.
-    pub examples: Vec<String>,
+    /// Copies of the first selected records for the preview. The caller may decode them.
+    pub examples: Vec<ConsumedRecord>,
     /// Number of dead letters of share groups that replace their missing originals.
     pub copies: u64,
     /// Offsets that could not be read.
@@ -60,14 +60,18 @@ fn excerpt(data: Option<&[u8]>) -> String {
     }
 }
 
+/// Describes a record in a preview.
+pub(super) fn describe_example(record: &ConsumedRecord) -> String {
+    let key = excerpt(record.key.as_deref());
+    let value = excerpt(record.value.as_deref());
+    format!("{}:{} with key {key} and value {value}", record.partition, record.offset)
+}
+
 impl Tally {
-    /// Describes a selected record for the preview, if it is among the first.
+    /// Keeps a selected record for the preview, if it is among the first.
     pub(super) fn add_example(&mut self, record: &ConsumedRecord) {
         if self.examples.len() < EXAMPLES_MAX {
-            let key = excerpt(record.key.as_deref());
-            let value = excerpt(record.value.as_deref());
-            self.examples
-                .push(format!("{}:{} with key {key} and value {value}", record.partition, record.offset));
+            self.examples.push(record.clone());
         }
     }
 

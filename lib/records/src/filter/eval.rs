@@ -315,7 +315,10 @@ fn compare(left: &Found<'_>, comparison: Comparison, right: &Found<'_>, has_time
         Comparison::EndsWith => holds_in(left, right, |text, part| text.ends_with(part)),
         _ => {
             let as_times = || has_times.then(|| time_ordering(left, right)).flatten();
-            let Some(ordering) = ordering(left, right).or_else(as_times) else { return false };
+            let as_epoch = if comparison == Comparison::Equal { None } else { epoch_ordering(left, right) };
+            let Some(ordering) = as_epoch.or_else(|| ordering(left, right)).or_else(as_times) else {
+                return false;
+            };
             match comparison {
                 Comparison::Less => ordering == Ordering::Less,
                 Comparison::AtMost => ordering != Ordering::Greater,
@@ -353,6 +356,21 @@ fn ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
             number::compare(left.number(&mut left_digits)?, right.number(&mut right_digits)?)
         }
     }
+}
+
+/// Compares seconds, milliseconds or finer units since 1970 with a text that starts with a date.
+fn epoch_ordering(number: &Found<'_>, date: &Found<'_>) -> Option<Ordering> {
+    let Found::Bytes(date) = date else { return None };
+    if !matches!(**date, [_, _, _, _, b'-', _, _, b'-', ..]) {
+        return None;
+    }
+    let digits = number.text();
+    if digits.len() < "1700000000".len() || !digits.iter().all(u8::is_ascii_digit) {
+        return None;
+    }
+    let zone = kr_text::zone::current();
+    let ms = |text: &str| kr_text::time::parse_time(text, Timestamp::UNIX_EPOCH, &zone).ok();
+    Some(ms(&format!("@{}", str::from_utf8(&digits).ok()?))?.cmp(&ms(str::from_utf8(date).ok()?)?))
 }
 
 /// Parses a date and time with its offset from UTC. One instant has many such spellings.
@@ -401,7 +419,7 @@ mod tests {
 
     fn holds(expr: &str) -> bool {
         let value = r#"{"amount": 12.5, "user": {"name": "ada", "tags": ["a", "b c"]}, "paid": true, "b c": 1,
-            "@at": "2023-11-15T00:13:20.000+02:00", "id": 9007199254740993, "price": 12345678901234567.10, "text": "\u00e4"}"#;
+            "ms": 1700000000000, "s": "1700000000", "@at": "2023-11-15T00:13:20.000+02:00", "id": 9007199254740993, "price": 12345678901234567.10, "text": "\u00e4"}"#;
         let record = record("a17", value);
         let now = Timestamp::from_second(1_700_000_060).unwrap();
         Filter::parse(expr, now).unwrap().holds(&record.borrow(), &DecodedRecord::default())
@@ -426,6 +444,7 @@ mod tests {
             "headers == 'green' && headers == 'n' && headers != 'blue' && headers.x == 'red'",
             "value.user.tags[*] == 'b c' && value.user.tags[*] != 'c' && value.user.name[*] == null",
             "value.@at == '2023-11-14T22:13:20Z' && value.@at > '-2m' && value.@at < '-30s'",
+            "value.ms > '2023-11-01' && value.ms < '-30s' && value.s > '-2m' && value.s < '2023-12-01'",
             "value.paid == true && value.paid != false",
         ] {
             assert!(holds(expr), "{expr}");

@@ -209,7 +209,8 @@ impl Parser {
         let Operator::Compare(comparison) = operator else { return Ok(Expr::Holds(left)) };
         let column = self.lexemes[self.at].0;
         let right = self.operand()?;
-        if let (Operand::KeyPath(_) | Operand::ValuePath(_), Some(time)) = (&left, self.relative_time(&right))
+        if let (Operand::KeyPath(_) | Operand::ValuePath(_) | Operand::Header(_), Some(time)) =
+            (&left, self.relative_time(&right))
             && matches!(
                 comparison,
                 Comparison::Less | Comparison::AtMost | Comparison::More | Comparison::AtLeast
