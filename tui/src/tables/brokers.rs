@@ -125,9 +125,7 @@ const COLUMNS: &[Column] = &[
     .about("partitions that it is the preferred leader of"),
     Column::number("meta-lag", "METADATA-LAG", 12, |cluster_state, row| {
         let broker = cluster_state.working_quorum().and(broker_of(cluster_state, row));
-        // A fenced broker is not asked, so its last offset would look like a growing lag.
-        let asked = broker.filter(|broker| !broker.is_fenced);
-        Field::maybe(asked.and_then(|broker| metadata_lag(cluster_state, broker.id)), "?")
+        Field::maybe(broker.and_then(|broker| metadata_lag(cluster_state, broker.id)), "?")
     })
     .ranked(2)
     .about("metadata records it has not applied yet"),
