@@ -3034,7 +3034,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key [default: that of the context, or murmur2]
+    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key; a context can store another default [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -3128,7 +3128,7 @@ module completions {
     --ack: string@"nu-complete kr topic consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
     --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
-    --partitioner: string@"nu-complete kr topic consume partitioner" # Only read the partition that this partitioner selects for the --key; random searches all partitions
+    --partitioner: string@"nu-complete kr topic consume partitioner" # Partitioner of the --key; if given, only its partition is read, or all with random [default: murmur2]
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr topic consume output" # Output format: value or json
@@ -5416,7 +5416,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: that of the context, or murmur2]
+    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key; a context can store another default [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -5510,7 +5510,7 @@ module completions {
     --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
     --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
-    --partitioner: string@"nu-complete kr consume partitioner" # Only read the partition that this partitioner selects for the --key; random searches all partitions
+    --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the --key; if given, only its partition is read, or all with random [default: murmur2]
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr consume output" # Output format: value or json
@@ -5605,7 +5605,7 @@ module completions {
     --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
     --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
-    --partitioner: string@"nu-complete kr tail partitioner" # Only read the partition that this partitioner selects for the --key; random searches all partitions
+    --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the --key; if given, only its partition is read, or all with random [default: murmur2]
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr tail output" # Output format: value or json
@@ -5811,7 +5811,7 @@ module completions {
     --topic(-t): string       # Topic to take the number of partitions from
     --partitions: string      # Number of partitions, instead of --topic
     --key-type: string@"nu-complete kr key partition key_type" # Hash the keys as binary numbers, as Java's serializers write them
-    --partitioner: string@"nu-complete kr key partition partitioner" # Partitioner of the producer [default: that of the context, or murmur2]
+    --partitioner: string@"nu-complete kr key partition partitioner" # Partitioner of the producer; a context can store another default [default: murmur2]
     --output(-o): string@"nu-complete kr key partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order

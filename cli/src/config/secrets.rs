@@ -72,8 +72,13 @@ impl SecretReference {
     /// Parses the value of a property. One that is not secret may only refer to its own key in another file, which is
     /// needed for a URL with credentials.
     fn of_property(key: &str, value: &str) -> Option<Self> {
-        let is_own_key =
-            |reference: &Self| matches!(reference, Self::File { key: Some(own), .. } if own == key);
+        // In the documents of other tools, the URL of the registry has another name.
+        let is_registry = |pointer: &str| {
+            let pointer = pointer.to_ascii_lowercase();
+            let names = ["/schema-registry-url", "/schemaregistry/url", "/avro/schemaregistry"];
+            key == "schema.registry.url" && names.iter().any(|name| pointer.ends_with(name))
+        };
+        let is_own_key = |reference: &Self| matches!(reference, Self::File { key: Some(own), .. } if own == key || is_registry(own));
         Self::parse(value).filter(|reference| properties::is_secret(key) || is_own_key(reference))
     }
 

@@ -175,7 +175,12 @@ fn imports_keep_registry_schema_files_and_partitioner() {
             "rpk",
             format!("kafka_api: {{brokers: ['{broker}']}}\nschema_registry: {{addresses: ['{address}']}}"),
         ),
-        ("kaf", format!("clusters: [{{name: a, brokers: ['{broker}'], schema-registry-url: '{url}'}}]")),
+        (
+            "kaf",
+            format!(
+                "clusters: [{{name: a, brokers: ['{broker}'], schema-registry-url: 'http://app:pw@{address}'}}]"
+            ),
+        ),
         (
             "kcat",
             format!("bootstrap.servers={broker}\nschema.registry.url={url}\npartitioner=consistent_random"),

@@ -120,7 +120,7 @@ pub struct ConsumeArgs {
     /// Only print records with this key; in more than a million records, reads only the partition of the key
     #[arg(long, value_name = "KEY", allow_negative_numbers = true, add = Names::FreeText)]
     pub(super) key: Option<String>,
-    /// Only read the partition that this partitioner selects for the --key; random searches all partitions
+    /// Partitioner of the --key; if given, only its partition is read, or all with random [default: murmur2]
     #[arg(long, value_enum, value_name = "NAME", requires = "key", help_heading = READING)]
     pub(super) partitioner: Option<PartitionerArg>,
     /// Format of a record; --help lists its tokens

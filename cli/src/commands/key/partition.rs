@@ -29,7 +29,7 @@ pub struct PartitionArgs {
     /// Hash the keys as binary numbers, as Java's serializers write them
     #[arg(long, value_name = "TYPE", value_parser = type_parser())]
     key_type: Option<NumberType>,
-    /// Partitioner of the producer [default: that of the context, or murmur2]
+    /// Partitioner of the producer; a context can store another default [default: murmur2]
     #[arg(long, value_enum, value_name = "NAME")]
     partitioner: Option<PartitionerArg>,
 }

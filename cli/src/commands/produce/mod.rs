@@ -79,7 +79,7 @@ pub struct ProduceArgs {
     /// Partition to write to [default: from the input, or selected by the key]
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
-    /// Hash function that selects the partition of a key [default: that of the context, or murmur2]
+    /// Hash function that selects the partition of a key; a context can store another default [default: murmur2]
     #[arg(long, value_enum, value_name = "NAME", help_heading = DELIVERY)]
     partitioner: Option<PartitionerArg>,
     /// Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default:
