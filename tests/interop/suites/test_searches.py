@@ -30,6 +30,11 @@ def quoted(text):
     return json.dumps(text, ensure_ascii=False)
 
 
+def random_order(rng):
+    items = [{"sku": sku} for sku in rng.sample(WORDS, rng.randint(1, 3))]
+    return {"name": rng.choice(WORDS), "total": rng.randint(1, 9), "items": items}
+
+
 def skus(document):
     return [item["sku"] for item in document["items"]]
 
@@ -47,7 +52,9 @@ def searches(rng):
         f"value contains {quoted(field)}": lambda order: order["total"] == total,
         f"value.name == {quoted(word)}": lambda order: order["name"] == word,
         f"value.items[*].sku == {quoted(word)}": lambda order: word in skus(order),
-        f"value.items[0].sku != {quoted(word)} && value.total > {total}": lambda order: skus(order)[0] != word and order["total"] > total,
+        f"value.items[0].sku != {quoted(word)} && value.total > {total}": lambda order: (
+            skus(order)[0] != word and order["total"] > total
+        ),
     }
 
 
@@ -58,12 +65,10 @@ def plain_search(word):
 class SearchSuite(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(Cluster("searches", "-n", "1", "--schema-registry=0", *(f"--topic={name}:2" for name in TOPICS)))
+        topics = [f"--topic={name}:2" for name in TOPICS]
+        cls.cluster = cls.enterClassContext(Cluster("searches", "-n", "1", "--schema-registry=0", *topics))
         rng = random.Random(SEED)
-        cls.documents = [
-            {"name": rng.choice(WORDS), "total": rng.randint(1, 9), "items": [{"sku": sku} for sku in rng.sample(WORDS, rng.randint(1, 3))]}
-            for _ in range(30)
-        ]
+        cls.documents = [random_order(rng) for _ in range(30)]
 
         home = cls.cluster.home
         items = {"type": "array", "items": avro_record("Item", sku="string")}
