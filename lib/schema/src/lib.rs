@@ -7,6 +7,7 @@
 mod avro;
 mod compatibility;
 mod decimal;
+mod edit;
 mod error;
 mod format;
 mod frame;
@@ -17,6 +18,7 @@ mod level;
 pub mod limits;
 mod protobuf;
 mod reference;
+mod sample;
 mod schema;
 mod time;
 mod varint;

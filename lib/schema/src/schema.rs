@@ -4,6 +4,7 @@ use prost_reflect::MessageDescriptor;
 
 use crate::avro::AvroSchema;
 use crate::compatibility::Incompatibility;
+use crate::edit::Versions;
 use crate::error::{DataError, SchemaError};
 use crate::format::{Format, JsonStyle, Origin};
 use crate::frame::{Frame, SchemaId};
@@ -157,14 +158,23 @@ impl Schema {
         style: JsonStyle,
         out: &mut Vec<u8>,
     ) -> Result<Message, DataError> {
-        let (message, data) = match &self.0 {
+        let (message, data) = self.open_frame(frame, message)?;
+        self.decode(data, &message, style, out).map(|()| message)
+    }
+
+    /// Returns the message of a frame as [`Schema::decode_frame`] selects it, and the data after Protobuf's indexes.
+    pub fn open_frame<'a>(
+        &self,
+        frame: &Frame<'a>,
+        message: &Message,
+    ) -> Result<(Message, &'a [u8]), DataError> {
+        match &self.0 {
             Parsed::Protobuf(schema) => {
                 let (message, data) = schema.read_indexes(frame, message.0.as_ref())?;
-                (Message(Some(message)), data)
+                Ok((Message(Some(message)), data))
             }
-            Parsed::Avro(_) | Parsed::Json(_) => (Message::default(), frame.data),
-        };
-        self.decode(data, &message, style, out).map(|()| message)
+            Parsed::Avro(_) | Parsed::Json(_) => Ok((Message::default(), frame.data)),
+        }
     }
 
     /// Appends data without a frame to `out` as one line of JSON. After an error, `out` is as it was.
@@ -218,6 +228,51 @@ impl Schema {
         out: &mut Vec<u8>,
     ) -> Result<(), DataError> {
         self.encode_from(Origin::Decoded, json, (message, style), out)
+    }
+
+    /// Encodes an edit of the readable JSON of `stored`, which has no frame. Untouched fields keep their bytes, and the text
+    /// for a JSON Schema keeps its layout. If `stored` needs the tolerance of [`Schema::encode_again`], the edit gets it too.
+    pub fn encode_edited(&self, stored: &[u8], json: &[u8], message: &Message) -> Result<Vec<u8>, DataError> {
+        let stored_json = self.to_json(stored, message)?;
+        let is_valid = self.to_data(Origin::New, &stored_json, message).is_ok();
+        let origin = if is_valid { Origin::New } else { Origin::Decoded };
+        let after = self.to_data(origin, json, message)?;
+
+        // Without this encoding, all fields count as changed.
+        let before = self.to_data(origin, &stored_json, message).unwrap_or_else(|_| stored.to_vec());
+        let versions = Versions { stored, before: &before, after: &after };
+        let merged = match &self.0 {
+            Parsed::Avro(schema) => schema.merge(versions),
+            Parsed::Protobuf(schema) => schema.merge(versions, message.0.as_ref()),
+            Parsed::Json(_) => return Ok(json.to_vec()),
+        };
+
+        // Stored bytes can gain a meaning, such as the member of a `oneof` that a removed one had replaced.
+        let canonical = |data: &[u8]| self.to_data(origin, &self.to_json(data, message).ok()?, message).ok();
+        Ok(merged
+            .filter(|merged| canonical(merged).is_some() && canonical(merged) == canonical(&after))
+            .unwrap_or(after))
+    }
+
+    /// Returns readable JSON with all fields, as the start for a new value. It is `{}` if the schema is too large for that.
+    pub fn sample(&self, message: &Message) -> String {
+        let data = match &self.0 {
+            Parsed::Avro(schema) => schema.sample(),
+            Parsed::Protobuf(schema) => schema.sample(message.0.as_ref()),
+            Parsed::Json(schema) => schema.sample(),
+        };
+        data.and_then(|data| String::from_utf8(self.to_json(&data, message).ok()?).ok())
+            .unwrap_or_else(|| "{}".to_owned())
+    }
+
+    fn to_json(&self, data: &[u8], message: &Message) -> Result<Vec<u8>, DataError> {
+        let mut json = Vec::new();
+        self.decode(data, message, JsonStyle::Readable, &mut json).map(|()| json)
+    }
+
+    fn to_data(&self, origin: Origin, json: &[u8], message: &Message) -> Result<Vec<u8>, DataError> {
+        let mut data = Vec::new();
+        self.encode_from(origin, json, (message, JsonStyle::Readable), &mut data).map(|()| data)
     }
 
     /// Returns true if the schema allows only strings, and perhaps null.

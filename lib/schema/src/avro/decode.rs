@@ -39,6 +39,15 @@ pub(super) fn decode(
     }
 }
 
+/// Reads the bytes of one value, or returns `None` if it is invalid.
+pub(super) fn read_value<'a>(types: &Types, id: TypeId, rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let out = &mut Vec::new();
+    let mut decoder =
+        Decoder { types, rest, out, is_readable: false, out_limit: MAX_JSON_BYTES, empty_items: 0 };
+    decoder.value(id, 0).ok()?;
+    rest.split_off(..rest.len() - decoder.rest.len())
+}
+
 fn write_string(bytes: &[u8], out: &mut Vec<u8>) -> Result<(), DataError> {
     json_output::write_string(bytes, out).map_err(|_| DataError::new("the string is not valid UTF-8"))
 }
@@ -49,7 +58,7 @@ fn truncated() -> DataError {
 }
 
 /// Reads a zigzag varint.
-fn read_long(rest: &mut &[u8]) -> Result<i64, DataError> {
+pub(super) fn read_long(rest: &mut &[u8]) -> Result<i64, DataError> {
     let mut zigzag = 0_u64;
     for (index, byte) in rest.iter().enumerate() {
         if index == 9 && *byte > 1 {
@@ -77,7 +86,7 @@ fn read_array<const N: usize>(rest: &mut &[u8]) -> Result<[u8; N], DataError> {
     read_fixed(rest, N)?.try_into().map_err(|_| truncated())
 }
 
-fn read_bytes<'a>(rest: &mut &'a [u8]) -> Result<&'a [u8], DataError> {
+pub(super) fn read_bytes<'a>(rest: &mut &'a [u8]) -> Result<&'a [u8], DataError> {
     let length = read_long(rest)?;
     let length =
         usize::try_from(length).map_err(|_| DataError::new(format!("the length {length} is negative")))?;

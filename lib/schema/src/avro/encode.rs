@@ -60,11 +60,11 @@ fn write_long(number: i64, out: &mut Vec<u8>) {
     varint::write(varint::zigzag(number), out);
 }
 
-fn write_count(count: usize, out: &mut Vec<u8>) {
+pub(super) fn write_count(count: usize, out: &mut Vec<u8>) {
     write_long(count as i64, out);
 }
 
-fn write_bytes(bytes: &[u8], out: &mut Vec<u8>) {
+pub(super) fn write_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     write_count(bytes.len(), out);
     out.extend_from_slice(bytes);
 }

@@ -10,8 +10,10 @@ mod comments;
 mod compatibility;
 mod decode;
 mod document;
+mod edit;
 mod encode;
 mod parse;
+mod sample;
 #[cfg(test)]
 mod tests;
 mod types;
@@ -20,9 +22,11 @@ mod union;
 use serde_json::Value;
 
 use crate::compatibility::Incompatibility;
+use crate::edit::Versions;
 use crate::error::{DataError, SchemaError};
 use crate::format::{JsonStyle, Origin};
 use crate::reference::Import;
+use crate::sample::SampleWalk;
 use document::{Documents, Form};
 use types::{Binary, Type, Types};
 
@@ -91,6 +95,15 @@ impl AvroSchema {
         out: &mut Vec<u8>,
     ) -> Result<(), DataError> {
         encode::encode(&self.types, json, style, origin, out)
+    }
+
+    pub(crate) fn merge(&self, data: Versions<&[u8]>) -> Option<Vec<u8>> {
+        let mut merged = Vec::new();
+        edit::merge(&self.types, self.types.root, data, &mut merged).map(|()| merged)
+    }
+
+    pub(crate) fn sample(&self) -> Option<Vec<u8>> {
+        sample::sample(&self.types, self.types.root, &mut SampleWalk::default())
     }
 
     /// Returns true if each value is null or a string in JSON.

@@ -5,6 +5,7 @@
 
 mod compatibility;
 mod documents;
+mod sample;
 mod subschema;
 #[cfg(test)]
 mod tests;
@@ -25,6 +26,7 @@ use crate::json_input::{Json, JsonKind};
 use crate::json_output::write_compact;
 use crate::limits::{MAX_DEPTH, MAX_REFERENCES, MAX_REFERENCES_PER_BYTE};
 use crate::reference::Import;
+use crate::sample::SampleWalk;
 
 #[derive(Debug)]
 pub(crate) struct JsonSchema {
@@ -107,6 +109,11 @@ impl JsonSchema {
         }
         write_compact(text, out);
         Ok(())
+    }
+
+    pub(crate) fn sample(&self) -> Option<Vec<u8>> {
+        sample::sample(self.documents.root(), &mut SampleWalk::default())
+            .map(|value| value.to_string().into())
     }
 
     pub(crate) fn incompatibilities_with_writer(&self, writer: &JsonSchema) -> Vec<Incompatibility> {

@@ -11,12 +11,14 @@ mod built_in;
 mod compatibility;
 mod compile;
 mod decode;
+mod edit;
 mod editions;
 mod encode;
 mod indexes;
 mod layout;
 mod print;
 mod rewrite;
+mod sample;
 mod size;
 mod spelling;
 #[cfg(test)]
@@ -34,11 +36,13 @@ use prost_reflect::{DescriptorPool, DynamicMessage, FileDescriptor, MessageDescr
 
 use self::layout::{Layouts, MessageLayout};
 use crate::compatibility::Incompatibility;
+use crate::edit::Versions;
 use crate::error::{DataError, SchemaError};
 use crate::format::{JsonStyle, Origin};
 use crate::frame::Frame;
 use crate::limits::MAX_IMPORT_BYTES;
 use crate::reference::Import;
+use crate::sample::SampleWalk;
 
 /// Number of messages that an error lists.
 const LISTED_MESSAGES: usize = 20;
@@ -209,6 +213,20 @@ impl ProtobufSchema {
     ) -> Result<(), DataError> {
         let (layouts, message) = self.layouts(message)?;
         encode::encode(layouts, message, json, origin, out)
+    }
+
+    pub(crate) fn merge(
+        &self,
+        data: Versions<&[u8]>,
+        message: Option<&MessageDescriptor>,
+    ) -> Option<Vec<u8>> {
+        let (layouts, message) = self.layouts(message).ok()?;
+        edit::merge(layouts, message, data)
+    }
+
+    pub(crate) fn sample(&self, message: Option<&MessageDescriptor>) -> Option<Vec<u8>> {
+        let (layouts, message) = self.layouts(message).ok()?;
+        sample::sample(layouts, message, &mut SampleWalk::default())
     }
 
     pub(crate) fn incompatibilities_with_writer(&self, writer: &ProtobufSchema) -> Vec<Incompatibility> {
