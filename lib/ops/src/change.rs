@@ -15,7 +15,7 @@ use kr_client::options::Secret;
 use kr_client::undo::QuotaBefore;
 use kr_health::FaultTolerance;
 use kr_kafka::scram::ScramMechanism;
-use kr_wire::ids::{DirectoryId, NodeId, TopicId};
+use kr_wire::ids::{DirectoryId, NodeId, Offset, PartitionId, TopicId};
 
 use crate::acl::right::Right;
 use crate::config::key_change::{KeyChange, TargetName};
@@ -117,6 +117,8 @@ pub enum Change {
     RemoveMembers { group: String, members: Vec<RemovedMember>, remaining: usize, reason: String },
     /// Sends records again, and stores the progress in a group.
     ResendRecords(Resend),
+    /// Writes a record that the user has written or corrected.
+    WriteRecord(WrittenRecord),
     /// Writes generated records into a topic.
     GenerateRecords(GeneratedLoad),
     /// Aborts transactions with markers in their partitions.
@@ -393,6 +395,23 @@ pub struct Resend {
     pub examples: Vec<String>,
 }
 
+/// Record that the user has written or corrected.
+#[derive(Clone, Debug)]
+pub struct WrittenRecord {
+    /// Topic that receives it.
+    pub target: ResendTarget,
+    /// Its partition, unless any will do.
+    pub partition: Option<PartitionId>,
+    /// True if its value is null.
+    pub is_tombstone: bool,
+    /// Position of the dead letter that it corrects.
+    pub letter: Option<(TopicPartition, Offset)>,
+    /// True if that dead letter was sent or skipped before.
+    pub is_repeated: bool,
+    /// Group that stores which dead letters are sent.
+    pub group: &'static str,
+}
+
 /// Topic that receives records again.
 #[derive(Clone, Debug)]
 pub struct ResendTarget {
@@ -477,6 +496,7 @@ impl Change {
             Self::ResendRecords(resend) => {
                 resend.targets.iter().map(|target| target.topic.as_str()).chain([&*resend.source]).collect()
             }
+            Self::WriteRecord(record) => [record.target.topic.as_str()].into(),
             Self::GenerateRecords(load) if !load.is_temporary => [load.topic.as_str()].into(),
             Self::AbortTransactions(open) => open.iter().map(|one| &*one.topic_partition.topic).collect(),
             _ => BTreeSet::new(),

@@ -4,9 +4,11 @@
 //! plan: reads the topic and selects records ─► review and confirmation ─► send: reads exactly these records again
 //! ```
 //! `headers` finds the origin of a dead letter, and `route` turns it into a record for a permitted target.
-//! `progress` is the state that a group keeps, so that no record is sent twice.
+//! `progress` is the state that a group keeps, so that no record is sent twice. [`write`](mod@write) sends one record that
+//! the user has written or corrected.
 
-mod headers;
+pub mod cause;
+pub mod headers;
 mod originals;
 pub mod plan;
 mod progress;
@@ -14,6 +16,7 @@ mod route;
 pub mod send;
 mod source;
 pub mod tally;
+pub mod write;
 
 use std::sync::Arc;
 
@@ -23,6 +26,9 @@ use kr_wire::ids::{Offset, PartitionId};
 use crate::topic::partition_set::PartitionSet;
 
 pub use progress::translate_metadata;
+
+/// Group that stores the progress, unless the user names another.
+pub const DEFAULT_GROUP: &str = "kr-resend";
 
 /// Records to send, and their destination.
 #[derive(Clone, Debug)]

@@ -23,6 +23,9 @@ use crate::report::{Failure, successes};
 use crate::topic::partition_set::unknown_partition;
 use crate::topic::usage::known_readers;
 
+/// Name of the failure of a single record that is done.
+pub(super) const ALREADY_SENT: &str = "ALREADY_SENT";
+
 /// Records that a run sends.
 #[derive(Debug)]
 pub struct ResendPlan {
@@ -132,7 +135,7 @@ async fn partitions(
     Ok(selected)
 }
 
-fn as_error(failure: Failure) -> OpsError {
+pub(super) fn as_error(failure: Failure) -> OpsError {
     failure.hint.into_iter().fold(OpsError::new(failure.kind, failure.message), OpsError::hint)
 }
 
@@ -219,14 +222,14 @@ fn earlier_runs_allow(
         }
         (History::Unconfirmed, _) => return false,
         (History::Unsent, Mark::Unconfirmed) => Failure::new(
-            "UNCONFIRMED",
+            super::send::UNCONFIRMED,
             &*request.topic,
             "an earlier run ended before the broker confirmed the write",
         )
         .hint(super::send::UNCONFIRMED_HINT),
         (History::Unsent, Mark::Done) if matches!(request.scope, Scope::Record(..)) => {
             let message = format!("it was sent or skipped before, according to group \"{}\"", request.group);
-            let failure = Failure::new("ALREADY_SENT", &*request.topic, message);
+            let failure = Failure::new(ALREADY_SENT, &*request.topic, message);
             Failure { kind: Kind::Refused, ..failure.hint("repeat it with --again") }
         }
         (History::Unsent, Mark::Done) => {
@@ -238,27 +241,41 @@ fn earlier_runs_allow(
     false
 }
 
+/// Describes topics as the targets of one record, with the groups that read them.
+pub(super) async fn targets(client: &Client, topics: &[&str]) -> Vec<ResendTarget> {
+    if topics.is_empty() {
+        return Vec::new();
+    }
+
+    let (readers, knows_all_groups) = known_readers(client, topics).await;
+    let target = |topic: &&str| {
+        let groups = readers.iter().filter(|reader| reader.topics().contains(*topic));
+        let groups = groups.map(|reader| reader.group.id.clone()).collect();
+        ResendTarget {
+            topic: (*topic).to_owned(),
+            records: 1,
+            groups,
+            knows_all_groups,
+            originals: Vec::new(),
+        }
+    };
+    topics.iter().map(target).collect()
+}
+
 impl ResendPlan {
     /// Describes the plan for the review, with the groups that read its targets.
     pub async fn describe(&self, client: &Client) -> Resend {
         let names: Vec<&str> = self.tally.records.keys().filter_map(Option::as_deref).collect();
-        let (readers, knows_all) =
-            if names.is_empty() { (Vec::new(), true) } else { known_readers(client, &names).await };
-        let target = |(topic, records): (&Option<Arc<str>>, &u64)| {
-            let topic = topic.as_ref()?;
-            let groups = readers.iter().filter(|reader| reader.topics().contains(&**topic));
-            Some(ResendTarget {
-                topic: topic.to_string(),
-                records: *records,
-                groups: groups.map(|reader| reader.group.id.clone()).collect(),
-                knows_all_groups: knows_all,
-                originals: self.tally.originals.get(topic).into_iter().flatten().cloned().collect(),
-            })
-        };
+        let mut targets = targets(client, &names).await;
+        for target in &mut targets {
+            let topic = Arc::from(target.topic.as_str());
+            target.originals = self.tally.originals.get(&topic).into_iter().flatten().cloned().collect();
+            target.records = self.tally.records[&Some(topic)];
+        }
         Resend {
             source: self.topic.to_string(),
             group: self.group.clone(),
-            targets: self.tally.records.iter().filter_map(target).collect(),
+            targets,
             skipped: self.tally.records.get(&None).copied().unwrap_or(0),
             examples: self.tally.examples.iter().map(describe_example).collect(),
         }

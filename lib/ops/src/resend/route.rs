@@ -38,6 +38,8 @@ pub struct Router {
     /// Topic for records without an origin.
     own_topic: Option<Arc<str>>,
     is_dry_run: bool,
+    /// Record that is sent in place of the only selected one.
+    pub correction: Option<NewRecord>,
     /// Number of partitions of each topic that was looked up, or the reason why it cannot be used.
     topics: BTreeMap<Arc<str>, Result<usize, Box<Failure>>>,
 }
@@ -50,6 +52,7 @@ impl Router {
             destination: request.destination.clone(),
             own_topic: matches!(request.scope, Scope::Record(..)).then(|| Arc::clone(&request.topic)),
             is_dry_run,
+            correction: None,
             topics: BTreeMap::new(),
         }
     }
@@ -64,6 +67,10 @@ impl Router {
     pub async fn route(&mut self, letters: Vec<Letter>, tally: &mut Tally) -> Result<Vec<Routed>, Error> {
         if self.destination == Destination::Skip {
             return Ok(letters.into_iter().map(|letter| (letter, None)).collect());
+        }
+
+        if let Some(correction) = &self.correction {
+            return Ok(letters.into_iter().map(|letter| (letter, Some(correction.clone()))).collect());
         }
 
         let mut accepted = Vec::new();
@@ -163,19 +170,29 @@ impl Router {
             let message = format!("the headers name more than {TOPICS_MAX} topics");
             return Ok(Err(Box::new(Failure::new("TOO_MANY_TARGETS", "", message))));
         }
-        let mut found = Ok(0);
-        for (name, described) in self.client.describe_topics(&[topic]).await? {
-            found = described
-                .map(|topic| topic.partitions.len())
-                .map_err(|error| Box::new(Failure::of(name, &error)));
-        }
-        if self.is_dry_run && found.is_ok() {
-            let denied = denied::topics(&self.client, &[topic], AclOperation::Write, "write to").await;
-            found = failures(denied).pop().map_or(found, |denial| Err(Box::new(denial)));
-        }
+        let found = partition_count(&self.client, topic, self.is_dry_run).await?;
         self.topics.insert(Arc::clone(topic), found.clone());
         Ok(found)
     }
+}
+
+/// Returns the number of partitions of a target, or the reason why it cannot be used. A dry run also checks the right to write.
+pub(super) async fn partition_count(
+    client: &Client,
+    topic: &Arc<str>,
+    is_dry_run: bool,
+) -> Result<Result<usize, Box<Failure>>, Error> {
+    let mut found = Ok(0);
+    for (name, described) in client.describe_topics(&[topic]).await? {
+        found = described
+            .map(|topic| topic.partitions.len())
+            .map_err(|error| Box::new(Failure::of(name, &error)));
+    }
+    if is_dry_run && found.is_ok() {
+        let denied = denied::topics(client, &[topic], AclOperation::Write, "write to").await;
+        found = failures(denied).pop().map_or(found, |denial| Err(Box::new(denial)));
+    }
+    Ok(found)
 }
 
 /// Place to which a record is sent. Without a partition, its key selects one.
@@ -185,7 +202,7 @@ struct Target {
 }
 
 /// Returns the reason why a topic must not be used, if there is one.
-fn refusal(topic: &str, is_named_by_user: bool) -> Option<Failure> {
+pub(super) fn refusal(topic: &str, is_named_by_user: bool) -> Option<Failure> {
     let refused = |owner: &str| {
         let message = format!("\"{topic}\" is an internal topic of {owner}");
         Failure { kind: Kind::Refused, ..Failure::new("INTERNAL_TOPIC", topic, message) }

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
+use kr_client::produce::Ack;
 use kr_client::{
     Client, Error, ErrorClass, ErrorCode, Producer, ProducerOptions, ReadPlan, StartAt, StopBefore,
 };
@@ -23,6 +24,9 @@ use super::source::Source;
 use super::tally::Tally;
 use crate::report::Failure;
 
+/// Name of the failure of a record that may have been sent.
+pub(super) const UNCONFIRMED: &str = "UNCONFIRMED";
+
 /// Advice for records that may have been sent.
 pub(super) const UNCONFIRMED_HINT: &str = "check the target, then send such records with --unconfirmed, or mark them as done with --unconfirmed --skip";
 
@@ -30,6 +34,8 @@ pub(super) const UNCONFIRMED_HINT: &str = "check the target, then send such reco
 pub struct Resender {
     /// Results so far.
     pub tally: Tally,
+    /// Position of the latest record that was written.
+    pub(super) latest: Option<Ack>,
     client: Client,
     producer: Producer,
     plan: ResendPlan,
@@ -51,6 +57,7 @@ impl Resender {
             ProducerOptions { delivery_timeout: timeout.unwrap_or(defaults.delivery_timeout), ..defaults };
         Self {
             tally: Tally::default(),
+            latest: None,
             client: client.clone(),
             producer: Producer::new(client, options),
             plan,
@@ -172,7 +179,8 @@ impl Resender {
                 Err(error) => Err(Arc::new(error)),
             };
             match outcome {
-                Ok(_) => {
+                Ok(position) => {
+                    self.latest = Some(position);
                     part.progress.set(letter.offsets, Mark::Done);
                     *self.tally.records.entry(Some(target)).or_default() += 1;
                 }
@@ -222,7 +230,7 @@ fn rejection(router: &mut Router, target: Arc<str>, error: &Error) -> Failure {
         router.close(target, reason);
     }
     if is_unconfirmed {
-        Failure { name: "UNCONFIRMED".to_owned(), ..failure.hint(UNCONFIRMED_HINT) }
+        Failure { name: UNCONFIRMED.to_owned(), ..failure.hint(UNCONFIRMED_HINT) }
     } else {
         failure
     }

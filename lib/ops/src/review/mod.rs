@@ -153,6 +153,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::RemoveMembers { group, members, remaining, .. } => {
             groups::remove_members(group, members, *remaining)
         }
+        Change::WriteRecord(record) => resend::write(record),
         Change::ResendRecords(records) => resend::send(records, review),
         Change::GenerateRecords(generated) => load::generate(generated, review),
         Change::AbortTransactions(open) => transactions::abort(open, review),

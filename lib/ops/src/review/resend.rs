@@ -1,10 +1,10 @@
-//! Step that sends records again. It cannot be undone, and every group of a target processes the records.
+//! Steps that send records again, or write one. They cannot be undone, and every group of a target processes the records.
 
 use kr_client::safety::Operation;
 use kr_text::count::counted;
 
 use super::verdict::{Review, Risk, Step};
-use crate::change::{Resend, ResendTarget};
+use crate::change::{Resend, ResendTarget, WrittenRecord};
 
 /// Maximum number of groups that are named for a target.
 const GROUPS_NAMED: usize = 10;
@@ -46,6 +46,34 @@ pub(super) fn send(
         step.effects.push(format!("and {}", counted(unlisted, "more record")));
     }
     step.effects.extend(group.as_ref().map(|group| format!("group {group} stores the progress")));
+    step
+}
+
+/// Describes the write of one record. Its content stays out of the review, and so out of the journal.
+pub(super) fn write(
+    WrittenRecord { target, partition, is_tombstone, letter, is_repeated, group }: &WrittenRecord,
+) -> Step {
+    let topic = &target.topic;
+    let action = match letter {
+        Some((source, offset)) => format!("resend offset {offset} of {source} to \"{topic}\" as edited"),
+        None => format!("write a record to \"{topic}\""),
+    };
+    let risk = if *is_tombstone || *is_repeated { Risk::Lossy } else { Risk::Careful };
+    let mut step = Step {
+        effects: vec![effect(target)],
+        targets: vec![topic.clone()],
+        ..Step::new(action, Operation::PRODUCE, risk)
+    };
+
+    step.effects.extend(partition.map(|partition| format!("it goes to partition {partition}")));
+    if *is_tombstone {
+        step.effects.push("it is a tombstone, which deletes its key from a compacted topic".to_owned());
+    }
+    if letter.is_some() {
+        step.operations.push(Operation::GROUP_OFFSETS_SET);
+        let state = if *is_repeated { "was sent or skipped before" } else { "then counts as resent" };
+        step.effects.push(format!("the dead letter {state}; group {group} stores that"));
+    }
     step
 }
 
