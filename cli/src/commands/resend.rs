@@ -12,7 +12,7 @@ use kr_ops::change::Resend;
 use kr_ops::resend::plan::{self, ResendPlan};
 use kr_ops::resend::send::Resender;
 use kr_ops::resend::tally::Tally;
-use kr_ops::resend::{Destination, History, ResendRequest, Scope};
+use kr_ops::resend::{DEFAULT_GROUP, Destination, History, ResendRequest, Scope};
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::filter::{Filter, MissingPaths};
 use kr_records::notice;
@@ -73,7 +73,7 @@ pub struct ResendArgs {
     #[arg(long, conflicts_with = "again")]
     unconfirmed: bool,
     /// Group that stores the progress
-    #[arg(short = 'g', long, value_name = "GROUP", default_value = "kr-resend", add = Names::GROUPS)]
+    #[arg(short = 'g', long, value_name = "GROUP", default_value = DEFAULT_GROUP, add = Names::GROUPS)]
     group: String,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
@@ -250,9 +250,7 @@ async fn decode_examples(records: &mut [ConsumedRecord], topic: &str, context: &
     decoder.set_format(&[], format.unwrap_or_default());
 
     for record in records {
-        while let Some(schema) = decoder.missing(&record.borrow(), Fields::BOTH) {
-            let _ = decoder.load(schema).await;
-        }
+        let _ = decoder.load_for(&record.borrow(), Fields::BOTH).await;
         let decoded = decoder.decode(&record.borrow(), Fields::BOTH);
         for (data, decoded) in [(&mut record.key, &decoded.key), (&mut record.value, &decoded.value)] {
             if let Some(json) = decoded.json() {
@@ -290,9 +288,7 @@ async fn test(
 ) -> Result<bool, Box<Failure>> {
     let view = record.borrow();
     let fields = filter.fields();
-    while let Some(schema) = decoder.missing(&view, fields) {
-        decoder.load(schema).await.map_err(|error| Failure::of_service("schema registry", &error))?;
-    }
+    decoder.load_for(&view, fields).await.map_err(|error| Failure::of_service("schema registry", &error))?;
 
     let decoded = decoder.decode(&view, fields);
     missing_paths.observe(&view, decoded);

@@ -193,9 +193,7 @@ impl Converter {
     /// Returns true if a record matches the filter. Fails if the registry does.
     pub async fn selects(&mut self, record: &RecordRef<'_>) -> Result<bool, kr_registry::Error> {
         let Some((filter, decoder)) = &mut self.filter else { return Ok(true) };
-        while let Some(missing) = decoder.missing(record, filter.fields()) {
-            decoder.load(missing).await?;
-        }
+        decoder.load_for(record, filter.fields()).await?;
         // Without the registry, the filter would select every record that has a schema.
         if let Some(error) = decoder.outage() {
             return Err(error.clone());

@@ -1,5 +1,6 @@
 //! Changes the spelling of JSON without parsing it, so that numbers and the order of fields stay as they are.
 
+use std::borrow::Cow;
 use std::ops::Range;
 
 use serde::de::IgnoredAny;
@@ -72,6 +73,49 @@ fn replace_escapes(json: &[u8], is_replaced: impl Fn(char) -> bool) -> Vec<u8> {
     }
     text.extend_from_slice(&json[copied..]);
     text
+}
+
+/// Returns a token as people see and edit it: with characters instead of escapes, unless they are unsafe on a terminal.
+pub fn displayed(token: &str) -> Cow<'_, str> {
+    // Without an early exit, the compiler tests many bytes at once.
+    if token.bytes().fold(true, |is_plain, byte| is_plain & matches!(byte, b' '..=b'~') & (byte != b'\\')) {
+        return token.into();
+    }
+    let mut text = readable(token.as_bytes());
+    kr_text::json::escape_from(&mut text, 0);
+    String::from_utf8_lossy(&text).into_owned().into()
+}
+
+/// Returns a string without its quotes and escapes, and any other value as it is.
+pub fn unquoted(json: &str) -> Cow<'_, str> {
+    match json.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+        Some(inner) if inner.contains('\\') => {
+            String::from_utf8_lossy(&unescaped(inner.as_bytes())).into_owned().into()
+        }
+        inner => inner.unwrap_or(json).into(),
+    }
+}
+
+/// Returns the positions of the tokens in JSON, or in the start of it.
+pub fn tokens(json: &str) -> impl Iterator<Item = Range<usize>> {
+    let mut end = 0;
+    std::iter::from_fn(move || {
+        let rest = json.as_bytes()[end..].trim_ascii_start();
+        let start = json.len() - rest.len();
+        end = start + token_length(rest)?;
+        Some(start..end)
+    })
+}
+
+fn token_length(json: &[u8]) -> Option<usize> {
+    if *json.first()? != b'"' {
+        let is_end =
+            |byte: &u8| byte.is_ascii_whitespace() || matches!(byte, b'{' | b'}' | b'[' | b']' | b',' | b':');
+        return Some(json.iter().position(is_end).unwrap_or(json.len()).max(1));
+    }
+    let is_unescaped =
+        |quote: &usize| json[..*quote].iter().rev().take_while(|byte| **byte == b'\\').count() % 2 == 0;
+    Some(memchr::memchr_iter(b'"', json).skip(1).find(is_unescaped).map_or(json.len(), |quote| quote + 1))
 }
 
 /// Removes the blanks between tokens.

@@ -6,18 +6,21 @@
 //!   [`deliveries`] collects the results.
 //! - Reading: [`output`] selects and prints records, with [`filter`] for `--where`, [`latest`] for `--latest-per-key`,
 //!   [`newest`] for `--tail` and [`decode`] for Kafka's internal topics.
-//! - Browsing in `kr tui`: [`search`] finds a page of records, and [`display`] converts them to text.
+//! - Browsing in `kr tui`: [`search`] finds a page of records, [`display`] converts them to text, [`columns`] and
+//!   [`outline`] arrange it, and a [`draft`] converts edited text back.
 //! - Measuring: [`analysis`] counts a sample, and [`load`] generates records and times them. Both use [`distribution`].
 //! - Writing and reading: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, [`rate`] implements `--rate`, and
 //!   [`schemas`] converts Avro, Protobuf and JSON Schema data. [`topic_format`] says which of these a topic has, and
 //!   [`headers`] knows the headers that are binary numbers.
 
 pub mod analysis;
+pub mod columns;
 pub mod console;
 pub mod decode;
 pub mod deliveries;
 pub mod display;
 pub mod distribution;
+pub mod draft;
 pub mod feed;
 pub mod filter;
 pub mod format;
@@ -31,6 +34,7 @@ pub mod log_position;
 pub mod newest;
 pub mod notice;
 pub mod number;
+pub mod outline;
 pub mod output;
 pub mod rate;
 pub mod recipe;

@@ -258,10 +258,8 @@ async fn add_rows(
     let mut partitions_with_next = BTreeSet::new();
     for record in records {
         let view = record.borrow();
-        while let Some(schema) = decoder.missing(&view, Fields::BOTH) {
-            if let Err(error) = decoder.load(schema).await {
-                report.failures.push(Failure::of_service("schema registry", &error));
-            }
+        if let Err(error) = decoder.load_for(&view, Fields::BOTH).await {
+            report.failures.push(Failure::of_service("schema registry", &error));
         }
         let decoded = decoder.decode(&view, Fields::BOTH);
         undecoded.add(&view, decoded);

@@ -90,12 +90,17 @@ pub fn lex(text: &str) -> Result<Vec<(usize, Lexeme)>, SyntaxError> {
     Ok(lexemes)
 }
 
-/// Parses quoted text. A backslash escapes the quote and itself, and `\t` and `\n` are replaced. Other backslashes are
-/// kept for regular expressions.
+/// Parses quoted text. A backslash escapes the quote and itself, and `\t` and `\n` are replaced, as is the code of
+/// an invisible character, such as `\u{1b}`. Other backslashes are kept for regular expressions.
 fn quoted(text: &str, quote: char, column: usize) -> Result<(Lexeme, usize), SyntaxError> {
     let mut inner = String::new();
     let mut chars = text.char_indices().skip(1);
     while let Some((at, c)) = chars.next() {
+        if let Some(invisible) = invisible_character(&text[at..]) {
+            inner.push(invisible);
+            chars.find(|(_, c)| *c == '}');
+            continue;
+        }
         match c {
             c if c == quote => return Ok((Lexeme::Text(inner), at + c.len_utf8())),
             '\\' => match chars.next() {
@@ -109,6 +114,13 @@ fn quoted(text: &str, quote: char, column: usize) -> Result<(Lexeme, usize), Syn
         }
     }
     Err(SyntaxError::at(column, "closing quote is missing"))
+}
+
+/// Returns the character whose code starts a text, if a terminal must not get it.
+fn invisible_character(text: &str) -> Option<char> {
+    let (code, _) = text.strip_prefix(r"\u{")?.split_once('}')?;
+    char::from_u32(u32::from_str_radix(code, 16).ok()?)
+        .filter(|character| kr_text::escape::is_unsafe(*character))
 }
 
 fn number(text: &str, column: usize) -> Result<(Lexeme, usize), SyntaxError> {

@@ -64,6 +64,11 @@ impl MissingPaths {
         self.paths.extend(missing.filter(|missing| !self.paths.contains(missing)));
     }
 
+    /// Returns the paths.
+    pub fn paths(&self) -> impl Iterator<Item = &RecordPath> {
+        self.paths.iter().map(|missing| &missing.path)
+    }
+
     /// Removes the paths that a record has, or may have although it cannot be decoded.
     #[inline]
     pub fn observe(&mut self, record: &RecordRef<'_>, decoded: &DecodedRecord) {

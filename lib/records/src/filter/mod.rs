@@ -19,14 +19,15 @@
 mod eval;
 mod lex;
 mod missing_paths;
-mod number;
+pub(crate) mod number;
 mod parse;
-mod path;
+pub(crate) mod path;
 mod query;
 mod record_path;
 mod text;
 
 pub use eval::Filter;
 pub use missing_paths::MissingPaths;
+pub use parse::Step;
 pub use query::Query;
 pub use record_path::RecordPath;

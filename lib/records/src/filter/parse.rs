@@ -90,7 +90,7 @@ pub enum Constant {
 }
 
 /// Step of a JSON path.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Step {
     /// Field of an object.
     Field(String),

@@ -27,6 +27,32 @@ fn find<'a>(json: &'a str, steps: &[Step]) -> Option<&'a str> {
     })
 }
 
+/// Returns the fields of an object in their order, or `None` for other text.
+pub fn members(json: &str) -> Option<Vec<(String, &str)>> {
+    let mut parser = serde_json::Deserializer::from_str(json.trim_start().starts_with('{').then_some(json)?);
+    let members = parser.deserialize_map(Members).ok()?;
+    parser.end().ok().map(|()| members)
+}
+
+/// Visitor that lists the fields of an object.
+struct Members;
+
+impl<'de> Visitor<'de> for Members {
+    type Value = Vec<(String, &'de str)>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut members = Vec::new();
+        while let Some((name, value)) = map.next_entry::<String, &RawValue>()? {
+            members.push((name, value.get()));
+        }
+        Ok(members)
+    }
+}
+
 /// Visitor that selects a field or an element.
 struct Child<'a>(&'a Step);
 

@@ -5,6 +5,7 @@ use std::fmt;
 
 use jiff::Timestamp;
 use kr_client::RecordRef;
+use kr_text::escape::is_unsafe;
 use serde_json::Value;
 
 use super::parse::{Expr, Operand, Step, parse};
@@ -13,7 +14,7 @@ use crate::schemas::{DecodedRecord, Fields, RecordField};
 use crate::{headers, json_text};
 
 /// Part of a record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RecordPath {
     /// Values in the JSON of the key or the value.
     Json(RecordField, Vec<Step>),
@@ -104,20 +105,33 @@ fn one_line(json: &str) -> Vec<u8> {
     json_text::readable(&json_text::compact(json.as_bytes()))
 }
 
+/// Quotes a name so that the parser reads it again, and a terminal shows it as text.
+fn quoted(name: &str) -> String {
+    let mut text = String::from('"');
+    for character in name.chars() {
+        match character {
+            '"' | '\\' => text.extend(['\\', character]),
+            _ if is_unsafe(character) => text.extend(character.escape_unicode()),
+            _ => text.push(character),
+        }
+    }
+    text + "\""
+}
+
 impl fmt::Display for RecordPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (field, steps) = match self {
             Self::Json(field, steps) => (field, steps),
-            Self::Header(name) => return write!(f, "header({name:?})"),
+            Self::Header(name) => return write!(f, "header({})", quoted(name)),
         };
         let is_word = |name: &str| {
             name.starts_with(char::is_alphabetic)
-                && name.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'))
+                && name.chars().all(|c| c.is_alphanumeric() && !is_unsafe(c) || matches!(c, '_' | '-'))
         };
         write!(f, "{field}")?;
         steps.iter().try_for_each(|step| match step {
             Step::Field(name) if is_word(name) => write!(f, ".{name}"),
-            Step::Field(name) => write!(f, "[{name:?}]"),
+            Step::Field(name) => write!(f, "[{}]", quoted(name)),
             Step::Element(index) => write!(f, "[{index}]"),
             Step::Each => f.write_str("[*]"),
         })

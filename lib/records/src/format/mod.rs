@@ -148,9 +148,13 @@ pub fn parse(text: &str) -> Result<Vec<Piece>, String> {
 
 /// Parses a path in braces, if there is one. Before any other text, `%{` is a literal brace.
 fn path(chars: &mut std::str::Chars<'_>) -> Option<RecordPath> {
-    let (inner, rest) = chars.as_str().strip_prefix('{')?.split_once('}')?;
-    let path = RecordPath::parse(inner)?;
-    *chars = rest.chars();
+    /// Number of closing braces that are tried as the end. A quoted name can contain some.
+    const BRACES_MAX: usize = 32;
+
+    let rest = chars.as_str().strip_prefix('{')?;
+    let mut ends = rest.match_indices('}').take(BRACES_MAX);
+    let (path, end) = ends.find_map(|(end, _)| Some((RecordPath::parse(&rest[..end])?, end)))?;
+    *chars = rest[end + 1..].chars();
     Some(path)
 }
 

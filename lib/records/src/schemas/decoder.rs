@@ -267,6 +267,28 @@ impl RecordDecoder {
         }
     }
 
+    /// Loads all schemas that these fields of a record need. Returns the first error of [`RecordDecoder::load`].
+    pub async fn load_for(
+        &mut self,
+        record: &RecordRef<'_>,
+        fields: Fields<bool>,
+    ) -> Result<(), kr_registry::Error> {
+        let mut result = Ok(());
+        while let Some(schema) = self.missing(record, fields) {
+            result = result.and(self.load(schema).await);
+        }
+        result
+    }
+
+    /// Returns the schema that has decoded a field of the last record.
+    pub(crate) fn schema_of(&self, topic: &str, field: RecordField) -> Option<Arc<Schema>> {
+        let Outcome::Json { id, .. } = self.decoded[field].outcome else { return None };
+        match &self.formats.of(topic).fixed[field] {
+            Some(fixed) => Some(fixed.schema_for(topic, id)),
+            None => self.schemas.get(&(field, id?))?.get(topic)?.clone().ok(),
+        }
+    }
+
     /// Decodes these fields of a record. The result for the other field remains as it is.
     pub fn decode(&mut self, record: &RecordRef<'_>, fields: Fields<bool>) -> &DecodedRecord {
         for field in RecordField::BOTH.into_iter().filter(|field| fields[*field]) {

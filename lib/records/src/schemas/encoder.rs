@@ -13,7 +13,8 @@ use kr_registry::files::LocalSchema;
 use kr_registry::{Registry, Version};
 use kr_schema::{DataError, Format, JsonStyle, Message, Schema, SchemaError, SchemaId};
 
-use super::decoded::{Fields, RecordField};
+use super::decoded::{Decoded, Fields, Outcome, RecordField};
+use super::framed::FramedSchema;
 use super::name::NamedSchema;
 use crate::json_text;
 use crate::number::NumberType;
@@ -226,6 +227,32 @@ impl RecordEncoder {
             *json = self.copy_of_scratch();
         }
         Ok(())
+    }
+
+    /// Returns the schema and the frame for a new field. Unless the rules name a Protobuf message, it has that of `similar`.
+    pub(super) async fn framed_schema(
+        &mut self,
+        topic: &Arc<str>,
+        field: RecordField,
+        similar: &Decoded,
+    ) -> Result<Option<FramedSchema>, EncodeError> {
+        let Some(named) = self.selected(topic, field).await? else { return Ok(None) };
+        let name = if let Outcome::Json { message, .. } = &similar.outcome { message.name() } else { None };
+        let mark =
+            FieldMark::Decoded { id: None, message: name.map(str::to_owned), style: self.options.style };
+        let message = self.message_for(&named, field, Some(&mark))?;
+
+        let mut headers = Vec::new();
+        self.scratch.clear();
+        self.write_id(&named, field, &message, &mut headers)?;
+        Ok(Some(FramedSchema {
+            schema: named.schema,
+            message,
+            id: named.id,
+            prefix: self.scratch.clone(),
+            header: headers.pop(),
+            data: None,
+        }))
     }
 
     /// Returns true for the stored bytes in a line of `kr consume -J`, which the format of a context must not encode again.
@@ -444,7 +471,7 @@ fn message(named: &NamedSchema, field: RecordField, name: Option<&str>) -> Resul
 ///
 /// A number or boolean that the schema refuses is an error. It is text only if the schema has nothing but strings, so that
 /// a key such as `123` needs no quotes. Values of a JSON Schema are exempt, because they are documents to validate.
-fn encode_text(
+pub(crate) fn encode_text(
     schema: &Schema,
     field: RecordField,
     text: &[u8],

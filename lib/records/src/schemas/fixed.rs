@@ -92,6 +92,14 @@ impl FixedDecoder {
         self.relations.get(&id)?.get(topic)
     }
 
+    /// Returns the schema that decodes data with this id.
+    pub(super) fn schema_for(&self, topic: &str, id: Option<SchemaId>) -> Arc<Schema> {
+        match id.and_then(|id| self.relation(topic, id)) {
+            Some(Relation::Version(version, _)) => Arc::clone(version),
+            _ => Arc::clone(&self.fixed.schema),
+        }
+    }
+
     /// Returns true if the schema of this id should be [loaded](FixedDecoder::load).
     pub(super) fn needs(&self, topic: &str, id: SchemaId) -> bool {
         self.unknown_ids < IDS_MAX && self.relation(topic, id).is_none()

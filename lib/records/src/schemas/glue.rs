@@ -12,6 +12,11 @@ const ID_BYTES: usize = 16;
 /// Maximum size of the data after decompression.
 const DATA_BYTES_MAX: u64 = 64 << 20;
 
+/// Returns the start of a frame for uncompressed data, with the id of a valid frame.
+pub(super) fn prefix_like(frame: &[u8]) -> Vec<u8> {
+    [&[frame[0], UNCOMPRESSED], &frame[2..][..ID_BYTES]].concat()
+}
+
 /// Returns the data in a frame, or `None` if it is no valid frame.
 pub(super) fn data_of(frame: &[u8]) -> Option<Cow<'_, [u8]>> {
     let [3, compression, rest @ ..] = frame else { return None };

@@ -8,6 +8,7 @@ mod decoded;
 mod decoder;
 mod encoder;
 mod fixed;
+mod framed;
 mod glue;
 mod name;
 #[cfg(test)]
@@ -16,10 +17,13 @@ mod tests;
 pub use advisor::{SchemaAdvisor, SchemaWarning};
 pub use decoded::{Decoded, DecodedRecord, Fields, Outcome, RecordField};
 pub use decoder::{DecoderOptions, FieldDecoding, MissingSchema, RecordDecoder};
+pub(crate) use encoder::encode_text;
 pub use encoder::{
     EncodeError, EncoderOptions, FieldMark, FieldMarks, FieldRule, IdPlace, RecordEncoder, RuleSource,
     SchemaChoice,
 };
 pub use fixed::FixedSchema;
 pub(crate) use fixed::describe_default_message;
+pub(crate) use framed::FramedSchema;
+pub use framed::{ConfiguredRegistry, RecordSchemas, SchemaDescription};
 pub use name::{NamedSchema, SchemaName};

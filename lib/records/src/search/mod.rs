@@ -15,7 +15,6 @@ use kr_client::consume::{LocatedRange, ReadNotice};
 use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorClass, ReadEvent, ReadPlan, StartAt, StopBefore,
 };
-use kr_registry::Registry;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
 use tokio::task::JoinSet;
@@ -24,25 +23,12 @@ use tokio::time::{Instant, sleep};
 use crate::display::FoundRecord;
 use crate::filter::{Filter, MissingPaths, Query};
 use crate::notice;
-use crate::schemas::{DecoderOptions, Fields, MissingSchema, RecordDecoder};
-use crate::topic_format::TopicFormat;
+use crate::schemas::{DecoderOptions, Fields, MissingSchema, RecordDecoder, RecordSchemas};
 pub use page::PAGE_RECORDS;
 use page::{Direction, Page};
 
 /// Pause before the offsets of an unavailable partition are requested again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-
-/// Schema registry of a cluster, if it has one, or the reason why its settings cannot be used.
-pub type ConfiguredRegistry = Result<Option<Registry>, Arc<str>>;
-
-/// All that is needed to decode the records of a topic.
-#[derive(Clone, Debug)]
-pub struct RecordSchemas {
-    /// Registry of the cluster.
-    pub registry: ConfiguredRegistry,
-    /// Format that the context stores for the topic.
-    pub format: TopicFormat,
-}
 
 /// Records to search for.
 #[derive(Clone, Debug, PartialEq, Eq)]

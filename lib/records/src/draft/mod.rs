@@ -1,0 +1,262 @@
+//! A record as texts that a person edits, and the record that the edited texts stand for.
+//!
+//! The texts are safe for a terminal. All that the user does not touch keeps its bytes. A [`Draft`] loads its schemas once,
+//! and then needs no server.
+
+mod escaped;
+mod field;
+mod json_edit;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use kr_client::{ConsumedRecord, NewRecord};
+use similar::{ChangeTag, TextDiff};
+
+use crate::schemas::{DecodedRecord, Fields, RecordField, RecordSchemas};
+use field::{FieldDraft, Spelling, check_json};
+
+kr_text::named_enum! {
+    /// Part of a record that has its own text.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum DraftPart {
+        /// The key.
+        Key = "key",
+        /// The headers, one on each line.
+        Headers = "headers",
+        /// The value.
+        Value = "value",
+    }
+
+    /// Returns its name.
+    pub fn name;
+}
+
+impl DraftPart {
+    fn field(self) -> Option<RecordField> {
+        match self {
+            Self::Key => Some(RecordField::Key),
+            Self::Headers => None,
+            Self::Value => Some(RecordField::Value),
+        }
+    }
+}
+
+/// Line that an edit has added or removed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangedLine {
+    /// Part with the line.
+    pub part: DraftPart,
+    /// True if it is in the edited text.
+    pub is_added: bool,
+    /// Text without its indent.
+    pub text: String,
+}
+
+/// Result of an edit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EditedRecord {
+    /// Record to write. It has a partition if its key is unchanged.
+    pub record: NewRecord,
+    /// Differences to the record with which the draft has started.
+    pub changes: Vec<ChangedLine>,
+    /// Reasons why consumers may fail to read it.
+    pub warnings: Vec<String>,
+}
+
+/// Record before the edit.
+#[derive(Clone, Debug)]
+pub struct Draft {
+    start: NewRecord,
+    fields: Fields<FieldDraft>,
+    /// Form of new records of the topic, or the reason why it is unknown.
+    of_topic: Fields<Result<FieldDraft, String>>,
+    /// True for a field that is written in that form instead of its own.
+    uses_topic: Fields<bool>,
+}
+
+impl PartialEq for Draft {
+    fn eq(&self, other: &Self) -> bool {
+        self.start == other.start && self.uses_topic == other.uses_topic
+    }
+}
+
+impl Eq for Draft {}
+
+impl Draft {
+    /// Starts with a sample of the schemas of a topic, for the Protobuf messages of a `similar` record.
+    /// The error is a message for the user.
+    pub async fn from_topic(
+        topic: Arc<str>,
+        schemas: &RecordSchemas,
+        similar: &DecodedRecord,
+    ) -> Result<Self, String> {
+        let of_topic = forms_of(&topic, schemas, similar).await;
+        let fields = Fields { key: of_topic.key.clone()?, value: of_topic.value.clone()? };
+        Ok(Self {
+            start: NewRecord { topic, ..NewRecord::default() },
+            fields,
+            of_topic,
+            uses_topic: Fields::default(),
+        })
+    }
+
+    /// Starts with a record. The error is a message for the user.
+    pub async fn from_record(start: NewRecord, schemas: &RecordSchemas) -> Result<Self, String> {
+        let NewRecord { topic, key, value, headers, .. } = start.clone();
+        // Decoding does not depend on the position.
+        let stored = ConsumedRecord {
+            topic,
+            key,
+            value,
+            headers,
+            partition: kr_wire::ids::PartitionId(0),
+            offset: kr_wire::ids::Offset::ZERO,
+            timestamp_ms: None,
+            batch: Default::default(),
+        };
+        let decoder = schemas.decode(&stored.borrow()).await?;
+        let of_topic = forms_of(&start.topic, schemas, decoder.decoded()).await;
+
+        let [key, value] = RecordField::BOTH.map(|field| {
+            FieldDraft::from_record(&decoder, &stored.borrow(), field).unwrap_or_else(|| {
+                let spelling = of_topic[field].as_ref().map_or(Spelling::Text, |form| form.spelling.clone());
+                FieldDraft { spelling, text: String::new(), stored: None }
+            })
+        });
+        Ok(Self { start, fields: Fields { key, value }, of_topic, uses_topic: Fields::default() })
+    }
+
+    /// Returns the topic that receives the record.
+    pub fn topic(&self) -> &Arc<str> {
+        &self.start.topic
+    }
+
+    /// Returns a text before the edit.
+    pub fn text(&self, part: DraftPart) -> String {
+        part.field().map_or_else(
+            || escaped::write_headers(&self.start.headers),
+            |field| self.fields[field].text.clone(),
+        )
+    }
+
+    fn form(&self, field: RecordField) -> &FieldDraft {
+        match &self.of_topic[field] {
+            Ok(form) if self.uses_topic[field] => form,
+            _ => &self.fields[field],
+        }
+    }
+
+    /// Describes how a text is written.
+    pub fn format(&self, part: DraftPart, text: &str) -> String {
+        let Some(field) = part.field() else { return "NAME=VALUE on each line".to_owned() };
+        let null = if field == RecordField::Key { "; empty is null" } else { "; empty is null (tombstone)" };
+        self.form(field).format() + if self.form(field).is_null(text) { null } else { "" }
+    }
+
+    /// Returns the format that [`Draft::switch_format`] selects, if the topic has another schema than the record.
+    pub fn other_format(&self, part: DraftPart) -> Option<String> {
+        let field = part.field()?;
+        let of_topic = self.of_topic[field].as_ref().ok()?.schema()?.name();
+        let own = self.fields[field].format();
+        (own != of_topic).then_some(if self.uses_topic[field] { own } else { of_topic })
+    }
+
+    /// Switches between the format of the record and the current schema of the topic.
+    pub fn switch_format(&mut self, part: DraftPart) {
+        if let (Some(field), Some(_)) = (part.field(), self.other_format(part)) {
+            self.uses_topic[field] ^= true;
+        }
+    }
+
+    /// Checks and encodes the texts, which have the order of [`DraftPart::ALL`]. The error names the invalid one.
+    pub fn finish(&self, texts: [&str; 3]) -> Result<EditedRecord, (DraftPart, String)> {
+        let [key, headers, value] = texts;
+        let mut record = NewRecord {
+            key: self
+                .form(RecordField::Key)
+                .encode(key, RecordField::Key)
+                .map_err(|error| (DraftPart::Key, error))?,
+            headers: escaped::read_headers(headers).map_err(|error| (DraftPart::Headers, error))?,
+            value: self
+                .form(RecordField::Value)
+                .encode(value, RecordField::Value)
+                .map_err(|error| (DraftPart::Value, error))?,
+            ..self.start.clone()
+        };
+        if record.key != self.start.key {
+            record.partition = None;
+        }
+
+        let mut warnings = Vec::new();
+        for (field, text) in [(RecordField::Key, key), (RecordField::Value, value)] {
+            match self.form(field).schema() {
+                _ if text.is_empty() => {}
+                // Readers prefer an id in a header, so that of another schema must not remain.
+                Some(framed) if framed.data.is_none() => {
+                    record.headers.retain(|header| header.key != field.header());
+                    record.headers.extend(framed.header.clone());
+                }
+                Some(_) => {}
+                None => warnings.extend(self.warning(field, text)),
+            }
+        }
+
+        let changes = DraftPart::ALL.into_iter().zip(texts).flat_map(|(part, text)| self.changes(part, text));
+        Ok(EditedRecord { record, changes: changes.collect(), warnings })
+    }
+
+    /// Returns a doubt about a field that is written without a schema.
+    fn warning(&self, field: RecordField, text: &str) -> Option<String> {
+        match self.of_topic[field].as_ref().map(FieldDraft::schema) {
+            Ok(Some(framed)) => {
+                Some(format!("the {field} is not encoded, although the topic has {}", framed.name()))
+            }
+            Err(reason) if field == RecordField::Value => {
+                Some(format!("cannot tell if the topic has a schema: {reason}"))
+            }
+            _ if text.trim_start().starts_with('{') => {
+                check_json(&String::from_utf8_lossy(&self.form(field).encode(text, field).ok()??), field)
+                    .err()
+            }
+            _ => None,
+        }
+    }
+
+    fn changes(&self, part: DraftPart, text: &str) -> Vec<ChangedLine> {
+        let is_new = part.field().is_some_and(|field| self.form(field).stored.is_none());
+        let before = if is_new { String::new() } else { self.text(part) };
+        let [old, new] = [before.as_str(), text]
+            .map(|text| text.split('\n').take_while(|_| !text.is_empty()).collect::<Vec<_>>());
+
+        let diff = TextDiff::configure().timeout(json_edit::DIFF_TIMEOUT).diff_slices(&old, &new);
+        let changed = diff.iter_all_changes().filter(|line| line.tag() != ChangeTag::Equal);
+        changed
+            .map(|line| ChangedLine {
+                part,
+                is_added: line.tag() == ChangeTag::Insert,
+                text: line.value().trim_start().to_owned(),
+            })
+            .collect()
+    }
+}
+
+/// Returns the forms of new keys and values of a topic.
+async fn forms_of(
+    topic: &Arc<str>,
+    schemas: &RecordSchemas,
+    similar: &DecodedRecord,
+) -> Fields<Result<FieldDraft, String>> {
+    let form = async |field| {
+        let plain = schemas.format.fields[field].number.map_or(Spelling::Text, Spelling::Number);
+        Ok(FieldDraft::new(
+            schemas
+                .for_new(topic, field, &similar[field])
+                .await?
+                .map_or(plain, |framed| Spelling::Schema(Box::new(framed))),
+        ))
+    };
+    let (key, value) = tokio::join!(form(RecordField::Key), form(RecordField::Value));
+    Fields { key, value }
+}
