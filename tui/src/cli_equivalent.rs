@@ -88,7 +88,14 @@ fn search_options(model: &Model) -> String {
     };
     let condition =
         request.query.as_ref().map(|query| format!(" {}", shell::option("--where", &query.expression)));
-    format!("{partition} {range}{} -J{}", reading_options(model), condition.unwrap_or_default())
+    let fields: String = browser.visible_fields().map(|path| format!(r"\t%{{{path}}}")).collect();
+    let value = if browser.shows_whole_values() { r"\t%v" } else { "" };
+    let output = if fields.is_empty() {
+        "-J".to_owned()
+    } else {
+        shell::option("-f", &format!(r"%k{fields}{value}\n"))
+    };
+    format!("{partition} {range}{}{} {output}", reading_options(model), condition.unwrap_or_default())
 }
 
 /// Returns the options for isolation and decoding.

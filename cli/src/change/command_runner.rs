@@ -14,16 +14,18 @@ use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::Adviser;
 use kr_ops::identity::Identities;
-use kr_records::search::{ConfiguredRegistry, RecordSchemas};
+use kr_records::schemas::{ConfiguredRegistry, RecordSchemas};
 use kr_text::zone;
 use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::change::{Command, CommandInput, CommandResult};
 use kr_wire::ids::NodeId;
 
+use super::written_record;
 use crate::args::GlobalArgs;
 use crate::config::Config;
 use crate::context::Context;
 use crate::context::program::Program;
+use crate::error::Exit;
 use crate::process::ask::AnswerSource;
 use crate::process::environment::Environment;
 use crate::process::io::{CapturedOutput, Io, Screen};
@@ -67,6 +69,12 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
         let (input, said) = match &command.input {
             CommandInput::Nothing => (Vec::new(), String::new()),
             CommandInput::Text(text) => (text.clone().into_bytes(), String::new()),
+            CommandInput::Record(write) => {
+                let is_dry_run = dry_run_position(&command.words).is_some();
+                return self.captured(&command.words, Vec::new(), typed, &|context| {
+                    written_record::run(write, is_dry_run, context)
+                });
+            }
             CommandInput::Of(words) => {
                 let first = self.one(words, Vec::new(), "");
                 if first.code != 0 || first.output.trim().is_empty() {
@@ -107,6 +115,20 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
 
 impl CommandRunner {
     fn one(&self, words: &[String], input: Vec<u8>, typed: &str) -> CommandResult {
+        let line = std::iter::once("kr").chain(words.iter().map(String::as_str)).map(OsString::from);
+        self.captured(words, input, typed, &|context| {
+            (self.program.run_line)(line.clone().collect(), context)
+        })
+    }
+
+    /// Calls `run` with the context for the command with these words, and collects its output.
+    fn captured(
+        &self,
+        words: &[String],
+        input: Vec<u8>,
+        typed: &str,
+        run: &dyn Fn(Context) -> Exit,
+    ) -> CommandResult {
         let stdout = CapturedOutput::default();
         let stderr = CapturedOutput::default();
         let wanted = RequestedConfirmation::default();
@@ -122,7 +144,9 @@ impl CommandRunner {
             measure: dialog,
         };
 
-        let code = self.carry_out(words, io);
+        // The time zone is set per thread, and this is not the thread of the terminal UI.
+        let _zone = zone::choose(self.global.utc);
+        let code = run(self.context(words, io)).0;
         let asked = wanted.lock().unwrap_or_else(PoisonError::into_inner).clone();
         CommandResult { code, output: stdout.text(), said: stderr.text(), ..asked }
     }
@@ -131,28 +155,25 @@ impl CommandRunner {
     fn preview_of(&self, words: &[String]) -> Option<Arc<OnceLock<Identities>>> {
         let mut latest = self.latest_preview.lock().unwrap_or_else(PoisonError::into_inner);
         let mut words = words.to_vec();
-        if let Some(index) =
-            words.iter().take_while(|word| *word != "--").position(|word| word == "--dry-run")
-        {
+        if let Some(index) = dry_run_position(&words) {
             words.remove(index);
             *latest = Preview { words: words.clone(), identities: Arc::default() };
         }
         (latest.words == words).then(|| Arc::clone(&latest.identities))
     }
 
-    fn carry_out(&self, words: &[String], io: Io) -> u8 {
-        let preview = self.preview_of(words);
-        // The time zone is set per thread, and this is not the thread of the terminal UI.
-        let _zone = zone::choose(self.global.utc);
-        let words =
-            std::iter::once("kr").chain(words.iter().map(String::as_str)).map(OsString::from).collect();
+    fn context(&self, words: &[String], io: Io) -> Context {
         let global = GlobalArgs { no_color: true, quiet: false, verbose: 0, ..self.global.clone() };
         let mut context =
             Context::new(self.program, global, self.config.clone(), self.environment.clone(), io);
         context.known_options = Some(self.client.clone());
-        context.preview = preview;
-        (self.program.run_line)(words, context).0
+        context.preview = self.preview_of(words);
+        context
     }
+}
+
+fn dry_run_position(words: &[String]) -> Option<usize> {
+    words.iter().take_while(|word| *word != "--").position(|word| word == "--dry-run")
 }
 
 fn node(view: &NodeView, faults: &[ActiveFault]) -> Node {

@@ -18,6 +18,7 @@ pub mod reassignment;
 pub mod resource_configs;
 pub mod throttles;
 pub mod topic_deletion;
+mod written_record;
 
 use std::pin::Pin;
 

@@ -72,12 +72,17 @@ pub async fn run(
     };
 
     let environment = &context.environment;
+    let editor = ["VISUAL", "EDITOR"]
+        .into_iter()
+        .find_map(|name| environment.var(name).filter(|line| !line.is_empty()));
     let options = AppOptions {
         theme: theme(args, context.is_coloured(), environment),
         zone: Zone(zone::current()),
         with_mouse: !args.no_mouse,
         is_remote: environment.var("SSH_CONNECTION").is_some(),
         directory: environment.current_dir().map_or_else(|| PathBuf::from("."), PathBuf::from),
+        columns_file: environment.state_dir().map(|state| state.join("columns.json")),
+        editor: editor.unwrap_or("vi").to_owned(),
         show: source,
     };
 

@@ -6,7 +6,15 @@ use std::process::{Command, Stdio};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::model::msg::COPY_MAX;
+use crate::model::msg::TERMINAL_COPY_BYTES;
+
+/// Programs for texts that a terminal may refuse, each with the variable that shows that it can work.
+const PROGRAMS: [(&str, &str); 4] = [
+    ("WAYLAND_DISPLAY", "wl-copy"),
+    ("DISPLAY", "xclip -selection clipboard"),
+    ("DISPLAY", "xsel --clipboard --input"),
+    ("TMUX", "tmux load-buffer -w -"),
+];
 
 /// Way to reach the clipboard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,8 +34,12 @@ impl Clipboard {
 
     /// Copies text. Uses the terminal if the program fails.
     pub(super) fn copy(self, text: &str, terminal: &mut dyn Write) -> io::Result<()> {
-        let text: String = text.chars().take(COPY_MAX).collect();
-        if matches!(self, Self::Program(program) if pipe_into(program, &text).unwrap_or(false)) {
+        let copies = |program: &str| pipe_into(program, text).unwrap_or(false);
+        if matches!(self, Self::Program(program) if copies(program)) {
+            return Ok(());
+        }
+        let mut usable = PROGRAMS.into_iter().filter(|(variable, _)| std::env::var_os(variable).is_some());
+        if text.len() > TERMINAL_COPY_BYTES && usable.any(|(_, program)| copies(program)) {
             return Ok(());
         }
         write!(terminal, "\x1b]52;c;{}\x07", STANDARD.encode(text))?;
@@ -37,7 +49,9 @@ impl Clipboard {
 
 /// Runs a program with this input. Returns true if it succeeds.
 fn pipe_into(program: &str, text: &str) -> io::Result<bool> {
-    let mut child = Command::new(program)
+    let mut words = program.split(' ');
+    let mut child = Command::new(words.next().unwrap_or_default())
+        .args(words)
         // The locale selects the encoding of pbcopy's input.
         .env("LC_ALL", "en_US.UTF-8")
         .stdin(Stdio::piped())

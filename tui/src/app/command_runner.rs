@@ -21,13 +21,13 @@ use kr_monitor::lab::Node;
 use kr_monitor::poller::{self, Adviser, PollOptions, PollerCommand};
 use kr_monitor::probe;
 use kr_monitor::snapshot::external::{ExternalObservation, MigrationOutage};
-use kr_records::search::RecordSchemas;
+use kr_records::schemas::RecordSchemas;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::app::inbox::Outbox;
-use crate::app::record_search;
+use crate::app::{record_loader, record_search};
 use crate::change::{ChangeRequest, Command, CommandResult};
 use crate::model::msg::{Msg, RunningCommand, TaskCommand};
 
@@ -154,6 +154,16 @@ impl ChangeExecutor {
                     Some(record_search::start(client, schemas, serial, *request, self.outbox.other.clone()));
             }
             TaskCommand::CancelSearch => self.search = None,
+            TaskCommand::Load(serial, request) => {
+                let runner = self.runner.clone();
+                let client = self.client.clone();
+                let sender = self.outbox.other.clone();
+                std::thread::spawn(move || {
+                    let loaded = record_loader::load(request, client, &|topic| runner.schemas(topic));
+                    // Sending fails only if the terminal UI has ended.
+                    let _ = sender.blocking_send(Msg::Loaded(serial, loaded));
+                });
+            }
         }
     }
 

@@ -2,8 +2,11 @@
 //! commands that the core returns. It contains no decisions.
 
 pub mod clipboard;
+mod column_store;
 pub mod command_runner;
+mod external_editor;
 pub mod inbox;
+pub mod record_loader;
 pub mod record_search;
 pub mod session;
 pub mod terminal;
@@ -23,15 +26,17 @@ use kr_os::signal::{ScreenSignal, ScreenSignals};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
+use crate::change::record_editor::EXTERNAL_EDITOR_KEY;
 use crate::export;
 use crate::model::contexts::ContextSummary;
 use crate::model::export_format::ExportFormat;
 use crate::model::msg::{Cmd, Msg};
 use crate::model::{Model, Settings};
 use crate::theme::Theme;
-use crate::update::record_browser::PrivateState;
+use crate::update::private_input::PrivateState;
 use crate::update::{self, context_switch};
 use clipboard::Clipboard;
+use external_editor::ExternalEditor;
 use inbox::MESSAGES;
 use session::{ClusterAccess, Contexts, Session};
 use terminal::{Renderer, RendererMessage};
@@ -55,6 +60,10 @@ pub struct AppOptions {
     pub is_remote: bool,
     /// Directory for exported files.
     pub directory: PathBuf,
+    /// File with the columns of records, if there is a place for it.
+    pub columns_file: Option<PathBuf>,
+    /// Command of the user's editor.
+    pub editor: String,
     /// Cluster or recording to show.
     pub show: ScreenSource,
 }
@@ -89,6 +98,10 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
     let mut model = Model::new(Settings::default(), options.theme, cluster);
     terminal::watch_size()?;
     model.size = terminal::size().unwrap_or((80, 24));
+    // Without the file, the columns are chosen automatically. Saving reports what is wrong with it.
+    model.column_choices = Arc::new(
+        options.columns_file.as_ref().and_then(|file| column_store::load(file).ok()).unwrap_or_default(),
+    );
     let (session, contexts, store) = match options.show {
         ScreenSource::Live { access, contexts, store } => {
             model.settings = access.settings.clone();
@@ -108,12 +121,25 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
     let renderer =
         Renderer::start(title(&model), options.with_mouse, gap).inspect_err(|_| terminal::leave())?;
     let (sender, inputs) = mpsc::channel(MESSAGES);
-    terminal::read(sender).inspect_err(|_| renderer.leave())?;
+    let resume_input = terminal::read(sender).inspect_err(|_| renderer.leave())?;
     let (results, finished) = mpsc::channel(8);
     let clipboard = Clipboard::of(std::env::consts::OS, options.is_remote);
-    Core { model, renderer, clipboard, session, contexts, store, results, directory: options.directory }
-        .run(inputs, finished, signals)
-        .await
+    Core {
+        model,
+        renderer,
+        clipboard,
+        session,
+        contexts,
+        store,
+        results,
+        directory: options.directory,
+        columns_file: options.columns_file,
+        editor_command: options.editor,
+        editor: None,
+        resume_input,
+    }
+    .run(inputs, finished, signals)
+    .await
 }
 
 fn title(model: &Model) -> String {
@@ -130,6 +156,12 @@ struct Core {
     store: Option<RecordingStore>,
     results: mpsc::Sender<TaskResult>,
     directory: PathBuf,
+    columns_file: Option<PathBuf>,
+    editor_command: String,
+    /// Editor that has the terminal.
+    editor: Option<ExternalEditor>,
+    /// Lets the terminal be read again, see [`terminal::read`].
+    resume_input: std::sync::mpsc::Sender<()>,
 }
 
 /// Result of work that is too slow for the event loop.
@@ -176,10 +208,12 @@ impl Core {
                 Some(msg) = self.session.inbox.recv() => self.fold(msg, &mut inputs),
                 Some(result) = finished.recv() => self.finish(result),
                 _ = clock.tick() => self.take(Msg::Tick(system_time())),
+                Some(text) = async { Some(self.editor.as_mut()?.finish().await) } => self.end_edit(text),
                 signal = signals.next() => match signal {
-                    ScreenSignal::End => vec![Cmd::Quit],
+                    ScreenSignal::Interrupt | ScreenSignal::Resume if self.editor.is_some() => Vec::new(),
+                    ScreenSignal::End | ScreenSignal::Interrupt => vec![Cmd::Quit],
                     ScreenSignal::Suspend => vec![Cmd::Suspend],
-                    ScreenSignal::Resume => self.resume_after_suspend(),
+                    ScreenSignal::Resume => self.take_terminal_back(),
                 },
             };
         }
@@ -216,6 +250,9 @@ impl Core {
         if !before.hides_input(&msg, PrivateState::of(&self.model)) {
             self.record(&msg);
         }
+        if msg == Msg::Key(EXTERNAL_EDITOR_KEY) && !matches!(wanted[..], [Cmd::Edit(_)]) {
+            let _ = self.resume_input.send(());
+        }
         wanted
     }
 
@@ -235,6 +272,14 @@ impl Core {
             Cmd::Task(task) => _ = self.session.tasks.send(task),
             Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(self.clipboard, text)),
             Cmd::Playback(request) => self.session.recorder.request(request),
+            Cmd::Edit(text) => self.edit(&text),
+            Cmd::SaveColumns(topic, choice) => {
+                if let Some(file) = &self.columns_file
+                    && let Err(error) = column_store::save(file, topic, choice)
+                {
+                    self.model.show_notice(format!("cannot save the columns in {}: {error}", file.display()));
+                }
+            }
             Cmd::Export(format) => self.export(format),
             Cmd::ListContexts => self.with_contexts(|contexts| TaskResult::Listed(contexts.list())),
             Cmd::ConnectTo(name) => self.with_contexts(move |contexts| {
@@ -244,6 +289,26 @@ impl Core {
             Cmd::Suspend => self.suspend(),
             Cmd::Quit => {}
         }
+    }
+
+    /// Gives the terminal to the user's editor. The cluster is still observed meanwhile.
+    fn edit(&mut self, text: &str) {
+        self.renderer.leave();
+        match ExternalEditor::start(&self.editor_command, text) {
+            Ok(editor) => self.editor = Some(editor),
+            Err(error) => {
+                let wanted = self.end_edit(Err(format!("cannot start the editor: {error}")));
+                wanted.into_iter().for_each(|cmd| self.carry_out(cmd));
+            }
+        }
+    }
+
+    fn end_edit(&mut self, text: Result<String, String>) -> Vec<Cmd> {
+        self.editor = None;
+        let mut wanted = self.take_terminal_back();
+        wanted.extend(self.take(Msg::Edited(text)));
+        let _ = self.resume_input.send(());
+        wanted
     }
 
     /// Runs a task in its own thread, which does not delay the end of the program.
@@ -305,7 +370,7 @@ impl Core {
         let _ = kr_os::signal::suspend();
     }
 
-    fn resume_after_suspend(&mut self) -> Vec<Cmd> {
+    fn take_terminal_back(&mut self) -> Vec<Cmd> {
         self.renderer.order(RendererMessage::Enter);
         let (columns, rows) = terminal::size().unwrap_or(self.model.size);
         self.take(Msg::Resize { columns, rows })

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use kr_client::{Client, Error, Options};
 use kr_monitor::poller::{REQUEST_WAIT, convert};
-use kr_records::search::{RecordSchemas, Search, SearchRequest};
+use kr_records::schemas::RecordSchemas;
+use kr_records::search::{Search, SearchRequest};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 

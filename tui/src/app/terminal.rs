@@ -28,6 +28,7 @@ use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 
 use super::clipboard::Clipboard;
+use crate::change::record_editor::EXTERNAL_EDITOR_KEY;
 use crate::model::Model;
 use crate::model::msg::Msg;
 use crate::view;
@@ -274,21 +275,24 @@ impl Screen {
 }
 
 /// Reads the terminal in its own thread until the terminal is closed or the receiver is dropped.
-pub fn read(sender: tokio::sync::mpsc::Sender<Msg>) -> io::Result<()> {
+///
+/// After [`EXTERNAL_EDITOR_KEY`], it waits for a message to the returned queue. Otherwise it would take the editor's keys.
+pub fn read(sender: tokio::sync::mpsc::Sender<Msg>) -> io::Result<mpsc::Sender<()>> {
+    let (resume, resumed) = mpsc::channel();
     thread::Builder::new().name("kr-tui-input".to_owned()).spawn(move || {
         loop {
             let Ok(event) = crossterm::event::read() else {
                 let _ = sender.blocking_send(Msg::Stop);
                 return;
             };
-            if let Some(msg) = message(event)
-                && sender.blocking_send(msg).is_err()
-            {
+            let Some(msg) = message(event) else { continue };
+            let must_wait = msg == Msg::Key(EXTERNAL_EDITOR_KEY);
+            if sender.blocking_send(msg).is_err() || (must_wait && resumed.recv().is_err()) {
                 return;
             }
         }
     })?;
-    Ok(())
+    Ok(resume)
 }
 
 /// Converts a terminal event to a message; `None` for irrelevant events.

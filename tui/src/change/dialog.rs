@@ -1,6 +1,7 @@
 //! State of the menu of actions and of the dialogs that follow it. `update/change_dialog.rs` handles their keys.
 
 use super::form::{Form, FormKind};
+use super::record_editor::{DraftSource, RecordEditor};
 use super::{ChangeRequest, CommandResult, RiskLevel};
 
 /// Entry of the menu.
@@ -23,6 +24,17 @@ pub enum NextDialog {
     Change(ChangeRequest),
     /// Form for the missing values.
     Form(FormKind),
+    /// Editor of a record.
+    Editor(DraftSource),
+}
+
+/// Window in which a change was typed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TypedIn {
+    /// Form.
+    Form(Form),
+    /// Editor of a record.
+    Editor(Box<RecordEditor>),
 }
 
 /// Change that is being confirmed or executed.
@@ -31,7 +43,7 @@ pub struct Dialog {
     /// Change to make.
     pub change: ChangeRequest,
     /// Form in which the change was typed. The user returns to it if the change is refused.
-    pub form: Option<Form>,
+    pub form: Option<TypedIn>,
     /// Progress of the dialog.
     pub progress: ChangeProgress,
     /// Result of the dry run.

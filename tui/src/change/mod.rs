@@ -1,5 +1,6 @@
 //! Changes that can be made in the terminal UI. Each change runs a `kr` command, which is also shown in the `$` line.
-//! The command is responsible for questions, safety rules, the journal and undo.
+//! The command is responsible for questions, safety rules, the journal and undo. An edited record has no command line,
+//! but goes the same way.
 //!
 //! ```text
 //!  safe          one confirmation that shows the request and its effect or dry run
@@ -11,12 +12,15 @@
 pub mod dialog;
 mod effects;
 pub mod form;
+pub mod record_editor;
+pub mod text_area;
 
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
 use kr_monitor::format::words::ids;
 use kr_monitor::lab::Fault;
+use kr_ops::resend::write::RecordWrite;
 use kr_text::list::first_few;
 use kr_text::shell::{quoted, word};
 use kr_wire::ids::{NodeId, Offset};
@@ -98,6 +102,8 @@ pub enum ChangeRequest {
         /// Target; by default the origin of a dead letter, or else the record's own topic.
         to: Option<String>,
     },
+    /// Writes a record of the editor.
+    WriteRecord(Arc<RecordWrite>),
     /// Creates a topic.
     CreateTopic(TopicDraft),
     /// Raises the number of partitions of a topic to this total.
@@ -135,6 +141,8 @@ pub enum CommandInput {
     Text(String),
     /// Output of another `kr` command with these arguments.
     Of(Vec<String>),
+    /// Record to write. The words only name the change, and tell if it is a dry run.
+    Record(Arc<RecordWrite>),
 }
 
 /// A `kr` command.
@@ -173,6 +181,7 @@ impl ChangeRequest {
             | Self::ResetOffsets(..)
             | Self::SkipRecords { .. }
             | Self::Resend { .. }
+            | Self::WriteRecord(_)
             | Self::AddPartitions(..)
             | Self::EditConfig { .. }
             | Self::AbortTransaction(..)
@@ -201,6 +210,7 @@ impl ChangeRequest {
                 format!("Let group {group} continue after offset {last} of {partition}?")
             }
             Self::Resend { partition, offset, .. } => format!("Send offset {offset} of {partition} again?"),
+            Self::WriteRecord(write) => format!("Send this record to {}?", write.record.topic),
             Self::CreateTopic(topic) => format!("Create topic {}?", topic.name),
             Self::AddPartitions(topic, total) => format!("Grow topic {topic} to {total} partitions?"),
             Self::EditConfig { topic, key, value: Some(_) } => format!("Set {key} of topic {topic}?"),
@@ -230,6 +240,7 @@ impl ChangeRequest {
                 format!("OffsetCommit of group {group} for {partition}")
             }
             Self::Resend { .. } => "Produce to the topic below".to_owned(),
+            Self::WriteRecord(write) => format!("Produce to {}", write.record.topic),
             Self::CreateTopic(topic) => format!("CreateTopics {}", topic.name),
             Self::AddPartitions(topic, _) => format!("CreatePartitions {topic}"),
             Self::EditConfig { topic, .. } => format!("IncrementalAlterConfigs {topic}"),
@@ -255,6 +266,7 @@ impl ChangeRequest {
             }
             Self::Resend { to: Some(topic), .. } => topic.clone(),
             Self::Reassign(partition, _) | Self::AbortTransaction(partition, _) => partition.to_string(),
+            Self::WriteRecord(write) => write.record.topic.to_string(),
             Self::Drain(broker) => broker.to_string(),
             Self::ResetOffsets(name, _)
             | Self::SkipRecords { group: name, .. }
@@ -301,6 +313,10 @@ impl ChangeRequest {
                 let to = to.iter().map(|to| format!("--to={to}"));
                 words(&format!("resend --record {partition}:{offset}"), &name(topic)).with_options(1, to)
             }
+            Self::WriteRecord(write) => Command {
+                input: CommandInput::Record(Arc::clone(write)),
+                ..words("produce", &name(&write.record.topic))
+            },
             Self::CreateTopic(topic) => {
                 words("topic create", std::slice::from_ref(&topic.name)).with_options(2, topic.options())
             }
@@ -357,7 +373,7 @@ impl Command {
             format!("kr{options} {}", words.join(" "))
         };
         match &self.input {
-            CommandInput::Nothing => line(&self.words),
+            CommandInput::Nothing | CommandInput::Record(_) => line(&self.words),
             CommandInput::Text(text) => format!("echo {} | {}", quoted(text), line(&self.words)),
             CommandInput::Of(words) => format!("{} | {}", line(words), line(&self.words)),
         }

@@ -1,8 +1,10 @@
 //! Table of commands: name, title, keys, availability and risk. The help, the command palette and the key hints are
 //! generated from it, and keys are looked up in it.
 
+mod actions;
 pub mod key_names;
 
+pub use actions::{CommandAction, InspectAction, RecordAction};
 pub use key_names::parse_key;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::lab::Fault;
@@ -10,140 +12,6 @@ use kr_monitor::recording::input::Key;
 
 use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
-
-/// Action of a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum CommandAction {
-    /// Moves the cursor, or scrolls the detail, by rows.
-    Move(isize),
-    /// Moves the cursor by pages.
-    MovePage(isize),
-    /// Moves to the first row.
-    First,
-    /// Moves to the last row.
-    Last,
-    /// Opens the selected row.
-    Open,
-    /// Returns to the parent page.
-    Back,
-    /// Opens a screen.
-    Go(Screen),
-    /// Returns to the previous page.
-    Previous,
-    /// Moves the focus to the other pane.
-    NextPane,
-    /// Enlarges the pane to the whole page.
-    Zoom,
-    /// Edits the filter of the list.
-    Filter,
-    /// Selects the column to sort by.
-    Sort,
-    /// Reverses the sort order.
-    Reverse,
-    /// Shows or hides columns.
-    Columns,
-    /// Folds or unfolds the internal topics.
-    Internal,
-    /// Pauses or resumes updates of the screen.
-    Pause,
-    /// Returns to the current state.
-    Live,
-    /// Moves back or forward in time by columns of the timeline.
-    Column(i64),
-    /// Moves to the previous event.
-    EventBefore,
-    /// Moves to the next event.
-    NextEvent,
-    /// Shows the cluster at the time of the selected event.
-    Moment,
-    /// Sets or removes a bookmark at this time.
-    Bookmark,
-    /// Shows information about the recording.
-    Recording,
-    /// Marks the selected row.
-    Mark,
-    /// Marks all visible rows.
-    MarkAll,
-    /// Explains the state of a partition or a group.
-    Explain,
-    /// Shows the leader epochs.
-    History,
-    /// Shows the events of the selected row.
-    EventsOf,
-    /// Shows the newest records of a topic or partition, or those that a group reads next.
-    Records,
-    /// Runs a command of the records page.
-    Browse(RecordAction),
-    /// Opens the list of contexts.
-    Contexts,
-    /// Opens the actions for the selected row.
-    Actions,
-    /// Injects or undoes a fault on the selected node.
-    InjectFault(Fault),
-    /// Resumes or starts the selected node.
-    BringBack,
-    /// Starts or stops the probe.
-    Probe,
-    /// Opens the page of the selected topic.
-    DescribeTopic,
-    /// Opens the form for a new topic.
-    CreateTopic,
-    /// Opens the form for more partitions of the selected topic.
-    AddPartitions,
-    /// Opens the form for a config of the selected topic.
-    EditConfig,
-    /// Elects preferred leaders.
-    ElectPreferred,
-    /// Polls everything now.
-    Refresh,
-    /// Copies the equivalent command line.
-    CopyCliEquivalent,
-    /// Copies the name of the selected row.
-    CopyName,
-    /// Exports the page to a file.
-    Export,
-    /// Opens the command palette.
-    Palette,
-    /// Opens the list of keys.
-    Help,
-    /// Lists the alarms.
-    Alarms,
-    /// Shows the log of requests.
-    Calls,
-    /// Switches the colour theme.
-    Theme,
-    /// Suspends the program, as Ctrl-Z does in a shell.
-    Suspend,
-    /// Quits.
-    Quit,
-}
-
-/// Action of a command on the records page.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum RecordAction {
-    /// Edits the text or expression to search for.
-    Search,
-    /// Edits the start position.
-    From,
-    /// Starts or stops following new records.
-    Follow,
-    /// Shows the page of older records.
-    Older,
-    /// Shows the page of newer records.
-    Newer,
-    /// Extends the search from a partition to its topic.
-    AllPartitions,
-    /// Shows the records that the group reads next in another partition.
-    NextPartition,
-    /// Shows or hides records of open and aborted transactions.
-    Uncommitted,
-    /// Shows keys and values with a schema as they are stored, or decoded again.
-    Raw,
-    /// Copies the value of the selected record.
-    CopyValue,
-    /// Copies the selected record as JSON.
-    CopyRecord,
-}
 
 kr_text::named_enum! {
     /// Risk of a command.
@@ -246,6 +114,16 @@ const fn of_records(
     command(CommandAction::Browse(action), name, keys, RECORDS, title).when(Model::lists_records)
 }
 
+/// Creates a command of the open record.
+const fn in_record(
+    action: InspectAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    command(CommandAction::Inspect(action), name, keys, RECORDS, title).when(Model::shows_one_record)
+}
+
 impl Command {
     const fn hint(self, hint: &'static str) -> Self {
         Self { hint: Some(hint), ..self }
@@ -268,6 +146,14 @@ impl Command {
             _ => [MOVE, TIME, PROGRAM].contains(&self.group),
         };
         !is_everywhere && (self.is_possible)(model)
+    }
+
+    /// Returns the keys, without those that another command takes on a page that has both.
+    pub fn keys_on(&self, model: &Model) -> impl Iterator<Item = &'static str> {
+        let earlier = || COMMANDS.iter().take_while(|other| other.what != self.what);
+        let is_taken =
+            move |key: &&str| earlier().any(|other| other.keys.contains(key) && (other.is_possible)(model));
+        self.keys.iter().copied().filter(move |key| !is_taken(key) || !(self.is_possible)(model))
     }
 
     /// Returns true if the key runs this command.
@@ -430,19 +316,55 @@ pub static COMMANDS: &[Command] = &[
         RecordAction::Search,
         "search",
         &["/"],
-        "search records for text or a --where expression; esc stops",
+        "search records for text or a --where expression, or search the open record",
     )
-    .hint("search"),
+    .hint("search")
+    .when(Model::shows_records),
+    in_record(InspectAction::Fold, "fold", &["enter"], "fold or unfold the line of the open record")
+        .hint("fold"),
+    in_record(InspectAction::Match(1), "next-match", &["tab"], "next match in the open record"),
+    in_record(InspectAction::Match(-1), "match-before", &["backtab"], "previous match in the open record"),
+    Command {
+        group: RECORDS,
+        ..open_form(
+            CommandAction::EditRecord,
+            "edit-record",
+            &["e"],
+            "edit and send the record; a dead letter goes back",
+        )
+        .hint("edit")
+        .when(|model| model.selected_record().is_some())
+    },
+    Command {
+        group: RECORDS,
+        ..open_form(
+            CommandAction::WriteRecord,
+            "write-record",
+            &["W"],
+            "write a record, from the selected one or the schema",
+        )
+        .hint("write")
+        .when(Model::shows_records)
+    },
+    in_record(InspectAction::Original, "original", &["O"], "open the original of a dead letter")
+        .when(|model| model.selected_origin().is_some()),
     of_records(RecordAction::From, "from", &["t"], "read records from a time or an offset").hint("from"),
     of_records(RecordAction::Follow, "follow", &["f"], "follow new records; again to stop").hint("follow"),
     of_records(RecordAction::CopyValue, "copy-value", &["c"], "copy the value of the record")
         .hint("copy")
         .when(Model::shows_records),
     of_records(RecordAction::CopyRecord, "copy-record", &["J"], "copy the whole record as JSON")
-        .hint("copy all")
         .when(Model::shows_records),
-    of_records(RecordAction::Older, "older", &["o"], "page of older records").hint("older"),
-    of_records(RecordAction::Newer, "newer", &["n"], "page of newer records").hint("newer"),
+    of_records(RecordAction::Older, "older", &["o"], "older record, or page of older records")
+        .hint("older")
+        .when(Model::shows_records),
+    of_records(RecordAction::Newer, "newer", &["n"], "newer record, or page of newer records")
+        .hint("newer")
+        .when(Model::shows_records),
+    in_record(InspectAction::CopyField, "copy-field", &["C"], "copy the selected field or header")
+        .hint("copy field"),
+    in_record(InspectAction::Schema, "schema", &["s"], "schema of the open record, with subject and version")
+        .hint("schema"),
     of_records(
         RecordAction::AllPartitions,
         "all-partitions",
@@ -511,12 +433,16 @@ pub static COMMANDS: &[Command] = &[
     .when(has_list),
     command(CommandAction::Sort, "sort", &["s"], LIST, "choose the column to sort by")
         .hint("sort")
-        .when(has_list),
-    command(CommandAction::Reverse, "reverse", &["S"], LIST, "reverse the order")
-        .when(|model| has_list(model) && model.list().sort.is_some()),
-    command(CommandAction::Columns, "columns", &["c"], LIST, "show or hide columns")
+        .when(|model| has_list(model) || model.lists_records()),
+    command(CommandAction::Reverse, "reverse", &["S"], LIST, "reverse the order").when(|model| {
+        match model.listed_records() {
+            Some(browser) => browser.sort.is_some(),
+            None => has_list(model) && model.list().sort.is_some(),
+        }
+    }),
+    command(CommandAction::Columns, "columns", &["c", "C"], LIST, "show or hide columns")
         .hint("columns")
-        .when(|model| has_list(model) && !model.shows_overview()),
+        .when(|model| (has_list(model) && !model.shows_overview()) || model.lists_records()),
     command(CommandAction::Internal, "internal", &["i"], LIST, "unfold or fold the internal topics")
         .when(Model::lists_all_topics),
     command(CommandAction::Mark, "mark", &["m"], LIST, "mark or unmark the row").when(has_partitions),
@@ -683,7 +609,8 @@ mod tests {
     use super::*;
 
     /// Keys with a second meaning while the screen is paused, or on the records page.
-    const SHARED: [&str; 6] = ["end", "/", "t", "c", "n", "a"];
+    const SHARED: [&str; 14] =
+        ["end", "/", "t", "c", "n", "a", "enter", "tab", "backtab", "e", "s", "C", "O", "W"];
 
     #[test]
     fn every_key_belongs_to_one_command() {

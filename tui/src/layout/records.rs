@@ -9,6 +9,9 @@ use crate::tables::Entity;
 /// Minimum width to show the selected record beside the list.
 const TWO_PANES: u16 = 120;
 
+/// Width of the marks before the lines of a record that can be folded.
+pub const FOLD_MARK_WIDTH: usize = 2;
+
 /// Maximum number of problems above the list, each with two lines.
 pub const PROBLEMS_MAX: usize = 2;
 

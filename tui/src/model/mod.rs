@@ -10,7 +10,10 @@ pub mod overview;
 pub mod page_age;
 pub mod placement;
 pub mod playback;
+pub mod record_columns;
 pub mod record_detail;
+pub mod record_lines;
+pub mod record_window;
 pub mod records;
 pub mod verdict;
 
@@ -26,6 +29,8 @@ use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::recording::{RecordedSettings, RecordedState};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
+use kr_ops::resend::headers::{Origin, origin};
+use kr_records::display::FoundRecord;
 use kr_wire::ids::NodeId;
 
 use crate::change::dialog::{ActionEntry, Dialog};
@@ -42,6 +47,8 @@ use export_format::ExportFormat;
 use map::LeaderMap;
 use msg::Cmd;
 use playback::Playback;
+use record_columns::ColumnChoices;
+use record_window::RecordWindow;
 use records::{RecordBrowser, RecordField};
 
 kr_text::named_enum! {
@@ -201,6 +208,8 @@ pub enum Overlay {
         /// Error in the typed text.
         error: Option<String>,
     },
+    /// Window of the records page.
+    Record(RecordWindow),
     /// Selection of another context.
     Contexts(ContextPicker),
     /// List of alarms.
@@ -301,6 +310,12 @@ pub struct Model {
     pub stray_text: Option<StrayText>,
     /// State of the records page, while it is in the path.
     pub records: Option<RecordBrowser>,
+    /// Pages and search to which the user returns from the original of a dead letter.
+    pub dead_letters: Option<Arc<(Vec<Page>, RecordBrowser)>>,
+    /// Earlier inputs of the records page, oldest first. They may be the content of records, and so are not stored.
+    pub record_inputs: Arc<Vec<(RecordField, String)>>,
+    /// Columns that the user has chosen for the records of topics.
+    pub column_choices: Arc<ColumnChoices>,
     /// True if the detail beside the list has the focus.
     pub in_detail: bool,
     /// Broker or group that is selected on the overview instead of a partition.
@@ -348,6 +363,9 @@ impl Model {
             overlay: None,
             stray_text: None,
             records: None,
+            dead_letters: None,
+            record_inputs: Arc::default(),
+            column_choices: Arc::default(),
             in_detail: false,
             picked: None,
             shows_internal: false,
@@ -530,6 +548,21 @@ impl Model {
     /// Returns true if the page is a list of records or one record.
     pub fn shows_records(&self) -> bool {
         matches!(self.page(), Page::Detail(Entity::Records(_) | Entity::Record(..)))
+    }
+
+    /// Returns true if the page is one record.
+    pub fn shows_one_record(&self) -> bool {
+        matches!(self.page(), Page::Detail(Entity::Record(..)))
+    }
+
+    /// Returns the selected or opened record of the records page.
+    pub fn selected_record(&self) -> Option<&Arc<FoundRecord>> {
+        if self.shows_records() { Some(&self.records.as_ref()?.detail.as_ref()?.record) } else { None }
+    }
+
+    /// Returns the origin of the selected record if it is a dead letter.
+    pub fn selected_origin(&self) -> Option<Origin> {
+        self.selected_record().and_then(|record| origin(&record.headers, &record.topic))
     }
 
     /// Returns the broker of the page's object, if it has one.

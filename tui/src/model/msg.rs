@@ -8,6 +8,8 @@
 //!
 //! The core never waits: the result of a request arrives later as messages.
 
+use std::sync::Arc;
+
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::poller::PollerCommand;
 use kr_monitor::recording::RecordedMessage;
@@ -19,10 +21,12 @@ use kr_records::search::SearchRequest;
 use crate::change::{ChangeRequest, Command, CommandResult};
 use crate::model::contexts::ContextSummary;
 use crate::model::export_format::ExportFormat;
+use crate::model::record_columns::ColumnChoice;
+use crate::model::record_window::{LoadRequest, Loaded};
 use crate::model::records::SearchUpdate;
 
-/// Maximum number of characters copied to the clipboard. Many terminals ignore longer texts.
-pub const COPY_MAX: usize = 70_000;
+/// Number of bytes that terminals copy to the clipboard. Some ignore longer texts.
+pub const TERMINAL_COPY_BYTES: usize = 70_000;
 
 /// Event that the core processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,6 +54,10 @@ pub enum Msg {
     CommandEnded(RunningCommand, CommandResult),
     /// Report of a search for records.
     Records(SearchUpdate),
+    /// Answer to the request with this number.
+    Loaded(u64, Loaded),
+    /// `$EDITOR` has ended with this text, or has failed.
+    Edited(Result<String, String>),
     /// Contexts of the configuration, or the reason why it cannot be read.
     Contexts(Result<Vec<ContextSummary>, String>),
     /// The connection to the selected context failed for this reason.
@@ -69,7 +77,7 @@ impl Msg {
             Self::Tick(now) => RecordedMessage::Tick(*now),
             Self::Cluster(update) => RecordedMessage::Cluster(update.clone()),
             // The effects of commands are recorded as events. The content of topics must not be stored.
-            Self::CommandEnded(..) | Self::Records(_) => return None,
+            Self::CommandEnded(..) | Self::Records(_) | Self::Loaded(..) | Self::Edited(_) => return None,
             Self::Recorder(_) | Self::Contexts(_) | Self::ContextFailed(_) | Self::Stop => return None,
         })
     }
@@ -97,6 +105,10 @@ pub enum Cmd {
     Task(TaskCommand),
     /// Copies text to the clipboard.
     Copy(String),
+    /// Opens a text in `$EDITOR`.
+    Edit(String),
+    /// Stores the columns of a topic for later sessions.
+    SaveColumns(Arc<str>, ColumnChoice),
     /// Writes the page to a new file in the working directory.
     Export(ExportFormat),
     /// Sends a request to the recording.
@@ -122,6 +134,8 @@ pub enum TaskCommand {
     Search(u64, Box<SearchRequest>),
     /// Cancels the search for records.
     CancelSearch,
+    /// Loads the content of the window that waits for this number.
+    Load(u64, LoadRequest),
 }
 
 /// Command that is being executed, either as a dry run or after the user confirmed it.

@@ -4,10 +4,13 @@ use std::sync::Arc;
 
 use kr_client::StartAt;
 use kr_monitor::snapshot::Time;
+use kr_records::columns;
 use kr_records::display::FoundRecord;
+use kr_records::filter::RecordPath;
 use kr_records::search::{SearchProgress, SearchRequest, SearchStart};
 use kr_wire::ids::Offset;
 
+use super::record_columns::{ColumnLayout, FieldColumn, RecordColumns, RowOrder};
 use super::record_detail::RecordDetail;
 
 /// Input of the records page.
@@ -17,6 +20,19 @@ pub enum RecordField {
     Query,
     /// Time or offset to start at.
     From,
+    /// Text to find in the open record.
+    Find,
+}
+
+/// Record that is opened as soon as its page has been read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Awaited {
+    /// First row.
+    First,
+    /// Last row.
+    Last,
+    /// Original of a dead letter.
+    Original(Offset),
 }
 
 /// Stage of a search.
@@ -61,14 +77,38 @@ pub struct RecordBrowser {
     /// Index of the first visible row.
     pub top: usize,
     /// Text of the selected or opened record.
-    pub detail: Option<Arc<RecordDetail>>,
+    pub detail: Option<RecordDetail>,
+    /// Record to open.
+    pub awaited: Option<Awaited>,
+    /// Fields of the records.
+    pub columns: Arc<RecordColumns>,
+    /// Columns that fit.
+    pub layout: ColumnLayout,
+    /// Field by which the page is sorted.
+    pub sort: Option<RowOrder>,
+    /// Records in the order of the list.
+    pub rows: Arc<Vec<Arc<FoundRecord>>>,
 }
 
 impl RecordBrowser {
     /// Creates the state of a search that has just started.
     pub fn new(request: SearchRequest, from: Option<(String, StartAt)>, serial: u64, now: Time) -> Self {
         let latest = SearchUpdate { serial, state: SearchState::Running, found: None };
-        Self { request, from, latest, as_of: now, held: None, position: 0, top: 0, detail: None }
+        Self {
+            request,
+            from,
+            latest,
+            as_of: now,
+            held: None,
+            position: 0,
+            top: 0,
+            detail: None,
+            awaited: None,
+            columns: Arc::default(),
+            layout: ColumnLayout::default(),
+            sort: None,
+            rows: Arc::default(),
+        }
     }
 
     /// Returns the result so far.
@@ -88,13 +128,49 @@ impl RecordBrowser {
 
     /// Returns the number of rows.
     pub fn count(&self) -> usize {
-        self.found().map_or(0, |found| found.records.len())
+        self.rows.len()
     }
 
     /// Returns the record of a row.
     pub fn row(&self, index: usize) -> Option<&Arc<FoundRecord>> {
-        let records = &self.found()?.records;
-        records.get(if self.from.is_some() { index } else { records.len().checked_sub(index + 1)? })
+        self.rows.get(index)
+    }
+
+    /// Returns the records of the rows that fit into this height.
+    pub fn visible_rows(&self, height: usize) -> &[Arc<FoundRecord>] {
+        &self.rows[self.top.min(self.count())..(self.top + height).min(self.count())]
+    }
+
+    /// Returns the fields that are visible as columns.
+    pub fn visible_fields(&self) -> impl Iterator<Item = &RecordPath> {
+        self.layout.fields.iter().filter_map(|(index, _)| self.columns.all[*index].path.as_ref())
+    }
+
+    /// Returns true if no column has a field of the value, so that the value itself follows them.
+    pub fn shows_whole_values(&self) -> bool {
+        !self.columns.all.iter().any(FieldColumn::is_of_value)
+    }
+
+    /// Puts the rows into their order. Records without the field to sort by come last.
+    pub fn order_rows(&mut self) {
+        let mut rows = self.found().map(|found| found.records.clone()).unwrap_or_default();
+        if self.from.is_none() {
+            rows.reverse();
+        }
+
+        if let Some(RowOrder { field, is_descending }) = &self.sort {
+            let cell = |record: &FoundRecord| {
+                columns::cells(record, std::slice::from_ref(field)).pop()?.filter(|cell| cell != "null")
+            };
+            let mut with_cells: Vec<_> = rows.into_iter().map(|record| (cell(&record), record)).collect();
+            with_cells.sort_by(|(left, _), (right, _)| match (left, right) {
+                (Some(left), Some(right)) if *is_descending => columns::compare(right, left),
+                (Some(left), Some(right)) => columns::compare(left, right),
+                _ => left.is_none().cmp(&right.is_none()),
+            });
+            rows = with_cells.into_iter().map(|(_, record)| record).collect();
+        }
+        self.rows = Arc::new(rows);
     }
 
     /// Returns the offset of the first record from a position on, if the list of one partition has it. Compaction and
@@ -120,6 +196,7 @@ impl RecordBrowser {
         let selected = if keeps_selection { self.row(self.position).cloned() } else { None };
         self.latest = update;
         self.as_of = now;
+        self.order_rows();
 
         let Some(selected) = selected else { return };
         let is_selected = |index: &usize| self.row(*index).is_some_and(|row| Arc::ptr_eq(row, &selected));

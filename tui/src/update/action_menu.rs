@@ -8,11 +8,11 @@ use kr_wire::ids::NodeId;
 
 use crate::change::dialog::{ActionEntry, NextDialog};
 use crate::change::form::FormKind;
+use crate::change::record_editor::DraftSource;
 use crate::change::{ChangeRequest, RiskLevel};
 use crate::model::Model;
 use crate::tables::transactions::Transaction;
 use crate::tables::{Entity, TransactionKey};
-use crate::update::record_browser;
 
 /// Returns the actions for the selected row, least risky first.
 pub fn offers(model: &Model) -> Vec<ActionEntry> {
@@ -28,7 +28,10 @@ pub fn offers(model: &Model) -> Vec<ActionEntry> {
         Some(Entity::Transaction(key)) => offers.extend(terminate(model, key)),
         Some(Entity::Group(group)) => of_group(model, group, &mut offers),
         Some(Entity::Broker(id) | Entity::Voter(id)) => of_node(model, *id, &mut offers),
-        Some(Entity::Records(_) | Entity::Record(..)) => of_record(model, &mut offers),
+        Some(Entity::Records(_) | Entity::Record(..)) => {
+            of_record(model, &mut offers);
+            offers.extend(model.record_source().map(|source| write_new(model, &source.topic)));
+        }
         _ => {}
     }
     for offer in &mut offers {
@@ -136,8 +139,21 @@ fn of_group(model: &Model, group: &Arc<str>, offers: &mut Vec<ActionEntry>) {
     offers.push(offer(format!("delete group {group}"), ChangeRequest::DeleteGroup(group.clone())));
 }
 
+fn editor(title: String, source: DraftSource) -> ActionEntry {
+    ActionEntry { title, level: RiskLevel::Risky, begins: NextDialog::Editor(source), obstacle: None }
+}
+
+fn write_new(model: &Model, topic: &Arc<str>) -> ActionEntry {
+    editor(
+        format!("write a new record to {topic}"),
+        DraftSource::Sample(Arc::clone(topic), model.selected_record().cloned()),
+    )
+}
+
 fn of_record(model: &Model, offers: &mut Vec<ActionEntry>) {
-    let Some(Entity::Record(partition, offset)) = record_browser::selected(model) else { return };
+    let Some(record) = model.selected_record() else { return };
+    let partition = TopicPartition::new(Arc::clone(&record.topic), record.partition);
+    let offset = record.offset;
     if let Some((group, committed)) = model.group_position() {
         let is_next = model.records.as_ref().and_then(|browser| browser.record_at(committed)) == Some(offset);
         let skipped = if is_next || offset < committed {
@@ -156,6 +172,18 @@ fn of_record(model: &Model, offers: &mut Vec<ActionEntry>) {
     offers.push(offer(format!("send offset {offset} again; a dead letter goes back to its topic"), resend));
     offers
         .push(draft(format!("send offset {offset} to another topic"), FormKind::ResendTo(partition, offset)));
+
+    let target = model.selected_origin().map_or_else(|| Arc::clone(&record.topic), |origin| origin.topic);
+    offers.extend([
+        editor(
+            format!("edit and send offset {offset} to {target}"),
+            DraftSource::Correction(Arc::clone(record)),
+        ),
+        editor(
+            format!("write a record like offset {offset} to {}", record.topic),
+            DraftSource::Copy(Arc::clone(record)),
+        ),
+    ]);
 }
 
 fn of_node(model: &Model, id: NodeId, offers: &mut Vec<ActionEntry>) {

@@ -13,14 +13,17 @@ use std::sync::Arc;
 
 use kr_monitor::poller::{DataRequest, PollerCommand};
 use kr_monitor::recording::input::{Key, KeyCode};
+use kr_records::display::FoundRecord;
 
-use crate::change::dialog::{ActionEntry, ChangeProgress, Dialog, NextDialog};
+use crate::change::dialog::{ActionEntry, ChangeProgress, Dialog, NextDialog, TypedIn};
 use crate::change::form::{Form, FormKind};
+use crate::change::record_editor::DraftSource;
 use crate::change::{ChangeRequest, CommandResult, RiskLevel};
 use crate::model::msg::{Cmd, RunningCommand, TaskCommand};
+use crate::model::record_window::{LoadRequest, RecordWindow};
 use crate::model::{Model, Overlay};
-use crate::update::action_menu;
 use crate::update::text_input::edit;
+use crate::update::{action_menu, record_browser};
 
 /// Opens the menu of actions.
 pub fn open_menu(model: &mut Model) -> Vec<Cmd> {
@@ -59,6 +62,36 @@ fn choose(model: &mut Model, offer: ActionEntry) -> Vec<Cmd> {
     match offer.begins {
         NextDialog::Change(change) => begin(model, change),
         NextDialog::Form(kind) => open_form(model, kind),
+        NextDialog::Editor(source) => open_editor(model, source),
+    }
+}
+
+/// Opens the editor with the selected record, or without one with a sample for the topic.
+pub fn open_editor_for(model: &mut Model, source: fn(Arc<FoundRecord>) -> DraftSource) -> Vec<Cmd> {
+    let sample = || Some(DraftSource::Sample(model.subject_records()?.topic, None));
+    model
+        .selected_record()
+        .cloned()
+        .map(source)
+        .or_else(sample)
+        .map_or(Vec::new(), |source| open_editor(model, source))
+}
+
+fn open_editor(model: &mut Model, source: DraftSource) -> Vec<Cmd> {
+    match action_menu::forbidden(model, RiskLevel::Risky) {
+        Some(obstacle) => model.notify(obstacle),
+        None => record_browser::load(model, LoadRequest::Draft(source)),
+    }
+}
+
+/// Returns the window in which a change was typed, with the reason why it was not made.
+fn reopened(window: TypedIn, error: Option<String>) -> Overlay {
+    match window {
+        TypedIn::Form(form) => Overlay::Form(Form { error, ..form }),
+        TypedIn::Editor(mut editor) => {
+            editor.error = error;
+            Overlay::Record(RecordWindow::Editor(editor))
+        }
     }
 }
 
@@ -91,7 +124,7 @@ pub fn form_key(model: &mut Model, key: Key, mut form: Form) -> Vec<Cmd> {
         KeyCode::Tab | KeyCode::Down => form.focus = (form.focus + 1) % fields,
         KeyCode::BackTab | KeyCode::Up => form.focus = (form.focus + fields - 1) % fields,
         KeyCode::Enter => match (form.finish(&cluster), action_menu::forbidden(model, form.kind.level())) {
-            (Some(change), None) => return confirm(model, change, Some(Form { error: None, ..form })),
+            (Some(change), None) => return confirm(model, change, Some(TypedIn::Form(form))),
             (Some(_), obstacle) => form.error = obstacle,
             (None, _) => {}
         },
@@ -113,7 +146,7 @@ pub fn begin(model: &mut Model, change: ChangeRequest) -> Vec<Cmd> {
 }
 
 /// Opens the dialog of a change, and starts its dry run if it has one.
-fn confirm(model: &mut Model, change: ChangeRequest, form: Option<Form>) -> Vec<Cmd> {
+pub fn confirm(model: &mut Model, change: ChangeRequest, form: Option<TypedIn>) -> Vec<Cmd> {
     let (progress, wanted) = match change.has_dry_run() {
         true => (ChangeProgress::Trying, send(model, &change, String::new(), true)),
         false => (ChangeProgress::Asking, Vec::new()),
@@ -146,14 +179,15 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
 
     match (&dialog.progress, key.code) {
         (ChangeProgress::Done(_), KeyCode::Esc) => return Vec::new(),
-        (ChangeProgress::Doing, KeyCode::Esc) => {
+        // After a failure, an edited record must return to its editor.
+        (ChangeProgress::Doing, KeyCode::Esc) if !matches!(dialog.form, Some(TypedIn::Editor(_))) => {
             return model.notify("still running; its result will be shown here");
         }
         (ChangeProgress::Trying | ChangeProgress::Asking, KeyCode::Esc) => {
-            return model.notify("nothing was changed");
+            return cancel(model, *dialog);
         }
         (ChangeProgress::Asking, KeyCode::Tab) if dialog.form.is_some() => {
-            model.overlay = dialog.form.map(Overlay::Form);
+            model.overlay = dialog.form.map(|window| reopened(window, None));
             return Vec::new();
         }
         // Text typed during the dry run is kept, so that a `y` later in the same word does not confirm.
@@ -162,6 +196,15 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
         (ChangeProgress::Doing | ChangeProgress::Done(_), _) => {}
     }
     model.open(Overlay::Change(dialog))
+}
+
+/// Closes a dialog before its change. An edited record returns to its editor, because it may be much work.
+fn cancel(model: &mut Model, dialog: Dialog) -> Vec<Cmd> {
+    model.overlay = dialog
+        .form
+        .filter(|window| matches!(window, TypedIn::Editor(_)))
+        .map(|window| reopened(window, None));
+    model.notify("nothing was changed")
 }
 
 /// Handles a confirmation, `y` or the required text, and then starts the command. A `y` inside other text does not
@@ -175,7 +218,7 @@ fn confirmation_key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec
     let is_confirmed = match (&dialog.word, key.code) {
         (None, KeyCode::Char('y' | 'Y')) if dialog.typed.is_empty() => true,
         (None, KeyCode::Char('n' | 'N')) if dialog.typed.is_empty() => {
-            return model.notify("nothing was changed");
+            return cancel(model, *dialog);
         }
         (Some(word), KeyCode::Enter) if dialog.typed.trim() != word => {
             model.show_notice(format!("not sent: type {word}, or press esc to cancel"));
@@ -214,12 +257,16 @@ pub fn ended(model: &mut Model, command_run: &RunningCommand, ran: CommandResult
             }
         }
     }
-    // Poll at once, so that the change becomes visible.
     if command_run.is_trial {
-        Vec::new()
-    } else {
-        vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Everything))]
+        return Vec::new();
     }
+
+    // Poll and read at once, so that the change becomes visible.
+    let mut wanted = vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Everything))];
+    if let ChangeRequest::WriteRecord(write) = &command_run.change {
+        wanted.extend(record_browser::show_written(model, &write.record.topic));
+    }
+    wanted
 }
 
 /// Advances the dialog after its command or, with `is_trial`, its dry run has ended: asks for confirmation, closes with
@@ -238,7 +285,7 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut result: Comma
     let has_failed = result.code != 0;
     if has_failed && let Some(form) = dialog.form.take() {
         let error = Some(format!("{}{}", result.said, result.output).trim().to_owned());
-        model.overlay = Some(Overlay::Form(Form { error, ..form }));
+        model.overlay = Some(reopened(form, error));
     } else if has_failed {
         show_output(model, dialog, result);
     } else if is_trial {

@@ -90,6 +90,8 @@ pub fn switched(old: &Model, settings: Settings) -> Model {
     let cluster = ClusterState { zone: old.live.zone.clone(), now: old.clock, ..ClusterState::default() };
     let mut model = Model::new(settings, old.theme, cluster);
     (model.size, model.clock, model.arrived) = (old.size, old.clock, old.clock);
+    model.column_choices = old.column_choices.clone();
+    model.record_inputs = old.record_inputs.clone();
     model.revision = old.revision + 1;
     model.show_notice(format!("switched to {}", model.settings.cluster));
     stray_text::expect(&mut model);

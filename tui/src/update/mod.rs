@@ -4,10 +4,16 @@
 mod action_menu;
 mod change_dialog;
 pub mod context_switch;
+mod displayed;
+mod open_record;
 pub mod overlay;
 mod overview_keys;
 pub mod page_needs;
+pub mod private_input;
 pub mod record_browser;
+mod record_columns;
+mod record_editor;
+mod record_windows;
 mod stray_text;
 mod text_input;
 mod time_travel;
@@ -19,7 +25,6 @@ use kr_client::admin::TopicPartition;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::event::Change;
 use kr_monitor::lab::Fault;
-use kr_monitor::poller::displayed::DisplayedContent;
 use kr_monitor::poller::{DataRequest, PollerCommand};
 use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
 use kr_monitor::recording::playback::RecorderUpdate;
@@ -28,6 +33,7 @@ use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 
 use crate::change::form::FormKind;
+use crate::change::record_editor::DraftSource;
 use crate::change::{ChangeRequest, RiskLevel};
 use crate::cli_equivalent;
 use crate::commands::{self, Command, CommandAction};
@@ -37,9 +43,6 @@ use crate::model::msg::{Cmd, Msg, TaskCommand};
 use crate::model::{Model, Overlay, Page, Screen, overview};
 use crate::tables::filter::Filter;
 use crate::tables::{Column, Entity, events};
-
-/// Maximum number of partitions whose end offsets are requested at once.
-const FOCUS_MAX: usize = 200;
 
 /// Processes a message and updates the totals and lists.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Cmd> {
@@ -81,6 +84,8 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
         }
         Msg::CommandEnded(command_run, ran) => return change_dialog::ended(model, &command_run, ran),
         Msg::Records(update) => record_browser::apply_update(model, update),
+        Msg::Loaded(serial, loaded) => record_windows::loaded(model, serial, loaded),
+        Msg::Edited(result) => record_editor::edited(model, result),
         Msg::Contexts(contexts) => context_switch::listed(model, contexts),
         Msg::ContextFailed(reason) => context_switch::failed(model, &reason),
         Msg::Stop => return vec![Cmd::Quit],
@@ -150,7 +155,7 @@ pub fn update_lists(model: &mut Model) -> Vec<Cmd> {
     }
     overview_keys::forget_hidden(model);
     let mut wanted = record_browser::synchronize(model);
-    let focus = displayed_content(model);
+    let focus = displayed::content(model);
     if focus != model.focus {
         model.focus = focus.clone();
         wanted.push(Cmd::Poll(PollerCommand::Focus(focus)));
@@ -261,6 +266,9 @@ fn key_on_small_screen(model: &mut Model, key: Key) -> Vec<Cmd> {
 /// Runs a command.
 pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
     match what {
+        CommandAction::Sort | CommandAction::Reverse | CommandAction::Columns if model.lists_records() => {
+            return record_columns::run(model, what);
+        }
         CommandAction::Move(by) => move_cursor(model, by),
         CommandAction::MovePage(pages) => move_cursor(model, pages * page_rows(model)),
         CommandAction::First => move_cursor(model, isize::MIN),
@@ -282,10 +290,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::Alarms
         | CommandAction::Calls => model.overlay = overlay_of(model, what),
         CommandAction::Reverse => reverse(model),
-        CommandAction::Internal => {
-            model.shows_internal = !model.shows_internal;
-            model.rebuild();
-        }
+        CommandAction::Internal => toggle_internal(model),
         CommandAction::Pause
         | CommandAction::Live
         | CommandAction::Column(_)
@@ -301,11 +306,14 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::Records => return open_records(model),
         CommandAction::DescribeTopic => return describe_topic(model),
         CommandAction::Browse(action) => return record_browser::run(model, action),
+        CommandAction::Inspect(action) => return open_record::run(model, action),
         CommandAction::Contexts => return context_switch::open(model, None),
         CommandAction::ElectPreferred
         | CommandAction::CreateTopic
         | CommandAction::AddPartitions
         | CommandAction::EditConfig
+        | CommandAction::EditRecord
+        | CommandAction::WriteRecord
         | CommandAction::Actions
         | CommandAction::InjectFault(_)
         | CommandAction::BringBack
@@ -316,10 +324,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         }
         CommandAction::CopyCliEquivalent => return copy(model, cli_equivalent::of(model)),
         CommandAction::CopyName => return copy_name(model),
-        CommandAction::Theme => {
-            model.theme.palette = model.theme.palette.next();
-            model.show_notice(format!("colors: {}", model.theme.palette.name()));
-        }
+        CommandAction::Theme => next_theme(model),
         CommandAction::Suspend => return vec![Cmd::Suspend],
         // Quitting now would interrupt the running change. Clearing the count lets the second attempt quit.
         CommandAction::Quit if model.under_way > 0 => {
@@ -329,6 +334,16 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::Quit => return vec![Cmd::Quit],
     }
     Vec::new()
+}
+
+fn toggle_internal(model: &mut Model) {
+    model.shows_internal = !model.shows_internal;
+    model.rebuild();
+}
+
+fn next_theme(model: &mut Model) {
+    model.theme.palette = model.theme.palette.next();
+    model.show_notice(format!("colors: {}", model.theme.palette.name()));
 }
 
 /// Reverses the order of the list.
@@ -382,6 +397,8 @@ fn run_change_command(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::CreateTopic => change_dialog::open_form(model, FormKind::CreateTopic),
         CommandAction::AddPartitions => change_dialog::open_topic_form(model, FormKind::AddPartitions),
         CommandAction::EditConfig => change_dialog::open_topic_form(model, FormKind::EditConfig),
+        CommandAction::EditRecord => change_dialog::open_editor_for(model, DraftSource::Correction),
+        CommandAction::WriteRecord => change_dialog::open_editor_for(model, DraftSource::Copy),
         CommandAction::Actions => change_dialog::open_menu(model),
         CommandAction::InjectFault(fault @ (Fault::Heal | Fault::Rebalance)) => {
             change_dialog::begin(model, ChangeRequest::Lab(fault, None))
@@ -412,6 +429,9 @@ fn move_cursor(model: &mut Model, by: isize) {
         model.records.iter_mut().for_each(|browser| browser.step(by));
         model.detail_top = 0;
         return;
+    }
+    if model.shows_one_record() {
+        return open_record::step(model, by);
     }
     if model.in_detail || matches!(model.page(), Page::Detail(_)) {
         model.detail_top = model.detail_top.saturating_add_signed(by);
@@ -691,6 +711,10 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
         let was_selected = record_browser::click(model, mouse);
         return if was_selected { open_selected(model) } else { Vec::new() };
     }
+    if model.shows_one_record() {
+        open_record::click(model, mouse);
+        return Vec::new();
+    }
     if layout.detail.is_some_and(is_in) {
         model.in_detail = true;
         return Vec::new();
@@ -726,78 +750,4 @@ fn click_row(model: &mut Model, position: usize) -> Vec<Cmd> {
     let by = position as isize - model.list().position as isize;
     move_cursor(model, by);
     Vec::new()
-}
-
-/// Returns the content of the screen, so that the poller keeps it current.
-fn displayed_content(model: &Model) -> DisplayedContent {
-    let mut content = DisplayedContent::default();
-    let Some(layout) = Areas::of(model) else { return content };
-
-    for entity in displayed_entities(model, &layout) {
-        match entity {
-            Entity::Partition(partition) => {
-                content.topics.push(partition.topic.clone());
-                content.partitions.push(partition);
-            }
-            Entity::Topic(name) => content.topics.push(name),
-            Entity::Group(id) => content.groups.push(id),
-            Entity::Transaction(_)
-            | Entity::Acl(_)
-            | Entity::Broker(_)
-            | Entity::Voter(_)
-            | Entity::Event(_)
-            | Entity::Records(_)
-            | Entity::Record(..) => {}
-        }
-    }
-    content.topics.sort();
-    content.topics.dedup();
-    content.partitions.sort();
-    content.partitions.dedup();
-
-    content.group_list = model.screen() == Screen::Groups || model.shows_overview();
-    content.sizes = shows_sizes(model, &layout);
-    content.lab = model.screen() == Screen::Lab;
-
-    // The header counts alarms on every page. These depend on reassignments, because a replica that is being added is
-    // no problem.
-    content.alarms = true;
-    content.moves = true;
-
-    page_needs::add(model, &layout, &mut content);
-    content
-}
-
-/// Returns the objects of the visible rows or of the detail page, and the partition and group that the page refers to.
-fn displayed_entities(model: &Model, layout: &Areas) -> Vec<Entity> {
-    let mut entities: Vec<Entity> = match model.page() {
-        Page::List { .. } => {
-            let list = model.list();
-            let height = usize::from(layout.list(model).height).min(FOCUS_MAX);
-            let visible_rows = list.rows.iter().skip(list.top).take(height);
-            let entity_of = model.screen().table().entity;
-            visible_rows.filter_map(|row| entity_of(model.cluster_state(), *row)).collect()
-        }
-        Page::Detail(entity) => vec![entity.clone()],
-    };
-    entities.extend(model.subject_partition().cloned().map(Entity::Partition));
-    entities.extend(model.record_source().and_then(|source| source.group.clone()).map(Entity::Group));
-    entities
-}
-
-/// Returns true if the page shows sizes of replicas or disks.
-fn shows_sizes(model: &Model, layout: &Areas) -> bool {
-    if let Page::Detail(entity) = model.page() {
-        return matches!(entity, Entity::Partition(_) | Entity::Broker(_));
-    }
-
-    let list = model.list();
-    let shows_column =
-        |id: &str| model.screen().table().column(id).is_some_and(|column| !list.hidden.contains(column.id));
-    let is_wide = layout.main.width >= 100;
-    // The overview needs sizes only for its export, which has the partitions with problems.
-    let counts = model.cluster_state().counts;
-    let is_without_table =
-        model.screen() == Screen::Pulse && counts.under_replicated + counts.under_min + counts.offline == 0;
-    is_wide && !is_without_table && (shows_column("size") || shows_column("disk"))
 }

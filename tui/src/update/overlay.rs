@@ -12,9 +12,14 @@ use kr_wire::ids::{NodeId, PartitionId};
 use crate::commands::{COMMANDS, Command, CommandAction};
 use crate::model::export_format::ExportFormat;
 use crate::model::msg::Cmd;
+use crate::model::record_window::RecordWindow;
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::tables::{Entity, RecordSource};
-use crate::update::{self, change_dialog, context_switch, record_browser, stray_text, text_input};
+use crate::update::text_input::scrolled;
+use crate::update::{
+    self, change_dialog, context_switch, record_browser, record_editor, record_windows, stray_text,
+    text_input,
+};
 
 /// Handles a key while an overlay is open.
 ///
@@ -55,6 +60,7 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
         Overlay::RecordInput { field, input, .. } => {
             return record_browser::input_key(model, key, field, input);
         }
+        Overlay::Record(window) => return record_windows::key(model, key, window),
         Overlay::Contexts(picker) => return context_switch::key(model, key, picker),
         Overlay::Sort { .. } | Overlay::Columns { .. } if is_letter('q') => {
             model.overlay = Some(overlay);
@@ -78,6 +84,10 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
 
 /// Inserts pasted text into the current input. Without an input, a notice says that it is ignored.
 pub fn paste(model: &mut Model, text: &str) {
+    if let Some(Overlay::Record(RecordWindow::Editor(editor))) = &mut model.overlay {
+        return record_editor::paste(editor, text);
+    }
+
     let text: String = text.chars().filter(|c| !c.is_control()).take(text_input::INPUT_MAX).collect();
     // Confirmations must be typed, because pasting is too easy.
     let input = match &mut model.overlay {
@@ -87,6 +97,10 @@ pub fn paste(model: &mut Model, text: &str) {
             | Overlay::RecordInput { input, .. },
         ) => input,
         Some(Overlay::Contexts(picker)) if picker.connecting.is_none() => {
+            picker.cursor = 0;
+            &mut picker.input
+        }
+        Some(Overlay::Record(RecordWindow::Fields(picker))) => {
             picker.cursor = 0;
             &mut picker.input
         }
@@ -102,18 +116,6 @@ pub fn paste(model: &mut Model, text: &str) {
         let input = input.clone();
         let error = update::set_filter(model, &input).err();
         model.overlay = Some(Overlay::Filter { input, error });
-    }
-}
-
-/// Returns the first visible line after a key.
-fn scrolled(key: Key, top: usize) -> usize {
-    match key.code {
-        KeyCode::Up | KeyCode::Char('k') => top.saturating_sub(1),
-        KeyCode::Down | KeyCode::Char('j') => top + 1,
-        KeyCode::PageUp => top.saturating_sub(10),
-        KeyCode::PageDown | KeyCode::Char(' ') => top + 10,
-        KeyCode::Home | KeyCode::Char('g') => 0,
-        _ => top,
     }
 }
 
@@ -263,11 +265,14 @@ pub fn explain_no_match(input: &str) -> String {
 /// Returns the advice for a command that is not available.
 fn requirement(command: &Command) -> &'static str {
     match command.what {
-        CommandAction::Records | CommandAction::Browse(_) => {
+        CommandAction::Records | CommandAction::Browse(_) | CommandAction::WriteRecord => {
             "needs a topic: type `records TOPIC`, or press r on a topic"
         }
         CommandAction::DescribeTopic | CommandAction::AddPartitions | CommandAction::EditConfig => {
             "needs a topic: select one on page 4"
+        }
+        CommandAction::Inspect(_) | CommandAction::EditRecord => {
+            "needs an open record: press r on a topic, then enter"
         }
         CommandAction::Explain => "needs a partition or a group: select one on page 5 or 6",
         _ => "is not available on this page",

@@ -22,13 +22,22 @@ use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::RecordAction;
 use crate::layout::PANE_MARGIN;
-use crate::layout::records::RecordPanes;
-use crate::model::msg::{COPY_MAX, Cmd, Msg, TaskCommand};
+use crate::layout::records::{FOLD_MARK_WIDTH, RecordPanes};
+use crate::model::msg::{Cmd, TERMINAL_COPY_BYTES, TaskCommand};
+use crate::model::record_columns::RowOrder;
 use crate::model::record_detail::RecordDetail;
-use crate::model::records::{RecordBrowser, RecordField, SearchState, SearchUpdate};
+use crate::model::record_lines::Extent;
+use crate::model::record_window::{LoadRequest, RecordWindow};
+use crate::model::records::{Awaited, RecordBrowser, RecordField, SearchState, SearchUpdate};
 use crate::model::{Model, Overlay, Page};
 use crate::tables::{Entity, RecordSource};
-use crate::update::text_input;
+use crate::update::{record_columns, text_input};
+
+/// Number of bytes of each part of a record that the pane beside the list shows.
+const PREVIEW_BYTES: usize = 32 * 1024;
+
+/// Number of earlier inputs that are kept.
+const INPUTS_MAX: usize = 100;
 
 /// Starts or cancels the search according to the page, and prepares the visible rows and the selected record.
 pub fn synchronize(model: &mut Model) -> Vec<Cmd> {
@@ -42,11 +51,13 @@ pub fn synchronize(model: &mut Model) -> Vec<Cmd> {
         prepare(model);
         return Vec::new();
     }
+
+    model.dead_letters = None;
     let Some(RecordSource { topic, partition, .. }) = source else {
         return model.records.take().map_or(Vec::new(), |_| vec![Cmd::Task(TaskCommand::CancelSearch)]);
     };
     // A record that was open at an earlier visit is no longer in memory.
-    model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
+    close_record(model);
     let from =
         model.group_position().map(|(_, committed)| (committed.to_string(), StartAt::Offset(committed)));
     let (start, isolation) = match &from {
@@ -54,7 +65,18 @@ pub fn synchronize(model: &mut Model) -> Vec<Cmd> {
         Some((_, position)) => (SearchStart::From(*position), IsolationLevel::ReadUncommitted),
         None => (SearchStart::Newest, IsolationLevel::ReadCommitted),
     };
-    search(model, SearchRequest { topic, partition, query: None, start, isolation, is_raw: false }, from)
+    // The order of the log matters for the records that a group reads next.
+    let sort = if from.is_none() {
+        model.column_choices.get(&topic).and_then(|choice| choice.sort.clone())
+    } else {
+        None
+    };
+    search(
+        model,
+        SearchRequest { topic, partition, query: None, start, isolation, is_raw: false },
+        from,
+        sort,
+    )
 }
 
 /// Returns the source for the records that a group reads next: in the partition that follows `after`, or in the one that
@@ -94,13 +116,73 @@ fn next_partition(model: &mut Model) -> Vec<Cmd> {
 /// Prepares the records page for drawing.
 fn prepare(model: &mut Model) {
     apply_held_update(model);
+    open_awaited(model);
 
     let panes = RecordPanes::of(model);
     let Some(browser) = &mut model.records else { return };
-    browser.scroll(panes.rows());
+    if panes.list.is_some() {
+        browser.scroll(panes.rows());
+        record_columns::prepare(model, &panes);
+    }
 
     prepare_detail(model, &panes);
     close_unselected_record(model);
+}
+
+/// Opens the record for which a page was read.
+fn open_awaited(model: &mut Model) {
+    if !model.lists_records() {
+        return;
+    }
+    let Some(browser) = model.records.as_mut().filter(|browser| !browser.is_running()) else { return };
+    let Some(awaited) = browser.awaited.take() else { return };
+
+    match awaited {
+        Awaited::First => open_row(model, 0),
+        Awaited::Last => {
+            let last = browser.count().saturating_sub(1);
+            open_row(model, last);
+        }
+        Awaited::Original(offset) if browser.row(0).is_some_and(|first| first.offset == offset) => {
+            open_row(model, 0)
+        }
+        Awaited::Original(offset) => {
+            let problem = browser.found().and_then(|found| found.problems.first());
+            let reason = match (&browser.latest.state, problem) {
+                (SearchState::Failed(reason), _) => reason.to_string(),
+                (_, Some(problem)) => problem.reason.clone(),
+                _ => format!("{} has no record at offset {offset} of that partition", browser.request.topic),
+            };
+            return_to_dead_letter(model);
+            model.show_notice(format!("cannot open the original: {reason}"));
+        }
+    }
+}
+
+/// Selects and opens a row, if it exists.
+fn open_row(model: &mut Model, position: usize) {
+    let Some(browser) = &mut model.records else { return };
+    let Some(record) = browser.row(position).map(|record| identity(record)) else { return };
+    browser.position = position;
+    close_record(model);
+    model.path.push(Page::Detail(record));
+    model.detail_top = 0;
+}
+
+/// Removes the open record from the path.
+pub(super) fn close_record(model: &mut Model) {
+    model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
+}
+
+/// Returns from an original to its dead letter.
+fn return_to_dead_letter(model: &mut Model) {
+    let Some((path, mut browser)) = model.dead_letters.take().map(Arc::unwrap_or_clone) else { return };
+    if browser.is_running() {
+        browser.latest.state = SearchState::Stopped;
+    }
+    model.path = path;
+    model.records = Some(browser);
+    model.detail_top = 0;
 }
 
 /// Applies an update that arrived during a pause, once the pause has ended.
@@ -119,18 +201,24 @@ fn prepare_detail(model: &mut Model, panes: &RecordPanes) {
     // A record is formatted again only if it or the width has changed.
     let record = displayed_record(browser, opened.as_ref());
     let record_area = panes.record.map(|pane| pane.inner(PANE_MARGIN));
-    let width = record_area.map_or(u16::MAX, |area| area.width);
+    let width = usize::from(record_area.map_or(u16::MAX, |area| area.width)).saturating_sub(FOLD_MARK_WIDTH);
+    let extent = Extent { width, bytes_max: if opened.is_some() { usize::MAX } else { PREVIEW_BYTES } };
     let is_formatted = match (&browser.detail, &record) {
-        (Some(detail), Some(record)) => Arc::ptr_eq(&detail.record, record) && detail.width == width,
+        (Some(detail), Some(record)) => Arc::ptr_eq(&detail.record, record) && detail.extent == extent,
         _ => false,
     };
     if !is_formatted {
-        browser.detail = record.map(|record| Arc::new(RecordDetail::of(record, &model.live.zone, width)));
+        browser.detail = record.map(|record| RecordDetail::new(record, &model.live.zone, extent));
     }
 
     if let Some(area) = record_area {
-        let line_count = browser.detail.as_ref().map_or(0, |detail| detail.lines.len());
+        let line_count = browser.detail.as_ref().map_or(0, |detail| detail.rows.len());
         let top_max = line_count.saturating_sub(usize::from(area.height));
+        if let (Some(detail), Some(_)) = (&browser.detail, opened) {
+            // Some rows after the cursor stay visible.
+            let top_min = detail.cursor.saturating_sub(usize::from(area.height) * 2 / 3);
+            model.detail_top = model.detail_top.clamp(top_min, detail.cursor);
+        }
         model.detail_top = model.detail_top.min(top_max);
     } else if panes.list.is_some() {
         // The list is the only pane, so it has the focus.
@@ -142,7 +230,7 @@ fn prepare_detail(model: &mut Model, panes: &RecordPanes) {
 fn close_unselected_record(model: &mut Model) {
     let opened = opened_record(model);
     if opened.is_some() && opened != selected(model) {
-        model.path.retain(|page| !matches!(page, Page::Detail(Entity::Record(..))));
+        close_record(model);
     }
 }
 
@@ -172,9 +260,15 @@ pub fn selected(model: &Model) -> Option<Entity> {
 }
 
 /// Starts a search, which replaces the previous one.
-fn search(model: &mut Model, request: SearchRequest, from: Option<(String, StartAt)>) -> Vec<Cmd> {
+pub(super) fn search(
+    model: &mut Model,
+    request: SearchRequest,
+    from: Option<(String, StartAt)>,
+    sort: Option<RowOrder>,
+) -> Vec<Cmd> {
     let serial = model.revision;
-    let mut browser = RecordBrowser::new(request.clone(), from, serial, model.clock);
+    let mut browser =
+        RecordBrowser { sort, ..RecordBrowser::new(request.clone(), from, serial, model.clock) };
     model.detail_top = 0;
     if model.playback.replay.is_some() {
         browser.latest.state = SearchState::Failed("recordings do not contain records".into());
@@ -194,7 +288,7 @@ fn search_again(model: &mut Model, change: impl FnOnce(&mut RecordBrowser)) -> V
         None if browser.is_following() => SearchStart::Follow,
         None => SearchStart::Newest,
     };
-    search(model, SearchRequest { start, ..browser.request }, browser.from)
+    search(model, SearchRequest { start, ..browser.request }, browser.from, browser.sort)
 }
 
 /// Shows a report of the search.
@@ -214,6 +308,12 @@ pub fn apply_update(model: &mut Model, update: SearchUpdate) {
 pub fn run(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
     let Some(browser) = &model.records else { return Vec::new() };
     match action {
+        RecordAction::Search if model.shows_one_record() => {
+            model.open(Overlay::RecordInput { field: RecordField::Find, input: String::new(), error: None })
+        }
+        RecordAction::Older | RecordAction::Newer if model.shows_one_record() => {
+            open_neighbour(model, action == RecordAction::Older)
+        }
         RecordAction::Search => {
             let input = browser.request.query.as_ref().map(|query| query.input.clone()).unwrap_or_default();
             model.open(Overlay::RecordInput { field: RecordField::Query, input, error: None })
@@ -225,7 +325,7 @@ pub fn run(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
         RecordAction::Follow if browser.is_following() => stop(model),
         RecordAction::Follow => {
             let request = SearchRequest { start: SearchStart::Follow, ..browser.request.clone() };
-            search(model, request, None)
+            search(model, request, None, None)
         }
         RecordAction::Older => turn_page(model, true),
         RecordAction::Newer => turn_page(model, false),
@@ -257,8 +357,31 @@ pub fn reload(model: &mut Model) -> Vec<Cmd> {
     search_again(model, |browser| browser.from = None)
 }
 
-/// Handles esc: stops the search, or clears it. Returns `None` if there is nothing to undo on this page.
+/// Reads the newest records again if they are those of a topic that has got a record.
+pub fn show_written(model: &mut Model, topic: &str) -> Vec<Cmd> {
+    let is_outdated = |browser: &RecordBrowser| {
+        *browser.request.topic == *topic && browser.request.start == SearchStart::Newest
+    };
+    if model.shows_records() && model.records.as_ref().is_some_and(is_outdated) {
+        reload(model)
+    } else {
+        Vec::new()
+    }
+}
+
+/// Requests the content of a window, and waits for it.
+pub fn load(model: &mut Model, request: LoadRequest) -> Vec<Cmd> {
+    model.overlay = Some(Overlay::Record(RecordWindow::Loading(model.revision)));
+    vec![Cmd::Task(TaskCommand::Load(model.revision, request))]
+}
+
+/// Handles esc: returns to a dead letter, stops the search, or clears it.
+/// Returns `None` if there is nothing to undo on this page.
 pub fn back(model: &mut Model) -> Option<Vec<Cmd>> {
+    if model.shows_records() && model.dead_letters.is_some() {
+        return_to_dead_letter(model);
+        return Some(vec![Cmd::Task(TaskCommand::CancelSearch)]);
+    }
     if !model.lists_records() || model.in_detail {
         return None;
     }
@@ -276,6 +399,28 @@ fn stop(model: &mut Model) -> Vec<Cmd> {
         (browser.latest.state, browser.held, browser.as_of) = (SearchState::Stopped, None, model.clock);
     }
     vec![Cmd::Task(TaskCommand::CancelSearch)]
+}
+
+/// Opens the next older or newer record, if necessary on another page.
+fn open_neighbour(model: &mut Model, is_older: bool) -> Vec<Cmd> {
+    let Some(browser) = &model.records else { return Vec::new() };
+    let is_down = is_older == browser.from.is_none();
+    let next = browser.position.checked_add_signed(if is_down { 1 } else { -1 });
+    if let Some(position) = next.filter(|position| *position < browser.count()) {
+        open_row(model, position);
+        return Vec::new();
+    }
+
+    let wanted = turn_page(model, is_older);
+    match &mut model.records {
+        Some(browser) if !wanted.is_empty() => {
+            browser.awaited = Some(if is_down { Awaited::First } else { Awaited::Last })
+        }
+        _ => {
+            model.show_notice(if is_older { "there is no older record" } else { "there is no newer record" })
+        }
+    }
+    wanted
 }
 
 fn turn_page(model: &mut Model, is_older: bool) -> Vec<Cmd> {
@@ -299,14 +444,13 @@ fn turn_page(model: &mut Model, is_older: bool) -> Vec<Cmd> {
     };
     let request = SearchRequest { start, ..browser.request.clone() };
     let from = browser.from.clone();
-    search(model, request, from)
+    search(model, request, from, browser.sort.clone())
 }
 
 fn copy(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
-    let Some(detail) = model.records.as_ref().and_then(|browser| browser.detail.clone()) else {
+    let Some(record) = model.selected_record().cloned() else {
         return model.notify("no record is selected");
     };
-    let record = &detail.record;
     let (what, text) = match (action, record.contents().1) {
         (RecordAction::CopyRecord, _) => {
             let mut line = Vec::new();
@@ -317,11 +461,18 @@ fn copy(model: &mut Model, action: RecordAction) -> Vec<Cmd> {
         (_, value) => ("the value", value.to_text()),
     };
     let Some(text) = text else { return model.notify("the value is null: J copies the whole record") };
+    copy_text(model, what, text)
+}
+
+/// Copies a part of a record, and says so.
+pub(super) fn copy_text(model: &mut Model, what: &str, text: String) -> Vec<Cmd> {
     let size = format::bytes(text.len() as u64);
-    if text.chars().count() > COPY_MAX {
-        return model.notify(format!("not copied: {size} is too much for a terminal; use the $ command"));
-    }
-    model.show_notice(format!("copied {what} ({size})"));
+    let doubt = if text.len() > TERMINAL_COPY_BYTES {
+        "; if the terminal refuses so much, use the $ command"
+    } else {
+        ""
+    };
+    model.show_notice(format!("copied {what} ({size}){doubt}"));
     vec![Cmd::Copy(text)]
 }
 
@@ -331,12 +482,40 @@ pub fn input_key(model: &mut Model, key: Key, field: RecordField, mut input: Str
     match key.code {
         KeyCode::Esc => return Vec::new(),
         KeyCode::Enter => match submit(model, field, input.trim()) {
-            Ok(wanted) => return wanted,
+            Ok(wanted) => {
+                remember(model, field, input.trim());
+                return wanted;
+            }
             Err(wrong) => error = Some(wrong),
         },
+        KeyCode::Up | KeyCode::Down => input = recall(model, field, input, key.code == KeyCode::Up),
         _ => _ = text_input::edit(&mut input, key),
     }
     model.open(Overlay::RecordInput { field, input, error })
+}
+
+fn remember(model: &mut Model, field: RecordField, input: &str) {
+    if input.is_empty() {
+        return;
+    }
+    let entry = (field, input.to_owned());
+    let inputs = Arc::make_mut(&mut model.record_inputs);
+    inputs.retain(|earlier| *earlier != entry);
+    inputs.push(entry);
+    inputs.drain(..inputs.len().saturating_sub(INPUTS_MAX));
+}
+
+/// Returns the input that was entered before or after this one.
+fn recall(model: &Model, field: RecordField, input: String, is_earlier: bool) -> String {
+    let earlier: Vec<&str> =
+        model.record_inputs.iter().filter(|(of, _)| *of == field).map(|(_, text)| &**text).collect();
+    let recalled = match (earlier.iter().position(|text| *text == input), is_earlier) {
+        (Some(position), true) => earlier.get(position.saturating_sub(1)),
+        (Some(position), false) => earlier.get(position + 1).or(Some(&"")),
+        (None, true) => earlier.last(),
+        (None, false) => None,
+    };
+    recalled.map_or(input, |text| (*text).to_owned())
 }
 
 /// Searches with the typed value. An empty one removes the query or the position.
@@ -348,6 +527,19 @@ fn submit(model: &mut Model, field: RecordField, input: &str) -> Result<Vec<Cmd>
             let query = input.map(|input| Query::parse(input, now)).transpose().map_err(|e| e.to_string())?;
             Ok(search_again(model, |browser| browser.request.query = query))
         }
+        RecordField::Find => {
+            let detail = model
+                .records
+                .as_mut()
+                .and_then(|browser| browser.detail.as_mut())
+                .ok_or("no record is open")?;
+            detail.find(input.unwrap_or_default());
+            if input.is_some() && detail.matches.places.is_empty() {
+                Err("not found in this record".to_owned())
+            } else {
+                Ok(Vec::new())
+            }
+        }
         RecordField::From => {
             let parse = |text: &str| {
                 // The list shows times like this. For `kr consume`, they need their mark.
@@ -355,7 +547,10 @@ fn submit(model: &mut Model, field: RecordField, input: &str) -> Result<Vec<Cmd>
                 LogPosition::parse(&text, now).map(|at| (text, StartAt::from(at)))
             };
             let from = input.map(parse).transpose().map_err(|error| error.to_string())?;
-            Ok(search_again(model, |browser| browser.from = from.filter(|(_, at)| *at != StartAt::Latest)))
+            Ok(search_again(model, |browser| {
+                browser.from = from.filter(|(_, at)| *at != StartAt::Latest);
+                browser.sort = None;
+            }))
         }
     }
 }
@@ -373,36 +568,4 @@ pub fn click(model: &mut Model, mouse: Mouse) -> bool {
     let Some(row) = usize::from(mouse.row - panes.table.y).checked_sub(1) else { return false };
     let position = browser.top + row;
     position < browser.count() && std::mem::replace(&mut browser.position, position) == position
-}
-
-/// Part of the screen's state that decides whether an input may be recorded.
-#[derive(Clone, Copy, Debug)]
-pub struct PrivateState {
-    is_typing: bool,
-    ignores_paste: bool,
-    is_on_list: bool,
-    is_on_record: bool,
-}
-
-impl PrivateState {
-    /// Returns the state of a model.
-    pub fn of(model: &Model) -> Self {
-        Self {
-            is_typing: matches!(model.overlay, Some(Overlay::RecordInput { .. }))
-                || (model.records.is_some()
-                    && model.stray_text.as_ref().is_some_and(|stray| stray.has_begun)),
-            ignores_paste: model.overlay.is_none(),
-            is_on_list: model.lists_records(),
-            is_on_record: matches!(model.page(), Page::Detail(Entity::Record(..))),
-        }
-    }
-
-    /// Returns true if an input between two states must not be recorded. A search text is often the content of a
-    /// record. A replay has no record to open, so it must not get the key that closes one either.
-    pub fn hides_input(self, input: &Msg, after: Self) -> bool {
-        (self.is_typing && after.is_typing)
-            || (self.ignores_paste && matches!(input, Msg::Paste(_)))
-            || (self.is_on_list && after.is_on_record)
-            || (self.is_on_record && after.is_on_list)
-    }
 }

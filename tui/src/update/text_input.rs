@@ -1,4 +1,4 @@
-//! Editing of a line of text.
+//! Keys that edit a line of text, or scroll a window.
 
 use kr_monitor::recording::input::{Key, KeyCode};
 
@@ -24,4 +24,16 @@ pub fn edit(input: &mut String, key: Key) -> bool {
         _ => return false,
     }
     true
+}
+
+/// Returns the first visible line after a key.
+pub fn scrolled(key: Key, top: usize) -> usize {
+    match key.code {
+        KeyCode::Up | KeyCode::Char('k') => top.saturating_sub(1),
+        KeyCode::Down | KeyCode::Char('j') => top + 1,
+        KeyCode::PageUp => top.saturating_sub(10),
+        KeyCode::PageDown | KeyCode::Char(' ') => top + 10,
+        KeyCode::Home | KeyCode::Char('g') => 0,
+        _ => top,
+    }
 }

@@ -4,9 +4,10 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout};
 use ratatui::text::Line;
 
+use super::record_editor;
 use super::text::wrap;
 use super::widgets::{self, input_line, paragraph, window};
-use crate::change::dialog::{ActionEntry, ChangeProgress, Dialog};
+use crate::change::dialog::{ActionEntry, ChangeProgress, Dialog, TypedIn};
 use crate::change::{CommandResult, RiskLevel};
 use crate::model::Model;
 use crate::theme::{Part, Theme, Tone};
@@ -44,8 +45,13 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
     for (index, effect) in dialog.change.effects(model.cluster_state()).into_iter().enumerate() {
         add(if index == 0 { "effect" } else { "" }, effect, Tone::Plain);
     }
-    let command = dialog.change.command(false, &model.settings.dev_name);
-    add("command", command.line(&model.settings.cli_options), Tone::Dim);
+    let edited = if let Some(TypedIn::Editor(editor)) = &dialog.form { editor.edited.as_ref() } else { None };
+    if edited.is_some() {
+        add("cluster", model.settings.cluster.clone(), Tone::Leader);
+    } else {
+        let command = dialog.change.command(false, &model.settings.dev_name);
+        add("command", command.line(&model.settings.cli_options), Tone::Dim);
+    }
 
     match &dialog.progress {
         ChangeProgress::Trying => {
@@ -57,6 +63,7 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
             lines.extend(
                 dialog.tried.iter().flat_map(|ran| of_run(theme, ran, "dry run: nothing was changed", inner)),
             );
+            lines.extend(edited.into_iter().flat_map(|edited| record_editor::preview(theme, edited, inner)));
         }
     }
 
@@ -73,8 +80,13 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
 
 fn confirmation_hint(dialog: &Dialog) -> (String, &'static str) {
     let question = dialog.change.question();
+    let is_edited = matches!(dialog.form, Some(TypedIn::Editor(_)));
     match (&dialog.progress, &dialog.word) {
         (ChangeProgress::Trying, _) => (question, "esc closes"),
+        (ChangeProgress::Asking, None) if is_edited => (question, "y sends it, esc returns to the editor"),
+        (ChangeProgress::Asking, Some(_)) if is_edited => {
+            (question, "enter sends it, esc returns to the editor")
+        }
         (ChangeProgress::Asking, None) if dialog.form.is_some() => {
             (question, "y sends it, tab edits, esc cancels")
         }
@@ -83,6 +95,7 @@ fn confirmation_hint(dialog: &Dialog) -> (String, &'static str) {
         }
         (ChangeProgress::Asking, None) => (question, "y sends it, esc cancels"),
         (ChangeProgress::Asking, Some(_)) => (question, "enter sends it, up down scroll, esc cancels"),
+        (ChangeProgress::Doing, _) if is_edited => (question, "waiting for the broker"),
         (ChangeProgress::Doing, _) => (question, "esc closes, the change continues"),
         (ChangeProgress::Done(ran), _) if ran.code == 0 => ("Done".to_owned(), "up down scroll, esc closes"),
         (ChangeProgress::Done(_), _) => ("Failed, or done in part".to_owned(), "up down scroll, esc closes"),

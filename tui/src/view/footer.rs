@@ -10,7 +10,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use crate::cli_equivalent;
-use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk};
+use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk, RecordAction};
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::theme::{Part, Tone};
 
@@ -62,6 +62,19 @@ pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     frame.render_widget(shown.into_iter().flat_map(spans).collect::<Line<'_>>(), area);
 }
 
+/// Returns false for hints that would displace more useful ones on this page.
+fn deserves_room(model: &Model, command: &Command) -> bool {
+    match command.what {
+        // The line above the list has these.
+        CommandAction::Browse(RecordAction::Older | RecordAction::Newer) => !model.lists_records(),
+        CommandAction::Records => !model.shows_records(),
+        CommandAction::Pause => !model.shows_records() || model.frozen.is_some(),
+        CommandAction::WriteRecord => model.lists_records() && !model.settings.is_read_only,
+        CommandAction::EditRecord => !model.settings.is_read_only,
+        _ => true,
+    }
+}
+
 /// Returns the keys of the page with their hints, as far as they fit.
 fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     // In the Lab, only its own keys are shown, because there is little room.
@@ -75,9 +88,9 @@ fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     let hinted = COMMANDS.iter().filter(|command| (command.is_possible)(model)).filter(is_here);
     let mut shown: Vec<(&str, &str)> = hinted
         .filter_map(|command| {
-            let hint = command.hint?;
+            let hint = command.hint.filter(|_| deserves_room(model, command))?;
             let hint = if command.what == CommandAction::Pause { pause_hint(model) } else { hint };
-            Some((command.keys[0], hint))
+            Some((command.keys_on(model).next()?, hint))
         })
         .collect();
 

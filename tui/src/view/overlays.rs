@@ -29,6 +29,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
         Some(Overlay::RecordInput { field, input, error }) => {
             records::draw_input(frame, theme, *field, input, error.as_deref());
         }
+        Some(Overlay::Record(window)) => super::record_windows::draw(frame, model, window),
         Some(Overlay::Contexts(picker)) => contexts::draw(frame, model, picker),
         Some(Overlay::Sort { cursor }) => columns(frame, model, *cursor, false),
         Some(Overlay::Columns { cursor }) => columns(frame, model, *cursor, true),
@@ -64,7 +65,7 @@ fn help(frame: &mut Frame<'_>, model: &Model, top: usize) {
                 CommandRisk::Looks => String::new(),
                 danger => format!(" ({})", danger.words()),
             };
-            lines.extend(entry(&keys(command).join(" "), format!("{}{danger}", command.title)));
+            lines.extend(entry(&keys(model, command), format!("{}{danger}", command.title)));
         }
         lines.push(Line::default());
     }
@@ -78,11 +79,9 @@ fn help(frame: &mut Frame<'_>, model: &Model, top: usize) {
 }
 
 /// Returns the keys of a command, or its name in the palette if it has none.
-fn keys(command: &Command) -> Vec<String> {
-    match command.keys {
-        [] => vec![format!(":{}", command.name)],
-        keys => keys.iter().map(ToString::to_string).collect(),
-    }
+fn keys(model: &Model, command: &Command) -> String {
+    let keys: Vec<_> = command.keys_on(model).collect();
+    if keys.is_empty() { format!(":{}", command.name) } else { keys.join(" ") }
 }
 
 fn palette(frame: &mut Frame<'_>, model: &Model, input: &str, cursor: usize) {
@@ -100,7 +99,7 @@ fn palette(frame: &mut Frame<'_>, model: &Model, input: &str, cursor: usize) {
             return theme.dim(name) + theme.dim(format!("{:<9} {}", "not here", command.title));
         }
         theme.span(name, Part::Key)
-            + theme.dim(format!("{:<9} ", command.keys.first().copied().unwrap_or_default()))
+            + theme.dim(format!("{:<9} ", command.keys_on(model).next().unwrap_or_default()))
             + theme.plain(command.title)
     });
     menu(frame, theme, below(area, 1), lines.collect(), cursor);

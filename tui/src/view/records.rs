@@ -1,21 +1,19 @@
-//! Records page: the matches of a search with its progress and problems, the selected record, and the two inputs.
+//! Records page: the matches of a search with its progress and problems, and its inputs.
 
-use kr_client::ConsumedRecord;
 use kr_monitor::format;
-use kr_monitor::snapshot::Time;
-use kr_records::display::{FoundRecord, TokenKind};
+use kr_records::columns;
 use kr_records::search::{PartitionProblem, ProblemKind, SearchProgress, SearchStart};
 use kr_wire::fetch::IsolationLevel;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 
-use super::text::{age, fit, section, wrap};
-use super::widgets::{DataTable, Heading, Pane, input_line, paragraph, progress, scrollbar, window};
+use super::text::{age, fit, wrap};
+use super::widgets::{Pane, input_line, paragraph, progress, window};
+use super::{record_pane, record_table};
 use crate::layout::below;
 use crate::layout::records::{PROBLEMS_MAX, RecordPanes};
 use crate::model::Model;
-use crate::model::record_detail::DetailLine;
 use crate::model::records::{RecordBrowser, RecordField, SearchState};
 use crate::theme::{Part, Theme, Tone};
 
@@ -55,10 +53,21 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
             problem_lines(model.theme, problems, panes.problems.width),
             0,
         );
-        table(frame, model, browser, &panes);
+        if browser.count() > 0 {
+            record_table::draw(frame, model, browser, &panes);
+        } else {
+            let (text, tone) = why_empty(browser);
+            paragraph(
+                frame,
+                model.theme,
+                below(panes.table, 1),
+                wrap(model.theme.span(text, tone), panes.table.width, 0),
+                0,
+            );
+        }
     }
     if let Some(area) = panes.record {
-        record(frame, model, browser, area);
+        record_pane::draw(frame, model, browser, area);
     }
 }
 
@@ -78,7 +87,14 @@ fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
     let uncommitted =
         (request.isolation == IsolationLevel::ReadUncommitted).then(|| "with uncommitted".to_owned());
     let raw = request.is_raw.then(|| "as stored".to_owned());
-    for condition in [group, from, uncommitted, raw, query].into_iter().flatten() {
+    let sort = browser.sort.as_ref().map(|order| {
+        format!(
+            "{}sorted by {}",
+            if browser.may_have_more() { "this page " } else { "" },
+            columns::title(&order.field)
+        )
+    });
+    for condition in [group, from, uncommitted, raw, sort, query].into_iter().flatten() {
         pane = pane.subtitle(theme.span(format!(" {condition}"), Tone::Note));
     }
 
@@ -96,7 +112,29 @@ fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
         age(theme, model.clock, browser.as_of)
     };
     let position = (browser.count() > 0).then(|| format!("{} of {}", browser.position + 1, browser.count()));
-    pane.note(note).hint(position.unwrap_or_default())
+    pane.note(note).remark(hidden_columns(model, browser)).hint(position.unwrap_or_default())
+}
+
+/// Returns a remark if columns that the user wants do not fit.
+fn hidden_columns(model: &Model, browser: &RecordBrowser) -> Line<'static> {
+    let is_shown = |index| browser.layout.fields.iter().any(|(shown, _)| *shown == index);
+    match browser
+        .columns
+        .all
+        .iter()
+        .enumerate()
+        .filter(|(index, column)| column.is_wanted && !is_shown(*index))
+        .count()
+    {
+        0 => Line::default(),
+        count => {
+            let is_narrowed = !model.is_zoomed && RecordPanes::of(model).record.is_some();
+            let advice = if is_narrowed { ": z widens the list" } else { "" };
+            model
+                .theme
+                .line(format!("no room for {}{advice}", format::counted(count as i64, "column")), Tone::Warn)
+        }
+    }
 }
 
 /// Draws the progress of a search, or its result.
@@ -220,73 +258,6 @@ fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec
     lines
 }
 
-/// Draws the visible records, or the reason why there are none. For a group, a column shows which records it has
-/// consumed.
-fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &RecordPanes) {
-    let theme = model.theme;
-    let area = panes.table;
-    if browser.count() == 0 {
-        let (text, tone) = why_empty(browser);
-        return paragraph(frame, theme, below(area, 1), wrap(theme.span(text, tone), area.width, 0), 0);
-    }
-
-    let arrow = if browser.from.is_some() { theme.symbols().up } else { theme.symbols().down };
-    let is_one_partition = browser.request.partition.is_some();
-    let sorted =
-        |title: &str, is_sorted| if is_sorted { format!("{title} {arrow}") } else { title.to_owned() };
-    let mut headings = vec![
-        Heading::left(sorted("TIME", !is_one_partition)),
-        Heading::right("PART"),
-        Heading::right(sorted("OFFSET", is_one_partition)),
-        Heading::left("KEY"),
-        Heading::left("VALUE").growing(),
-    ];
-
-    let visible = (browser.top..browser.top + panes.rows()).filter_map(|index| browser.row(index));
-    let mut rows: Vec<_> = visible.clone().map(|record| cells(model, record)).collect();
-    if is_one_partition {
-        const PARTITION_COLUMN: usize = 1;
-        headings.remove(PARTITION_COLUMN);
-        for row in &mut rows {
-            row.remove(PARTITION_COLUMN);
-        }
-    }
-
-    if let Some((_, committed)) = model.group_position() {
-        headings.insert(0, Heading::left("GROUP"));
-        let next = browser.record_at(committed);
-        for (row, record) in rows.iter_mut().zip(visible) {
-            let state = match record.offset {
-                offset if offset < committed => theme.dim("done"),
-                offset if Some(offset) == next => theme.span("next", Tone::Warn),
-                _ => theme.dim("-"),
-            };
-            row.insert(0, state);
-        }
-    }
-
-    let table = DataTable::new(theme, headings, rows).scrolled(browser.top, browser.count());
-    table.selected(Some(browser.position)).focused(!model.in_detail).draw(frame, area);
-}
-
-fn cells(model: &Model, record: &FoundRecord) -> Vec<Span<'static>> {
-    let theme = model.theme;
-    let time = record.timestamp_ms.map(|ms| model.live.zone.exact(Time(ms), model.clock));
-    let (key, value) = record.contents();
-    let key_tone = if record.decoded.key.failure().is_some() { Tone::Warn } else { Tone::Note };
-    let value = match record.decoded.value.failure() {
-        Some(reason) => theme.span(format!("not decoded: {reason}"), Tone::Warn),
-        None => value.preview().map_or(theme.dim("null (tombstone)"), |value| theme.plain(value)),
-    };
-    vec![
-        theme.dim(time.unwrap_or("-".to_owned())),
-        theme.plain(record.partition.to_string()),
-        theme.plain(format::count(record.offset.0)),
-        key.preview().map_or(theme.dim("null"), |key| theme.span(key, key_tone)),
-        value,
-    ]
-}
-
 fn why_empty(browser: &RecordBrowser) -> (String, Tone) {
     let is_reading = browser.found().is_none_or(|found| !found.pending.is_empty());
     let has_problems = browser.found().is_some_and(|found| !found.problems.is_empty());
@@ -309,58 +280,32 @@ fn why_empty(browser: &RecordBrowser) -> (String, Tone) {
         _ if has_problems => "nothing was found in the records that could be read",
         _ if has_query => "no match: / changes the search, esc clears it",
         _ if browser.from.is_some() => "no records from this position on: t changes it",
-        _ => "no records: f waits for new ones",
+        _ => "no records: f waits for new ones, W writes one",
     };
     (text.to_owned(), Tone::Dim)
-}
-
-/// Draws the selected or opened record.
-fn record(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: Rect) {
-    let theme = model.theme;
-    let Some(detail) = &browser.detail else {
-        Pane::new(theme, "No record selected").draw(frame, area);
-        return;
-    };
-    let ConsumedRecord { topic, partition, offset, .. } = &detail.record.stored;
-    let title = format!("{topic}-{partition}, offset {}", format::count(offset.0));
-    let inner = Pane::new(theme, title).focused(model.in_detail || !model.lists_records()).draw(frame, area);
-    let line = |line: &DetailLine| match line {
-        DetailLine::Heading(title) => section(theme, title, inner.width),
-        DetailLine::Omitted(text) => theme.line(text, Tone::Warn),
-        DetailLine::Text(tokens) => {
-            tokens.iter().map(|(kind, text)| theme.span(text, tone_of(*kind))).collect()
-        }
-    };
-    let visible = detail.lines.iter().skip(model.detail_top).take(usize::from(inner.height));
-    paragraph(frame, theme, inner, visible.map(line).collect(), 0);
-    scrollbar(frame, theme, inner, model.detail_top, detail.lines.len());
-}
-
-fn tone_of(kind: TokenKind) -> Tone {
-    match kind {
-        TokenKind::Plain => Tone::Plain,
-        TokenKind::Name => Tone::Note,
-        TokenKind::Text => Tone::Good,
-        TokenKind::Literal => Tone::Leader,
-        TokenKind::Punctuation => Tone::Dim,
-        TokenKind::Problem => Tone::Warn,
-    }
 }
 
 /// Draws the input of the query or the start position, with examples.
 pub fn draw_input(frame: &mut Frame<'_>, theme: Theme, field: RecordField, input: &str, error: Option<&str>) {
     let (title, prompt, examples, empty) = match field {
-        RecordField::Query => ("Search records", "/ ", QUERY_EXAMPLES, "all records"),
-        RecordField::From => ("Read from", "> ", FROM_EXAMPLES, "the newest records"),
+        RecordField::Query => ("Search records", "/ ", &QUERY_EXAMPLES[..], "all records"),
+        RecordField::From => ("Read from", "> ", &FROM_EXAMPLES[..], "the newest records"),
+        RecordField::Find => (
+            "Search this record",
+            "/ ",
+            &[("customer", "text in any case, also in folded lines")][..],
+            "no marks",
+        ),
     };
     let width = frame.area().width.saturating_sub(2).min(90);
     let room = width.saturating_sub(4);
     let mut lines = vec![input_line(theme, prompt, input, room)];
     lines.extend(wrap(theme.span(error.unwrap_or_default(), Tone::Warn), room, 0));
     let column = examples.iter().map(|(example, _)| example.len()).max().unwrap_or(0) + 2;
-    for (example, meaning) in examples.into_iter().chain([("(empty)", empty)]) {
+    for (example, meaning) in examples.iter().copied().chain([("(empty)", empty)]) {
         lines.push(theme.span(format!("{example:<column$}"), Tone::Note) + theme.dim(meaning));
     }
-    let inner = window(frame, theme, (width, lines.len() as u16 + 2), title, "enter applies, esc closes");
+    let inner =
+        window(frame, theme, (width, lines.len() as u16 + 2), title, "up recalls, enter applies, esc closes");
     paragraph(frame, theme, inner, lines, 0);
 }

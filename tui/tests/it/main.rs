@@ -17,6 +17,7 @@ mod overview;
 mod pages;
 mod pictures;
 mod reassignment;
+mod record_browser;
 mod records;
 mod replay;
 mod robot;

@@ -6,7 +6,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_client::{BatchFacts, ConsumedRecord, Header, Options};
 use kr_monitor::recording::input::{Mouse, MouseAction};
-use kr_records::search::{RecordSchemas, SearchProgress};
+use kr_records::schemas::RecordSchemas;
+use kr_records::search::SearchProgress;
 use kr_registry::Registry;
 use kr_registry_server::MemoryRegistry;
 use kr_schema::Format;
@@ -131,7 +132,7 @@ async fn record_is_found_in_any_partition_by_text_or_expression() {
         assert_eq!(browser.search(query).ends().await, [key, key]);
         browser.robot.expect("1 match in 3,000 records, all records searched");
     }
-    browser.robot.expect("$ kr consume orders --tail 500 -J --where 'value.n == 7'");
+    browser.robot.expect("$ kr consume orders --tail 500 --where 'value.n == 7' -f '%k\\t%{value.n}");
     browser.search("key == cart").robot.expect("put text in quotes").expect("Search records");
 }
 
@@ -176,6 +177,20 @@ async fn pages_continue_in_both_directions() {
     assert_eq!(browser.press("o").ends().await, ["cart-199", "cart-0"]);
     browser.press("o").robot.expect("there are no older records");
     assert_eq!(browser.press("n").ends().await, ["cart-699", "cart-200"]);
+}
+
+#[tokio::test]
+async fn open_record_steps_to_its_neighbours_across_pages() {
+    let mut browser = Browser::open(600);
+    browser
+        .complete()
+        .await
+        .press("enter n")
+        .expect("there is no newer record")
+        .press("o")
+        .expect("cart-598");
+    browser.press("esc G enter o").complete().await.expect("cart-99").expect("> offset 49");
+    browser.press("n").complete().await.expect("cart-100").expect("> offset 50");
 }
 
 #[tokio::test]
@@ -251,7 +266,7 @@ async fn records_with_a_schema_are_listed_searched_and_copied_as_json() {
     let schema = r#"{"type":"record","name":"Order","fields":[{"name":"amount","type":"long"}]}"#;
     registry.register("orders-value", Format::Avro, schema, &[]);
     let mut browser = open_avro(&registry.url());
-    browser.complete().await.expect(r#"{"amount":42}"#).expect("not decoded: the data does not match");
+    browser.complete().await.expect("amount").expect(" 42").expect("not decoded: the data does not match");
     let robot = browser.search("value.amount == 41").complete().await;
     robot.expect("2 matches in 3 records").expect("--decode").press("enter").expect("Value: schema 1, 6");
     robot.press("c");

@@ -20,6 +20,7 @@ use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 
 use crate::fixture::{NOW, Robot, events, topic_partition};
+use crate::record_browser::dead_letter;
 
 /// Command, keys that run it, and a text that is on the screen afterwards.
 const ROADS: &[(&str, &str, &str)] = &[
@@ -107,6 +108,18 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("quit", "q", "Overview"),
 ];
 
+/// Like [`ROADS`], from an open dead letter.
+const RECORD_ROADS: [(&str, &str, &str); 8] = [
+    ("fold", "G enter", "+ Headers"),
+    ("next-match", "/ d l t enter tab", "match 2 of 6"),
+    ("match-before", "/ d l t enter backtab", "match 6 of 6"),
+    ("copy-field", "G C", "copied kafka_dlt-original-offset"),
+    ("schema", "s", "Loading"),
+    ("original", "O", "Records of sales"),
+    ("edit-record", "e", "Loading"),
+    ("write-record", "W", "Loading"),
+];
+
 #[test]
 fn every_command_can_be_reached_by_its_keys() {
     for (name, keys, wanted) in ROADS {
@@ -115,7 +128,10 @@ fn every_command_can_be_reached_by_its_keys() {
         let text = robot.text();
         assert!(text.contains(wanted), "{name}: {wanted:?} is not on the screen:\n{text}");
     }
-    let reached: BTreeSet<&str> = ROADS.iter().map(|(name, ..)| *name).collect();
+    for (_, keys, wanted) in RECORD_ROADS {
+        Robot::with_records(120, 40, vec![dead_letter()]).press("enter").press(keys).expect(wanted);
+    }
+    let reached: BTreeSet<&str> = ROADS.iter().chain(&RECORD_ROADS).map(|(name, ..)| *name).collect();
     let all: BTreeSet<&str> = COMMANDS.iter().map(|command| command.name).collect();
     assert_eq!(reached, all);
 }

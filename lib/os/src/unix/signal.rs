@@ -43,6 +43,10 @@ impl Signals {
 
     /// Waits for the next signal.
     pub async fn next(&mut self) {
+        self.next_with_meaning().await;
+    }
+
+    async fn next_with_meaning(&mut self) -> ScreenSignal {
         let hang_up = async {
             match &mut self.hang_up {
                 Some(signal) => signal.recv().await,
@@ -50,9 +54,9 @@ impl Signals {
             }
         };
         tokio::select! {
-            _ = self.interrupt.recv() => {}
-            _ = self.terminate.recv() => {}
-            _ = hang_up => {}
+            _ = self.interrupt.recv() => ScreenSignal::Interrupt,
+            _ = self.terminate.recv() => ScreenSignal::End,
+            _ = hang_up => ScreenSignal::End,
         }
     }
 }
@@ -62,6 +66,8 @@ impl Signals {
 pub enum ScreenSignal {
     /// The program must end.
     End,
+    /// Ctrl-C, which may be meant for a child that has the terminal.
+    Interrupt,
     /// The program must restore the terminal, and call [`suspend`].
     Suspend,
     /// The program continues after a suspension.
@@ -89,7 +95,7 @@ impl ScreenSignals {
     /// Waits for the next signal.
     pub async fn next(&mut self) -> ScreenSignal {
         tokio::select! {
-            () = self.end.next() => ScreenSignal::End,
+            signal = self.end.next_with_meaning() => signal,
             _ = self.suspend.recv() => ScreenSignal::Suspend,
             _ = self.resume.recv() => ScreenSignal::Resume,
         }

@@ -1,0 +1,67 @@
+//! Loads the schemas of a record, and the draft for its editor.
+
+use std::sync::Arc;
+
+use kr_client::{Client, ConsumedRecord, NewRecord, Options};
+use kr_ops::error::OpsError;
+use kr_ops::resend::headers::origin;
+use kr_ops::resend::write::RecordWrite;
+use kr_records::draft::Draft;
+use kr_records::schemas::RecordSchemas;
+use kr_text::causes::with_causes;
+
+use crate::change::record_editor::{DraftSource, RecordEditor};
+use crate::model::record_window::{LoadRequest, Loaded};
+
+/// Source of the schemas of each topic.
+pub type SchemasOf<'a> = &'a dyn Fn(&str) -> RecordSchemas;
+
+/// Answers a request. It blocks until the servers have answered.
+pub fn load(request: LoadRequest, options: Options, schemas: SchemasOf<'_>) -> Loaded {
+    match request {
+        LoadRequest::Schemas(record) => {
+            Loaded::Schemas(block_on(schemas(&record.topic).describe(&record.borrow())))
+        }
+        LoadRequest::Draft(source) => Loaded::Draft(block_on(editor(source, options, schemas)).map(Box::new)),
+    }
+}
+
+fn block_on<T>(task: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| format!("cannot start the runtime: {error}"))?.block_on(task)
+}
+
+async fn editor(
+    source: DraftSource,
+    options: Options,
+    schemas: SchemasOf<'_>,
+) -> Result<RecordEditor, String> {
+    let (draft, letter) = match &source {
+        DraftSource::Sample(topic, selected) => {
+            let similar = selected.as_ref().map(|record| record.decoded.clone()).unwrap_or_default();
+            (Draft::from_topic(Arc::clone(topic), &schemas(topic), &similar).await?, None)
+        }
+        DraftSource::Correction(found) if origin(&found.headers, &found.topic).is_some() => {
+            let write = async {
+                RecordWrite::from_dead_letter(&Client::connect(options).await?, found.stored.clone()).await
+            };
+            let RecordWrite { record, letter } = write.await.map_err(describe)?;
+
+            // The user may have stored the format for only one of the two topics.
+            let mut of_origin = schemas(&record.topic);
+            of_origin.format = of_origin.format.or(&schemas(&found.topic).format);
+            (Draft::from_record(record, &of_origin).await?, letter)
+        }
+        DraftSource::Copy(found) | DraftSource::Correction(found) => {
+            let ConsumedRecord { topic, partition, key, value, headers, .. } = found.stored.clone();
+            let record =
+                NewRecord { topic, partition: Some(partition), key, value, headers, timestamp_ms: None };
+            (Draft::from_record(record, &schemas(&found.topic)).await?, None)
+        }
+    };
+    Ok(RecordEditor::new(source, draft, letter))
+}
+
+fn describe(error: OpsError) -> String {
+    error.hints.iter().fold(with_causes(&error), |text, hint| format!("{text}\nhint: {hint}"))
+}

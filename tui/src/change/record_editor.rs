@@ -1,0 +1,109 @@
+//! State of the editor in which a record is written or corrected. [`kr_records::draft`] converts its texts.
+
+use std::sync::Arc;
+
+use kr_monitor::recording::input::{Key, KeyCode};
+use kr_ops::resend::write::{DeadLetter, RecordWrite};
+use kr_records::display::FoundRecord;
+use kr_records::draft::{Draft, DraftPart, EditedRecord};
+
+use super::text_area::TextArea;
+
+/// Key that opens a text in `$EDITOR`.
+pub const EXTERNAL_EDITOR_KEY: Key = Key { code: KeyCode::Char('e'), ctrl: true, alt: false };
+
+/// Start of an edit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DraftSource {
+    /// Sample of the schemas of a topic. The selected record tells which Protobuf message the topic has.
+    Sample(Arc<str>, Option<Arc<FoundRecord>>),
+    /// Record as the pattern for a new one in its topic.
+    Copy(Arc<FoundRecord>),
+    /// Record to correct. A dead letter goes to its origin.
+    Correction(Arc<FoundRecord>),
+}
+
+/// Record that is being edited.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RecordEditor {
+    /// Start of the edit.
+    pub source: DraftSource,
+    /// Record before the edit, with its schemas.
+    pub draft: Arc<Draft>,
+    /// Dead letter that is corrected.
+    pub letter: Option<DeadLetter>,
+    /// Texts in the order of [`DraftPart::ALL`].
+    pub texts: [TextArea; 3],
+    /// Part that receives the keys.
+    pub focus: DraftPart,
+    /// Reason why the record was not sent; may have several lines.
+    pub error: Option<String>,
+    /// Result of the edit, for the preview.
+    pub edited: Option<Arc<EditedRecord>>,
+    /// True if the user has been asked whether to discard the changes.
+    pub is_leaving: bool,
+}
+
+impl RecordEditor {
+    /// Starts an edit in the value.
+    pub fn new(source: DraftSource, draft: Draft, letter: Option<DeadLetter>) -> Self {
+        let texts = DraftPart::ALL.map(|part| TextArea::new(draft.text(part), usize::MAX));
+        Self {
+            source,
+            draft: Arc::new(draft),
+            letter,
+            texts,
+            focus: DraftPart::Value,
+            error: None,
+            edited: None,
+            is_leaving: false,
+        }
+    }
+
+    /// Returns the title of the window.
+    pub fn title(&self) -> String {
+        let topic = self.draft.topic();
+        match &self.source {
+            DraftSource::Sample(..) | DraftSource::Copy(_) => format!("Write a record to {topic}"),
+            DraftSource::Correction(record) => {
+                format!(
+                    "Edit offset {} of {}-{} and send it to {topic}",
+                    record.offset, record.topic, record.partition
+                )
+            }
+        }
+    }
+
+    /// Returns the text that receives the keys.
+    pub fn input(&mut self) -> &mut TextArea {
+        &mut self.texts[self.focus as usize]
+    }
+
+    /// Moves the focus to a later or earlier part.
+    pub fn move_focus(&mut self, by: isize) {
+        let count = DraftPart::ALL.len();
+        self.focus = DraftPart::ALL[(self.focus as usize + count).saturating_add_signed(by) % count];
+    }
+
+    /// Returns true if the user has changed a text.
+    pub fn is_changed(&self) -> bool {
+        DraftPart::ALL.into_iter().zip(&self.texts).any(|(part, area)| area.text() != self.draft.text(part))
+    }
+
+    /// Returns the record. If a text is invalid, it gets the focus and the editor gets an error.
+    pub fn finish(&mut self) -> Option<RecordWrite> {
+        match self.draft.finish(self.texts.each_ref().map(TextArea::text)) {
+            Ok(edited) => {
+                let write = RecordWrite { record: edited.record.clone(), letter: self.letter.clone() };
+                self.edited = Some(Arc::new(edited));
+                self.error = None;
+                Some(write)
+            }
+            Err((part, error)) => {
+                self.focus = part;
+                self.error = Some(error);
+                None
+            }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Editor of a record, and the lines of its preview. Only the visible part of a text is formatted.
+
+use kr_records::draft::{ChangedLine, DraftPart, EditedRecord};
+use kr_text::list::first_lines;
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::text::Line;
+
+use super::text::{section, tail, wrap};
+use super::widgets::{paragraph, scrollbar, window};
+use crate::change::record_editor::RecordEditor;
+use crate::change::text_area::TextArea;
+use crate::layout::below;
+use crate::model::Model;
+use crate::theme::{Part, Theme, Tone};
+
+/// Number of lines that remain of a key or of headers without the focus.
+const UNFOCUSED_LINES: usize = 3;
+
+/// Maximum number of changed lines in the preview, and of characters in each.
+const CHANGES_MAX: usize = 200;
+const CHANGE_CHARACTERS: u16 = 400;
+
+/// Draws the editor.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, editor: &RecordEditor) {
+    let theme = model.theme;
+    let screen = frame.area();
+    let width = screen.width.saturating_sub(2).min(120);
+    let mut notes = notes(theme, editor, width.saturating_sub(4));
+    notes.truncate(usize::from(screen.height / 2));
+
+    let counts = editor.texts.each_ref().map(|area| area.text().split('\n').count());
+    let heights = DraftPart::ALL.map(|part| {
+        let lines_max = match part {
+            DraftPart::Value => usize::from(screen.height),
+            _ if part == editor.focus => usize::from(screen.height / 3),
+            _ => UNFOCUSED_LINES,
+        };
+        counts[part as usize].min(lines_max) as u16 + 1
+    });
+    let height = (heights.iter().sum::<u16>() + notes.len() as u16 + 2).min(screen.height.saturating_sub(2));
+    let area = window(
+        frame,
+        theme,
+        (width, height),
+        &editor.title(),
+        "enter shows a preview, ctrl-e opens $EDITOR, esc cancels",
+    );
+
+    let [key, headers, _] = heights.map(Constraint::Length);
+    let [parts @ .., bottom] =
+        Layout::vertical([key, headers, Constraint::Fill(1), Constraint::Length(notes.len() as u16)])
+            .areas::<4>(area);
+    for (index, (part, area)) in DraftPart::ALL.into_iter().zip(parts).enumerate() {
+        let text = &editor.texts[index];
+        let title = format!("{}: {}", part.name(), editor.draft.format(part, text.text()));
+        frame.render_widget(section(theme, title, area.width), area);
+        let top =
+            draw_text(frame, theme, text, (part == editor.focus).then_some(counts[index]), below(area, 1));
+        scrollbar(frame, theme, below(area, 1), top, counts[index]);
+    }
+    paragraph(frame, theme, bottom, notes, 0);
+}
+
+/// Returns the lines below the texts: the error and the keys.
+fn notes(theme: Theme, editor: &RecordEditor, width: u16) -> Vec<Line<'static>> {
+    let mut notes = vec![theme.plain("")];
+    if editor.is_leaving {
+        notes.push(theme.span("press esc again to discard your changes", Tone::Warn));
+    }
+    notes
+        .extend(editor.error.iter().flat_map(|error| error.lines()).map(|line| theme.span(line, Tone::Warn)));
+    match &editor.letter {
+        Some(letter) if letter.is_repeated => {
+            notes.push(theme.span("this dead letter was sent or skipped before", Tone::Warn))
+        }
+        Some(_) => notes.push(theme.dim("the headers about the failure are left out")),
+        None => {}
+    }
+    if let Some(other) = editor.draft.other_format(editor.focus) {
+        notes.push(theme.span(format!("ctrl-t writes the {} as {other}", editor.focus.name()), Tone::Note));
+    }
+    notes.push(theme.dim("tab moves on, ctrl-j new line, ctrl-w deletes a word, ctrl-x clears/undoes"));
+    notes.into_iter().flat_map(|note| wrap(note, width, 2)).collect()
+}
+
+/// Draws a text, and returns the index of its first visible line. With its number of lines, it has the focus.
+fn draw_text(
+    frame: &mut Frame<'_>,
+    theme: Theme,
+    text: &TextArea,
+    focus: Option<usize>,
+    area: Rect,
+) -> usize {
+    let height = usize::from(area.height);
+    let (cursor_line, cursor_byte) = text.position();
+    let top =
+        focus.map_or(0, |count| cursor_line.saturating_sub(height / 2).min(count.saturating_sub(height)));
+
+    let line = |(index, line): (usize, &str)| {
+        if focus.is_none() || index != cursor_line {
+            return theme.line(start(line, area.width), Tone::Plain);
+        }
+        // The line of the cursor scrolls sideways.
+        let (before, after) = line.split_at(cursor_byte);
+        let room = area.width - area.width / 8;
+        let before = theme.plain(tail(before, room));
+        theme.plain(tail(&before.content, room))
+            + theme.span(theme.symbols().caret, Part::Key)
+            + theme.plain(start(after, area.width))
+    };
+    paragraph(
+        frame,
+        theme,
+        area,
+        text.text().split('\n').enumerate().skip(top).take(height).map(line).collect(),
+        0,
+    );
+    top
+}
+
+/// Returns one character more than fit into a width, so that a longer text gets its mark.
+fn start(text: &str, width: u16) -> String {
+    text.chars().take(usize::from(width) + 1).collect()
+}
+
+/// Returns the warnings and the changed lines of a record.
+pub fn preview(theme: Theme, edited: &EditedRecord, width: u16) -> Vec<Line<'static>> {
+    let warnings =
+        edited.warnings.iter().map(|warning| theme.span(format!("warning: {warning}"), Tone::Warn));
+    let mut lines: Vec<_> = warnings.flat_map(|warning| wrap(warning, width, 2)).collect();
+    lines.push(Line::default());
+    if edited.changes.is_empty() {
+        lines.push(theme.line("you have changed nothing", Tone::Note));
+    }
+
+    let (changes, more) = first_lines(&edited.changes, CHANGES_MAX);
+    for of_part in changes.chunk_by(|one, other| one.part == other.part) {
+        for (index, ChangedLine { part, is_added, text }) in of_part.iter().enumerate() {
+            let name = theme.plain(format!("{:<9}", if index == 0 { part.name() } else { "" }));
+            let (sign, tone) = if *is_added { ('+', Tone::Good) } else { ('-', Tone::Bad) };
+            let shown = start(text, CHANGE_CHARACTERS);
+            let cut = if shown.len() < text.len() { theme.symbols().cut } else { "" };
+            lines.extend(wrap(name + theme.span(format!("{sign} {shown}{cut}"), tone), width, 11));
+        }
+    }
+    lines.extend(more.map(|more| theme.line(more, Tone::Dim)));
+    lines
+}

@@ -1,0 +1,276 @@
+//! Tests of the columns, the open record and the editor, with records that the test supplies.
+
+use std::sync::Arc;
+
+use kr_client::{BatchFacts, ConsumedRecord, Header, Options};
+use kr_records::schemas::RecordSchemas;
+use kr_records::search::SearchProgress;
+use kr_text::escape::is_unsafe;
+use kr_tui::app::record_loader;
+use kr_tui::change::{ChangeRequest, CommandResult};
+use kr_tui::cli_equivalent;
+use kr_tui::commands::parse_key;
+use kr_tui::model::msg::{Cmd, Msg, RunningCommand, TaskCommand};
+use kr_tui::model::records::{SearchState, SearchUpdate};
+use kr_tui::theme::Palette;
+use kr_tui::update::private_input::PrivateState;
+use kr_wire::ids::{Offset, PartitionId};
+use serde_json::json;
+
+use crate::fixture::{NOW, Robot};
+
+fn record(offset: i64, value: impl ToString) -> ConsumedRecord {
+    ConsumedRecord {
+        topic: "orders".into(),
+        partition: PartitionId(0),
+        offset: Offset(offset),
+        timestamp_ms: Some(NOW.0 + offset),
+        batch: BatchFacts::default(),
+        key: Some(format!("k{offset}").into()),
+        value: Some(value.to_string().into()),
+        headers: Vec::new(),
+    }
+}
+
+fn header(name: &str, value: impl AsRef<[u8]>) -> Header {
+    Header { key: name.to_owned().into(), value: Some(value.as_ref().to_vec().into()) }
+}
+
+fn orders() -> Vec<ConsumedRecord> {
+    let order = |(offset, total)| {
+        let event = format!("{offset}afd5e17-cb77-4e11-8e11-0123456789ab");
+        record(
+            offset,
+            json!({ "event": event, "user": { "name": format!("user-{offset}") }, "total": total }),
+        )
+    };
+    [(0, 417), (1, 1000), (2, 89)].map(order).to_vec()
+}
+
+pub fn dead_letter() -> ConsumedRecord {
+    let trace = "Failure\n".to_owned()
+        + &"\tat Listener.step(Listener.java:1)\n".repeat(45)
+        + "Caused by: Limit: too low";
+    let headers = vec![
+        header("kafka_dlt-exception-stacktrace", trace),
+        header("kafka_dlt-exception-cause-fqcn", "com.example.Rejected"),
+        header("kafka_dlt-exception-message", "total must be positive"),
+        header("kafka_dlt-original-topic", "sales"),
+        header("kafka_dlt-original-partition", 0_i32.to_be_bytes()),
+        header("kafka_dlt-original-offset", 303_i64.to_be_bytes()),
+    ];
+    ConsumedRecord { headers, ..record(0, r#"{"id": "Zo\u00eb", "items": [1, 2], "total": -5}"#) }
+}
+
+impl Robot {
+    pub fn with_records(columns: u16, rows: u16, records: Vec<ConsumedRecord>) -> Self {
+        let mut robot = Self::new(columns, rows, Palette::Mono);
+        robot.press(":").write("records orders").press("enter").finds(records);
+        robot
+    }
+
+    /// Completes the running search.
+    fn finds(&mut self, records: Vec<ConsumedRecord>) -> &mut Self {
+        let found = SearchProgress {
+            records: records.into_iter().map(|record| Arc::new(record.into())).collect(),
+            ..SearchProgress::default()
+        };
+        let serial = self.model.records.as_ref().unwrap().latest.serial;
+        self.send(Msg::Records(SearchUpdate {
+            serial,
+            state: SearchState::Complete,
+            found: Some(Arc::new(found)),
+        }));
+        self
+    }
+
+    /// Loads the window that the last key has asked for.
+    fn loads(&mut self) -> &mut Self {
+        let Some(Cmd::Task(TaskCommand::Load(serial, request))) = self.wanted.pop() else {
+            panic!("{}", self.text())
+        };
+        let schemas = |_: &str| RecordSchemas { registry: Ok(None), format: Default::default() };
+        self.send(Msg::Loaded(serial, record_loader::load(request, Options::unguarded(), &schemas)));
+        self
+    }
+
+    /// Ends the command that the last key has started, and returns it.
+    fn ends_command(&mut self, code: u8, said: &str) -> RunningCommand {
+        let Some(Cmd::Task(TaskCommand::Act(run))) = self.wanted.pop() else { panic!("{}", self.text()) };
+        self.send(Msg::CommandEnded(
+            run.clone(),
+            CommandResult { code, said: said.to_owned(), is_harmless: true, ..CommandResult::default() },
+        ));
+        run
+    }
+
+    fn expect_in_order(&mut self, texts: &[&str]) -> &mut Self {
+        let screen = self.text();
+        let rest = texts.iter().try_fold(screen.as_str(), |rest, text| Some(rest.split_once(text)?.1));
+        assert!(rest.is_some(), "{texts:?} are not in this order:\n{screen}");
+        self
+    }
+}
+
+#[test]
+fn fields_of_a_search_come_first_and_text_shows_its_match() {
+    let mut robot = Robot::with_records(100, 24, orders());
+    robot.expect_in_order(&["total", "user.name", "event", "89", "user-2"]);
+    robot.press("/").write("value.user.name").press("enter").finds(orders()).expect_in_order(&[
+        "KEY",
+        "user.name",
+        "total",
+    ]);
+    assert!(
+        cli_equivalent::of(&robot.model)
+            .ends_with(r"-f '%k\t%{value.user.name}\t%{value.total}\t%{value.event}\n'")
+    );
+
+    robot.press("/ ctrl-u").write("6789AB").press("enter").finds(orders()).expect("~1-0123456789ab (event)");
+    robot.press("/ up").expect("/ value.user.name").press("down").expect("/ 6789AB");
+}
+
+#[test]
+fn records_without_the_fields_show_their_values() {
+    let others = vec![record(3, "plain text"), ConsumedRecord { value: None, ..record(4, "") }];
+    Robot::with_records(80, 24, [orders(), others].concat()).expect_in_order(&[
+        "null (tombstone)",
+        "plain text",
+        "user-2",
+    ]);
+}
+
+#[test]
+fn picked_columns_and_the_order_remain_for_the_topic() {
+    let mut robot = Robot::with_records(100, 24, orders());
+    robot
+        .press("C")
+        .write("even")
+        .press("enter ctrl-u")
+        .write("name")
+        .press("left esc s")
+        .write("total")
+        .press("enter");
+    assert!(matches!(robot.wanted.last(), Some(Cmd::SaveColumns(topic, _)) if &**topic == "orders"));
+
+    robot.press("4 :").write("records orders").press("enter").finds(orders());
+    robot.expect_in_order(&["sorted by total", "user.name", "total", "1000", "417", "89"]);
+    assert!(!robot.text().contains("event"));
+    robot.press("S").expect_in_order(&["89", "417", "1000"]).press("C ctrl-r").expect("event");
+}
+
+#[test]
+fn dead_letter_begins_with_its_failure_and_folds_its_trace() {
+    let mut robot = Robot::with_records(120, 35, vec![dead_letter()]);
+    let parts = [
+        "from sales-0, offset 303",
+        "Rejected: total must be positive",
+        "too low",
+        "\"total\": -5",
+        "47 lines",
+    ];
+    robot.expect_in_order(&["REASON", "k0", "too low"]).press("enter").expect_in_order(&parts);
+    robot
+        .press("/")
+        .write("listener.JAVA")
+        .press("enter tab")
+        .expect("match 2 of 45")
+        .expect("    at Listener.step");
+    robot.press("enter").expect("47 lines");
+    robot.press("/").write("items").press("enter enter").expect("[ 2 elements ]").press("C");
+    assert_eq!(robot.wanted.last(), Some(&Cmd::Copy("[1, 2]".to_owned())));
+}
+
+#[test]
+fn original_opens_only_at_its_own_offset() {
+    let original =
+        |offset| vec![ConsumedRecord { topic: "sales".into(), ..record(offset, "as first written") }];
+    let mut robot = Robot::with_records(120, 35, vec![dead_letter()]);
+    robot
+        .press("enter O")
+        .finds(original(303))
+        .expect("as first written")
+        .press("esc")
+        .expect("Dead letter from");
+    robot.press("O").finds(original(304)).expect("has no record at offset 303").expect("Dead letter from");
+}
+
+#[test]
+fn large_record_is_searched_and_copied_whole() {
+    let value = json!({ "text": "some words ".repeat(50_000) + "needle", "last": 1 }).to_string();
+    let mut robot = Robot::with_records(80, 24, vec![record(0, &value)]);
+    robot
+        .press("enter")
+        .expect("\"last\": 1")
+        .press("/")
+        .write("needle")
+        .press("enter")
+        .expect("needle\"")
+        .press("c");
+    assert!(robot.wanted.last() == Some(&Cmd::Copy(value)));
+}
+
+#[test]
+fn edit_starts_at_the_failed_field_and_survives_errors() {
+    let mut robot = Robot::with_records(120, 35, vec![dead_letter()]);
+    robot.press("W").loads().press("ctrl-w").write("5x").press("enter").expect("not valid JSON");
+    robot.press("ctrl-x ctrl-x pagedown up backspace enter").ends_command(0, "");
+    robot.expect_in_order(&["cluster  dev-3", "- \"total\": -5", "+ \"total\": 5"]);
+
+    let sent = robot.press("y").ends_command(1, "error: no leader");
+    let ChangeRequest::WriteRecord(write) = sent.change else { panic!("{sent:?}") };
+    assert_eq!(write.record.value.as_ref().unwrap(), r#"{"id": "Zo\u00eb", "items": [1, 2], "total": 5}"#);
+    robot.expect("no leader").expect("\"total\": 5").press("esc").expect("discard your changes").press("esc");
+    assert_eq!(robot.model.overlay, None);
+}
+
+#[test]
+fn read_only_screen_opens_no_editor() {
+    for key in ["e", "W"] {
+        let mut robot = Robot::with_records(80, 24, orders());
+        robot.model.settings.is_read_only = true;
+        assert_eq!(robot.press(key).expect("read-only").model.overlay, None);
+    }
+}
+
+#[test]
+fn text_in_the_editor_is_not_recorded() {
+    let mut robot = Robot::with_records(80, 24, orders());
+    robot.press("e").loads();
+    for input in [Msg::Key(parse_key("x").unwrap()), Msg::Paste("secret".to_owned())] {
+        let before = PrivateState::of(&robot.model);
+        robot.send(input.clone());
+        assert!(before.hides_input(&input, PrivateState::of(&robot.model)));
+    }
+}
+
+#[test]
+fn escape_sequences_stay_text_in_every_view() {
+    let hostile = "\x1b]0;x\x07\u{9b}2J\u{202e}\r東";
+    let values =
+        [json!({ hostile: [hostile], "a": hostile }).to_string(), hostile.to_owned(), format!("\0{hostile}")];
+    for (value, size) in values.iter().flat_map(|value| [(value, (60, 16)), (value, (160, 40))]) {
+        let mut headers = dead_letter().headers;
+        headers.extend([header(hostile, hostile), header("kafka_dlt-exception-message", hostile)]);
+        let mut robot = Robot::with_records(
+            size.0,
+            size.1,
+            vec![ConsumedRecord { key: Some(hostile.into()), headers, ..record(0, value) }],
+        );
+
+        for key in "C down enter esc s enter enter G C / 2 enter tab C W ctrl-e tab ctrl-e tab ctrl-e x enter"
+            .split(' ')
+        {
+            robot.press(key);
+            match robot.wanted.last() {
+                Some(Cmd::Task(TaskCommand::Load(..))) => _ = robot.loads(),
+                Some(Cmd::Task(TaskCommand::Act(_))) => _ = robot.ends_command(0, ""),
+                Some(Cmd::Edit(text)) => assert!(!text.replace('\n', "").contains(is_unsafe), "{text:?}"),
+                _ => {}
+            }
+            assert!(!robot.text().replace('\n', "").contains(is_unsafe), "after {key}: {:?}", robot.text());
+            assert!(!cli_equivalent::of(&robot.model).contains(is_unsafe));
+        }
+        robot.expect("Send this record").press("tab").expect(r"\x1b]0;x\x07");
+    }
+}
