@@ -76,3 +76,44 @@ class RecordedScreen(contextlib.ExitStack):
             return all(re.search(pattern, page) for pattern in patterns) and page
 
         return until(f"the screen shows {patterns}", matching, 90, state=lambda: "\n" + self.export(name, keys), poll=1)
+
+
+class TmuxScreen:
+    """Runs the screen of a development cluster in a tmux server of its own, which knows the whole page."""
+
+    def __init__(self, cluster, *options, size=(120, 35), env=None):
+        self.socket = cluster.home / f"tmux-{id(self):x}"
+        self.env = cluster.env | {"LC_ALL": "C.UTF-8"} | (env or {})
+        self.tmux("new", "-d", "-x", str(size[0]), "-y", str(size[1]), KR, "tui", "--no-record", *options)
+
+    def __enter__(self):
+        self.wait_for("partitions")
+        return self
+
+    def __exit__(self, *_):
+        self.tmux("kill-server")
+
+    def tmux(self, *words):
+        return run(["tmux", "-u", "-f", "/dev/null", "-S", self.socket, *words], env=self.env).stdout.decode()
+
+    def text(self):
+        return self.tmux("capture-pane", "-p")
+
+    def wait_until(self, what, holds):
+        until(f"the screen shows {what}", lambda: holds(self.text()), 60, state=self.text)
+
+    def wait_for(self, text):
+        self.wait_until(text, lambda page: text in page)
+
+    def press(self, keys, answer):
+        self.tmux("send-keys", *keys.split())
+        self.wait_for(answer)
+
+    def write(self, text):
+        self.tmux("send-keys", "-l", "--", text)
+
+    def enter(self, key, text):
+        """Opens an input with a key, and replaces its text."""
+        self.tmux("send-keys", key, "C-u")
+        self.write(text)
+        self.tmux("send-keys", "Enter")

@@ -9,9 +9,10 @@ import random
 import re
 import unittest
 
-from cluster import KR, Cluster
+from cluster import Cluster
+from screen import TmuxScreen
 from serializers import HOME, SOURCES
-from waiting import run, until
+from waiting import run
 
 SEED = os.environ.get("KR_INTEROP_SEED", "1")
 PYTHON = HOME / "python/bin/python"
@@ -101,32 +102,17 @@ class SearchSuite(unittest.TestCase):
         for topic in TOPICS:
             self.assertEqual(self.consume(topic, "-f", "%k %{value.name} %{value.items[*].sku}\n"), expected, topic)
 
-    def tmux(self, *words):
-        command = ["tmux", "-u", "-f", "/dev/null", "-S", self.cluster.home / "tmux", *words]
-        return run(command, env=self.cluster.env | {"LC_ALL": "C.UTF-8"}).stdout.decode()
-
-    def wait_for(self, text, keys=None):
-        def is_shown():
-            page = self.tmux("capture-pane", "-p")
-            return text in page and keys in (None, set(re.findall(r"#\d+#", page)))
-
-        until(f"the screen shows {text} and {keys}", is_shown, 30, state=lambda: self.tmux("capture-pane", "-p"))
-
-    def enter(self, key, text):
-        self.tmux("send-keys", key, "C-u")
-        self.tmux("send-keys", "-l", "--", text)
-        self.tmux("send-keys", "Enter")
+    def search(self, screen, text, keys):
+        screen.enter("/", text)
+        screen.wait_until(keys, lambda page: "all records searched" in page and keys == set(re.findall(r"#\d+#", page)))
+        screen.enter("/", "")
+        screen.wait_for("all listed")
 
     def test_screen_finds_the_records_of_the_model(self):
         rng = random.Random(SEED)
-        self.tmux("new", "-d", "-x", "200", "-y", "90", KR, "tui", "--no-record")
-        self.addCleanup(self.tmux, "kill-server")
-        self.wait_for("partitions")
+        screen = self.enterContext(TmuxScreen(self.cluster, size=(200, 90)))
         for topic in TOPICS:
-            self.enter(":", f"records {topic}")
-            self.wait_for(f" {topic}-")
+            screen.enter(":", f"records {topic}")
+            screen.wait_for(f" {topic}-")
             for text, holds in (searches(rng) | plain_search("müller") | plain_search(rng.choice(WORDS))).items():
-                self.enter("/", text)
-                self.wait_for("all records searched", self.expected(holds))
-                self.enter("/", "")
-                self.wait_for("all listed")
+                self.search(screen, text, self.expected(holds))
