@@ -192,10 +192,7 @@ fn flag_of(option: &str) -> &str {
 
 /// Returns a command with a name and options. The name comes last if it looks like an option.
 fn with_operand(command: &str, name: &str, options: &str) -> String {
-    match name.starts_with('-') {
-        true => format!("{command}{options} {}", operand(name)),
-        false => format!("{command} {}{options}", operand(name)),
-    }
+    format!("{command} {}", shell::operand_with(name, options))
 }
 
 /// Filter terms with an equivalent command line option.

@@ -1,6 +1,6 @@
 //! Steps that repair a failed connector, for the commands and the diagnosis.
 
-use kr_text::shell::operand;
+use kr_text::shell::{operand, operand_with};
 
 use crate::connector::Summary;
 
@@ -30,10 +30,10 @@ impl Summary {
         let topic = self.topics.first().map_or("TOPIC", String::as_str);
         vec![
             format!(
-                "find the record that the converter cannot read: `kr group peek {} -B 0 -A {POLL_RECORDS}`, \
-                 or before the first commit `kr consume {} -n {POLL_RECORDS} -J`",
-                operand(group),
-                operand(topic)
+                "find the record that the converter cannot read: `kr group peek {}`, \
+                 or before the first commit `kr consume {}`",
+                operand_with(group, &format!("-B 0 -A {POLL_RECORDS}")),
+                operand_with(topic, &format!("-n {POLL_RECORDS} -J"))
             ),
             "do not skip it by resetting offsets: the good records before it have not been delivered"
                 .to_owned(),
@@ -44,7 +44,7 @@ impl Summary {
                 self.dead_letter_settings()
             ),
             format!(
-                "run `kr connect apply FILE`, then `kr connect restart {name}`; `kr connect describe {name} -o json` prints such a file"
+                "run `kr connect apply FILE`, then `kr connect restart {name}`; `kr connect describe -o json {name}` prints such a file"
             ),
         ]
     }

@@ -46,9 +46,18 @@ pub fn word(text: &str) -> String {
     coded + "'"
 }
 
-/// Quotes the first positional argument like [`word`], after `--` if it looks like an option. No option may follow it.
+/// Quotes the first positional argument like [`word`], after `--` if it looks like an option. For options, see [`operand_with`].
 pub fn operand(text: &str) -> String {
     if text.starts_with('-') { format!("-- {}", word(text)) } else { word(text) }
+}
+
+/// Returns a name with the options that belong after it. They go first if the name needs `--`.
+pub fn operand_with(text: &str, options: &str) -> String {
+    match options.trim() {
+        "" => operand(text),
+        options if text.starts_with('-') => format!("{options} {}", operand(text)),
+        options => format!("{} {options}", word(text)),
+    }
 }
 
 /// Returns an option with its value, quoted like [`word`]: `--group billing`, or `--group=-x` if the value looks like an
@@ -93,5 +102,10 @@ mod tests {
             let output = std::process::Command::new("bash").args(["-c", &script]).output().unwrap();
             assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("[{text}]"));
         }
+    }
+
+    #[test]
+    fn options_never_follow_the_end_of_options() {
+        assert_eq!(["x", "-x"].map(|name| operand_with(name, "--time")), ["x --time", "--time -- -x"]);
     }
 }

@@ -325,6 +325,11 @@ impl GroupEvidence {
         kr_text::shell::operand(&self.second.group.id)
     }
 
+    /// Returns the id of the group with options, for a command.
+    pub(crate) fn operand_with(&self, options: &str) -> String {
+        kr_text::shell::operand_with(&self.second.group.id, options)
+    }
+
     /// Returns the lag of a partition in each observation.
     pub(crate) fn samples(&self, partition: &TopicPartition) -> Vec<LagSample> {
         self.observations().filter_map(|seen| seen.sample(partition)).collect()

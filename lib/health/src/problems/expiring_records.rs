@@ -48,8 +48,8 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let what =
         format!("{}: retention is about to delete unread records", counted(evidence.len(), "partition"));
     let advice = format!(
-        "raise retention.ms or retention.bytes of the topic until the group has caught up; see `kr group lag {} --time`",
-        case.operand()
+        "raise retention.ms or retention.bytes of the topic until the group has caught up; see `kr group lag {}`",
+        case.operand_with("--time")
     );
     problem(FindingId::Expiring, what, evidence, advice)
 }

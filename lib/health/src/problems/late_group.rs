@@ -276,7 +276,7 @@ pub(crate) fn finding(case: &GroupEvidence, alarm: &LateAlarm) -> Option<GroupFi
             "subscribe its consumers to {topic} again, unless it was dropped on purpose; see `kr group explain {}`",
             case.operand()
         ),
-        None => format!("see `kr group lag {} --time`", case.operand()),
+        None => format!("see `kr group lag {}`", case.operand_with("--time")),
     };
     let found = problem(FindingId::Late, "a record has waited longer than the limit", evidence, advice)?;
     Some(GroupFinding { is_alarm: true, reason, ..found })
@@ -304,7 +304,7 @@ pub(crate) fn catching_up(case: &GroupEvidence) -> Option<GroupFinding> {
         FindingId::CatchingUp,
         format!("the group catches up in {}", counted(evidence.len(), "partition")),
         evidence,
-        format!("follow its progress with `kr group lag {} --time`", case.operand()),
+        format!("follow its progress with `kr group lag {}`", case.operand_with("--time")),
     )
 }
 

@@ -91,8 +91,8 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     };
     // A shift by 0 moves an offset to the nearest end of its log, and leaves all others where they are.
     let advice = format!(
-        "if this repeats, raise the retention or speed up the group; members continue at the position set by auto.offset.reset; to move only these offsets into the log, which skips {skipped}, stop them and run `kr group reset {} --all-topics --to +0 --dry-run`",
-        case.operand()
+        "if this repeats, raise the retention or speed up the group; members continue at the position set by auto.offset.reset; to move only these offsets into the log, which skips {skipped}, stop them and run `kr group reset {}`",
+        case.operand_with("--all-topics --to +0 --dry-run")
     );
     problem(FindingId::OutOfRange, what, evidence, advice)
 }

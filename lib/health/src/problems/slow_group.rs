@@ -61,7 +61,10 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
             let (reason, step) = bottleneck(case, &partitions, &owners);
             let command = match hot_partition(case, &partitions) {
                 Some((hot, _)) => {
-                    format!("topic analyze {} -p {}", kr_text::shell::operand(&hot.topic), hot.partition)
+                    format!(
+                        "topic analyze {}",
+                        kr_text::shell::operand_with(&hot.topic, &format!("-p {}", hot.partition))
+                    )
                 }
                 None => format!("group describe {}", case.operand()),
             };
@@ -133,8 +136,8 @@ pub(crate) fn behind(case: &GroupEvidence) -> Option<GroupFinding> {
         format!("{}: a backlog that may be growing", counted(evidence.len(), "partition")),
         evidence,
         format!(
-            "the lag also varies between two commits; watch it for longer: `kr group explain {} --between 30s`",
-            case.operand()
+            "the lag also varies between two commits; watch it for longer: `kr group explain {}`",
+            case.operand_with("--between 30s")
         ),
     )
 }

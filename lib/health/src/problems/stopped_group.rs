@@ -48,7 +48,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     lag.at_least()?;
 
     let advice =
-        format!("if it should run, start its consumers; see `kr group lag {} --time`", case.operand());
+        format!("if it should run, start its consumers; see `kr group lag {}`", case.operand_with("--time"));
     if has_records {
         problem(FindingId::NoMembers, "no members, but unread records", evidence, advice)
     } else if lag.exact().is_some() && case.hidden.is_none() {
