@@ -145,3 +145,9 @@ impl ArgExt for Dash {}
 pub struct OwnProperties(pub &'static [&'static str]);
 
 impl CommandExt for OwnProperties {}
+
+/// Long names of the options with which `--help` of a large command begins, each with a few words.
+#[derive(Clone, Copy, Debug)]
+pub struct EverydayOptions(pub &'static [(&'static str, &'static str)]);
+
+impl CommandExt for EverydayOptions {}

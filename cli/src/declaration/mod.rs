@@ -11,7 +11,8 @@
 
 mod argument;
 mod command;
+pub mod rights;
 
-pub use argument::{Dash, Listing, Names, OwnProperties};
+pub use argument::{Dash, EverydayOptions, Listing, Names, OwnProperties};
 pub(crate) use command::declare;
 pub use command::{Coverage, Declaration, Need, Selects};

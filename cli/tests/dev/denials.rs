@@ -1,4 +1,4 @@
-//! Denials on a secured dev cluster: each names one right that the user lacks.
+//! Denials on a secured dev cluster: each names all that the command needs on its object.
 
 use std::io::Write as _;
 use std::process::{Output, Stdio};
@@ -48,6 +48,9 @@ broker config set 1 log.cleaner.threads=2 --yes
 client-metrics set latency --interval 9s --yes
 throttle list";
 
+/// Commands with two objects of one type.
+const TWO_OBJECTS: [&str; 3] = ["resend", "topic create copy", "group clone"];
+
 /// Warning for a user who may describe a group, but not its topics. Kafka then omits the offsets without a denial.
 const HIDDEN_OFFSETS: &str = "committed offsets and lag may be missing";
 
@@ -72,8 +75,9 @@ pub(super) fn run_with(user: &User, login: &str, line: &str) -> Output {
 
 /// Returns the options of `kr acl add` for the right in the first denial.
 fn named_right(stderr: &str) -> String {
-    if stderr.contains(HIDDEN_OFFSETS) {
-        return "--op Describe -t *".to_owned();
+    if stderr.contains(HIDDEN_OFFSETS) && !stderr.contains("_AUTHORIZATION_FAILED)") {
+        assert!(stderr.contains("Read on the topics"), "{stderr}");
+        return "-t * --op Read".to_owned();
     }
 
     let denial = stderr.lines().find(|line| line.contains("_AUTHORIZATION_FAILED)")).expect(stderr);
@@ -86,11 +90,11 @@ fn named_right(stderr: &str) -> String {
         "cluster" => "--cluster",
         _ => panic!("not a single right: {denial}"),
     };
-    format!("--op {operation} {resource}")
+    format!("{resource} --op {}", operation.replace(" and ", ",").replace(' ', ""))
 }
 
 #[test]
-fn each_denial_names_one_missing_right_until_the_command_succeeds() {
+fn no_object_is_denied_again_after_the_named_rights_are_granted() {
     let user = User::new();
     let login = start(&user, "-n 2");
     SETUP.lines().for_each(|line| _ = user.done(&words(line)));
@@ -105,11 +109,14 @@ fn each_denial_names_one_missing_right_until_the_command_succeeds() {
             continue;
         }
 
-        let mut granted = Vec::new();
+        let mut granted: Vec<String> = Vec::new();
         let mut output = run_with(&user, &login, line);
         while !output.status.success() || text(&output.stderr).contains(HIDDEN_OFFSETS) {
             let right = named_right(&text(&output.stderr));
-            assert!(!granted.contains(&right), "{line} with {granted:?}: {output:?}");
+            let resource = right.split(" --op").next().unwrap();
+            let objects = if TWO_OBJECTS.iter().any(|start| line.starts_with(start)) { 2 } else { 1 };
+            let earlier = granted.iter().filter(|earlier| earlier.starts_with(resource)).count();
+            assert!(earlier < objects && !granted.contains(&right), "{line} with {granted:?}: {output:?}");
             user.done(&words(&format!("acl add --allow alice {right} --yes")));
             granted.push(right);
             output = run_with(&user, &login, line);

@@ -94,3 +94,20 @@ fn takes_no_name(arg: &Arg) -> bool {
     let Some([placeholder]) = arg.get_value_names() else { return false };
     NO_NAMES.split(' ').any(|known| known == placeholder.as_str())
 }
+
+#[test]
+fn declared_rights_name_existing_commands_and_arguments() {
+    let root = tree::full();
+    let mut unknown = Vec::new();
+    for right in kr::declaration::rights::RIGHTS {
+        for path in right.commands.split('|') {
+            let command =
+                path.split(' ').try_fold(&root, |command, word| command.find_subcommand(word)).expect(path);
+            let ids = right.conditions.iter().map(|(id, _)| *id).chain(right.named_by);
+            unknown.extend(
+                ids.filter(|id| command.get_arguments().all(|arg| arg.get_id() != id)).map(|id| (path, id)),
+            );
+        }
+    }
+    assert_eq!(unknown, []);
+}

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::required_right::RequiredRight;
+
 /// Name of a topic or group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ResourceName {
@@ -16,6 +18,8 @@ pub enum ResourceName {
 pub struct Attempt {
     text: String,
     pub(crate) resource: Option<ResourceName>,
+    /// Right that was missing, if the broker denied it.
+    pub(crate) right: Option<RequiredRight>,
 }
 
 impl Attempt {
@@ -24,6 +28,7 @@ impl Attempt {
         Self {
             text: format!("{verb} topic \"{name}\""),
             resource: Some(ResourceName::Topic(name.to_owned())),
+            right: None,
         }
     }
 
@@ -32,13 +37,14 @@ impl Attempt {
         Self {
             text: format!("{verb} group \"{name}\""),
             resource: Some(ResourceName::Group(name.to_owned())),
+            right: None,
         }
     }
 }
 
 impl<T: Into<String>> From<T> for Attempt {
     fn from(text: T) -> Self {
-        Self { text: text.into(), resource: None }
+        Self { text: text.into(), resource: None, right: None }
     }
 }
 

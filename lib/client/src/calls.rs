@@ -6,7 +6,7 @@
 
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::protocol::{Encodable, Message};
-use kr_wire::api::{self, ApiRow};
+use kr_wire::api::{self, ApiKey, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{self, EncodeError, RequestKind, ResponseKind, StrBytes};
 
@@ -18,6 +18,8 @@ pub type EncodedBody = Result<Bytes, EncodeError>;
 
 /// Request with a response.
 pub trait Call: Send + Sized {
+    /// API.
+    const API: ApiKey;
     /// API key.
     const KEY: i16;
     /// Name of the API.
@@ -117,6 +119,7 @@ macro_rules! calls {
         $($kind:ident($key:literal): $request:ident -> $response:ident $(, $code:ident $($message:ident)?)?;)*
     })*) => {$($(
         impl Call for $codec::messages::$request {
+            const API: ApiKey = ApiKey::$kind;
             const KEY: i16 = $key;
             const NAME: &'static str = stringify!($kind);
             type Response = kr_wire::messages::$response;

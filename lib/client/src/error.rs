@@ -3,9 +3,11 @@
 use std::io;
 use std::time::Duration;
 
+use kr_kafka::acl::AclOperation;
 use kr_kafka::profile::OLDEST_SUPPORTED;
 use kr_os::errors::blocked_connection_hint;
 use kr_text::duration::show_duration;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, TopicId};
 use kr_wire::message::EncodeError;
@@ -14,7 +16,7 @@ use kr_wire::primitives::DecodeError;
 use crate::attempt::{Attempt, ResourceName};
 use crate::expected_cluster::OtherCluster;
 use crate::options::{Address, OptionsError};
-use crate::required_right::{denied_resource, required_right};
+use crate::required_right::{RequiredRight, denied_resource};
 use crate::safety::Refusal;
 use crate::security_error::SecurityError;
 
@@ -247,8 +249,12 @@ pub enum Error {
 /// Returns the broker's message, or this client's description of the code, with the name of the code. A denial names
 /// the missing right instead, because the broker's message is a dump of the request.
 fn describe_code(what: &Attempt, code: ErrorCode, message: Option<&str>) -> String {
-    if let Some(right) = required_right(&what.to_string(), code) {
-        return format!("this user needs {right} ({})", code.name());
+    if let Some(right) = what.right {
+        let name = what
+            .resource
+            .as_ref()
+            .map(|(ResourceName::Topic(name) | ResourceName::Group(name))| name.as_str());
+        return format!("this user needs {} ({})", right.for_task(name), code.name());
     }
 
     let message = if denied_resource(code).is_some() { None } else { message };
@@ -265,7 +271,26 @@ impl Error {
         kr_text::causes::with_causes(self)
     }
 
-    /// Creates an error for an error code of a broker.
+    /// Creates an error for the error code in a response of an API. A denial gets the right that the API needs.
+    pub fn from_response(
+        api: ApiKey,
+        what: impl Into<Attempt>,
+        code: ErrorCode,
+        message: Option<&str>,
+    ) -> Self {
+        let mut what = what.into();
+        what.right = RequiredRight::from_response(api, code);
+        Self::broker(what, code, message)
+    }
+
+    /// Creates the denial that a user without this operation gets. The code names the type of the resource.
+    pub fn denied(what: impl Into<Attempt>, operation: AclOperation, code: ErrorCode) -> Self {
+        let mut what = what.into();
+        what.right = RequiredRight::new(operation, code);
+        Self::broker(what, code, None)
+    }
+
+    /// Creates an error for an error code that is no denial.
     pub fn broker(what: impl Into<Attempt>, code: ErrorCode, message: Option<&str>) -> Self {
         Self::Broker { what: Box::new(what.into()), code, message: message.map(str::to_owned) }
     }
@@ -281,9 +306,9 @@ impl Error {
     }
 
     /// Returns the right that the user lacks, such as `Delete on the topic`, if the broker denied the call.
-    pub fn required_right(&self) -> Option<String> {
+    pub fn required_right(&self) -> Option<RequiredRight> {
         match self {
-            Self::Broker { what, code, .. } => required_right(&what.to_string(), *code),
+            Self::Broker { what, .. } => what.right,
             _ => None,
         }
     }

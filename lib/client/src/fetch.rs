@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic, IsolationLevel,
@@ -127,7 +128,10 @@ pub(crate) async fn fetch(
         api: "Fetch",
         source,
     })?;
-    response.error.ok().map_err(|code: ErrorCode| Error::broker("read records", code, None))?;
+    response
+        .error
+        .ok()
+        .map_err(|code: ErrorCode| Error::from_response(ApiKey::Fetch, "read records", code, None))?;
     Ok(by_partition(response, &names))
 }
 

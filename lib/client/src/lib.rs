@@ -51,6 +51,7 @@ mod security_error;
 pub mod share;
 mod silence;
 pub mod tap;
+pub mod task_rights;
 mod task_set;
 mod topic_naming;
 mod topic_partition;
@@ -82,6 +83,7 @@ pub use metadata_request::Topics;
 pub use options::{Address, Options};
 pub use produce::{Producer, ProducerOptions, Transaction};
 pub use records::{BatchFacts, ConsumedRecord, Header, HeaderRefs, NewRecord, RecordRef};
+pub use required_right::RequiredRight;
 pub use routing::{ResponseWithOrigin, Route};
 pub use share::{AcknowledgeType, ShareChunk, ShareConsumer, ShareEvent, ShareOptions};
 

@@ -2,6 +2,7 @@
 
 use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
 use kafka_protocol::messages::{DescribeClusterRequest, MetadataRequest, TopicName};
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
@@ -45,9 +46,9 @@ pub(crate) fn controllers_request() -> DescribeClusterRequest {
 /// Converts the list of controllers to Metadata, so that requests are sent to them like to brokers.
 pub(crate) fn of_controllers(response: DescribeClusterResponse) -> Result<MetadataResponse, Error> {
     let message = response.error_message.as_ref().map(|text| text.as_str());
-    ErrorCode(response.error_code)
-        .ok()
-        .map_err(|code| Error::broker("list the controllers", code, message))?;
+    ErrorCode(response.error_code).ok().map_err(|code| {
+        Error::from_response(ApiKey::DescribeCluster, "list the controllers", code, message)
+    })?;
     let node = |node: &DescribeClusterBroker| {
         MetadataResponseBroker::default()
             .with_node_id(node.broker_id)

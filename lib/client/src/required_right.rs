@@ -1,98 +1,119 @@
-//! Right that a denied operation needs (`KafkaApis`, `ControllerApis`).
+//! Right that a denied request needs (`KafkaApis`, `ControllerApis`).
 //!
-//! Kafka's error code names only the type of the resource. The operation follows from the attempt, so the table is keyed
-//! by the first words of its description. The interop suite for partial rights checks the table against Apache Kafka.
+//! Kafka's error code names only the type of the resource, so the operation follows from the API. The interop suite for
+//! partial rights checks the table against Apache Kafka.
 
+use std::fmt;
+
+use kr_kafka::acl::{AclOperation, ResourceType};
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 
-/// Operation of the ACL, and the attempts that need it. The longest matching attempt decides.
-const OPERATIONS: &[(&str, &[&str])] = &[
-    ("Describe", &["describe", "find", "list", "look up", "reach", "read the offset"]),
-    ("DescribeConfigs", &["describe the configs", "list quotas", "list subscriptions"]),
-    (
-        "Read",
-        &[
-            "acknowledge",
-            "commit offsets",
-            "get partitions",
-            "join",
-            "leave",
-            "list the producers",
-            "read",
-            "remove",
-            "set the offset",
-            "stay in",
-        ],
-    ),
-    (
-        "Write",
-        &[
-            "abort the transaction of \"",
-            "add partitions to the transaction",
-            "begin a transaction",
-            "commit the transaction",
-            "terminate transaction",
-            "write to",
-        ],
-    ),
-    ("Create", &["create topic", "try to create topic"]),
-    ("Delete", &["delete"]),
-    (
-        "Alter",
-        &[
-            "abort the transaction of producer",
-            "add",
-            "change feature",
-            "change user",
-            "check the new feature",
-            "elect",
-            "list the controllers",
-            "move",
-            "reassign",
-            "remove ACLs",
-            "remove the ACL",
-            "remove voter",
-            "unregister",
-        ],
-    ),
-    ("AlterConfigs", &["change configs", "change quotas", "change the configs", "change the quotas"]),
-    ("ClusterAction", &["read a snapshot", "read the metadata log"]),
-    ("CreateTokens", &["create a delegation token"]),
-];
+use crate::task_rights;
+
+/// Operation on the resource of a denied request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RequiredRight {
+    operation: AclOperation,
+    resource_type: ResourceType,
+    /// Words for the resource.
+    resource: &'static str,
+}
+
+impl RequiredRight {
+    /// Returns an operation on the resource that an error code is about, or `None` if the code is no denial.
+    pub(crate) fn new(operation: AclOperation, code: ErrorCode) -> Option<Self> {
+        denied_resource(code).map(|(resource_type, resource)| Self { operation, resource_type, resource })
+    }
+
+    /// Returns the right whose lack makes an API answer with this code.
+    pub(crate) fn from_response(api: ApiKey, code: ErrorCode) -> Option<Self> {
+        use ApiKey::*;
+        const TOPIC: ErrorCode = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+        const CLUSTER: ErrorCode = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+
+        // Some requests also check a second resource, with another operation.
+        match (api, code) {
+            (OffsetDelete | DeleteShareGroupOffsets, TOPIC) => Self::new(AclOperation::Read, TOPIC),
+            (
+                ConsumerGroupDescribe
+                | ShareGroupDescribe
+                | StreamsGroupDescribe
+                | ConsumerGroupHeartbeat
+                | ShareGroupHeartbeat,
+                TOPIC,
+            ) => Some(Self {
+                resource: "all topics of the group",
+                ..Self::new(AclOperation::Describe, TOPIC)?
+            }),
+            (Produce | InitProducerId, CLUSTER) => Self::new(AclOperation::Write, TOPIC),
+            (Fetch | FetchSnapshot, CLUSTER) => Self::new(AclOperation::ClusterAction, CLUSTER),
+            _ => Self::new(operation_of(api)?, code),
+        }
+    }
+
+    /// Describes all that the running task needs on the resource with this name, such as `Read on the topic`.
+    pub(crate) fn for_task(self, name: Option<&str>) -> String {
+        let operations = task_rights::including(self.operation, self.resource_type, name);
+        format!("{} on {}", task_rights::listed(&operations), self.resource)
+    }
+}
+
+impl fmt::Display for RequiredRight {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} on {}", task_rights::listed(&[self.operation]), self.resource)
+    }
+}
 
 /// Returns the resource that an authorization error is about, or `None` for other errors.
-pub(crate) fn denied_resource(code: ErrorCode) -> Option<&'static str> {
+pub(crate) fn denied_resource(code: ErrorCode) -> Option<(ResourceType, &'static str)> {
     Some(match code {
-        ErrorCode::TOPIC_AUTHORIZATION_FAILED => "the topic",
-        ErrorCode::GROUP_AUTHORIZATION_FAILED => "the group",
-        ErrorCode::CLUSTER_AUTHORIZATION_FAILED => "the cluster",
-        ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => "the transactional id",
-        ErrorCode::DELEGATION_TOKEN_AUTHORIZATION_FAILED => "the owner of the token",
+        ErrorCode::TOPIC_AUTHORIZATION_FAILED => (ResourceType::Topic, "the topic"),
+        ErrorCode::GROUP_AUTHORIZATION_FAILED => (ResourceType::Group, "the group"),
+        ErrorCode::CLUSTER_AUTHORIZATION_FAILED => (ResourceType::Cluster, "the cluster"),
+        ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED => {
+            (ResourceType::TransactionalId, "the transactional id")
+        }
+        ErrorCode::DELEGATION_TOKEN_AUTHORIZATION_FAILED => (ResourceType::User, "the owner of the token"),
         _ => return None,
     })
 }
 
-/// Returns the right that a denied attempt needs, such as `Delete on the topic`.
-pub(crate) fn required_right(attempt: &str, code: ErrorCode) -> Option<String> {
-    let resource = denied_resource(code)?;
-    let starts_with = |starts: &[&str]| starts.iter().any(|start| attempt.starts_with(start));
-    // Requests about a group or a producer also check a second resource, with another operation.
-    match code {
-        ErrorCode::TOPIC_AUTHORIZATION_FAILED if starts_with(&["delete offsets", "delete the offset"]) => {
-            return Some("Read on the topic".to_owned());
+/// Returns the operation that an API needs on its main resource.
+fn operation_of(api: ApiKey) -> Option<AclOperation> {
+    use ApiKey::*;
+    Some(match api {
+        Metadata | ListOffsets | OffsetFetch | FindCoordinator | OffsetForLeaderEpoch => {
+            AclOperation::Describe
         }
-        ErrorCode::TOPIC_AUTHORIZATION_FAILED if starts_with(&["describe group", "join", "stay in"]) => {
-            return Some("Describe on all topics of the group".to_owned());
+        ListGroups | DescribeGroups | ConsumerGroupDescribe | ShareGroupDescribe => AclOperation::Describe,
+        StreamsGroupDescribe | DescribeShareGroupOffsets | DescribeTopicPartitions => AclOperation::Describe,
+        DescribeAcls | DescribeLogDirs | DescribeQuorum | DescribeUserScramCredentials => {
+            AclOperation::Describe
         }
-        ErrorCode::CLUSTER_AUTHORIZATION_FAILED if starts_with(&["write to", "get a producer id"]) => {
-            return Some("Write on the topic".to_owned());
+        ListPartitionReassignments | DescribeTransactions | ListTransactions => AclOperation::Describe,
+        DescribeConfigs | DescribeClientQuotas | ListConfigResources => AclOperation::DescribeConfigs,
+        Fetch | DescribeProducers | OffsetCommit | JoinGroup | SyncGroup | Heartbeat => AclOperation::Read,
+        LeaveGroup | ConsumerGroupHeartbeat | ShareGroupHeartbeat => AclOperation::Read,
+        ShareFetch | ShareAcknowledge | AlterShareGroupOffsets => AclOperation::Read,
+        Produce | InitProducerId | AddPartitionsToTxn | EndTxn => AclOperation::Write,
+        CreateTopics => AclOperation::Create,
+        DeleteTopics | DeleteRecords | DeleteGroups | OffsetDelete | DeleteShareGroupOffsets => {
+            AclOperation::Delete
         }
-        _ => {}
-    }
-    let rows = OPERATIONS.iter().flat_map(|(operation, starts)| starts.iter().map(move |s| (operation, s)));
-    let (operation, _) =
-        rows.filter(|(_, start)| attempt.starts_with(**start)).max_by_key(|(_, s)| s.len())?;
-    Some(format!("{operation} on {resource}"))
+        CreatePartitions | CreateAcls | DeleteAcls | AlterUserScramCredentials => AclOperation::Alter,
+        ElectLeaders | AlterPartitionReassignments | AlterReplicaLogDirs | WriteTxnMarkers => {
+            AclOperation::Alter
+        }
+        UpdateFeatures | UnregisterBroker | UnregisterController | AddRaftVoter | RemoveRaftVoter => {
+            AclOperation::Alter
+        }
+        // Only controllers deny it.
+        DescribeCluster => AclOperation::Alter,
+        AlterConfigs | IncrementalAlterConfigs | AlterClientQuotas => AclOperation::AlterConfigs,
+        CreateDelegationToken => AclOperation::CreateTokens,
+        _ => return None,
+    })
 }
 
 #[cfg(test)]
@@ -100,18 +121,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn right_depends_on_the_attempt_and_the_denied_resource() {
-        let (topic, group) = (ErrorCode::TOPIC_AUTHORIZATION_FAILED, ErrorCode::GROUP_AUTHORIZATION_FAILED);
-        for (attempt, code, right) in [
-            ("read t-0", topic, Some("Read on the topic")),
-            ("read the offsets of group \"g\"", group, Some("Describe on the group")),
-            ("describe the configs of topic \"t\"", topic, Some("DescribeConfigs on the topic")),
-            ("delete the offset of group \"g\" in t-0", group, Some("Delete on the group")),
-            ("delete the offset of group \"g\" in t-0", topic, Some("Read on the topic")),
-            ("list the controllers", ErrorCode::CLUSTER_AUTHORIZATION_FAILED, Some("Alter on the cluster")),
-            ("read t-0", ErrorCode::NOT_LEADER_OR_FOLLOWER, None),
+    fn right_depends_on_the_api_and_the_denied_resource() {
+        let topic = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+        let group = ErrorCode::GROUP_AUTHORIZATION_FAILED;
+        for (api, code, right) in [
+            (ApiKey::Fetch, topic, Some("Read on the topic")),
+            (ApiKey::OffsetFetch, group, Some("Describe on the group")),
+            (ApiKey::DescribeConfigs, topic, Some("DescribeConfigs on the topic")),
+            (ApiKey::OffsetDelete, group, Some("Delete on the group")),
+            (ApiKey::OffsetDelete, topic, Some("Read on the topic")),
+            (ApiKey::DescribeCluster, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, Some("Alter on the cluster")),
+            (ApiKey::Fetch, ErrorCode::NOT_LEADER_OR_FOLLOWER, None),
         ] {
-            assert_eq!(required_right(attempt, code).as_deref(), right, "{attempt}");
+            assert_eq!(
+                RequiredRight::from_response(api, code).map(|right| right.to_string()).as_deref(),
+                right,
+                "{api:?}"
+            );
         }
     }
 }

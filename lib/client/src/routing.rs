@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use kafka_protocol::messages::FindCoordinatorRequest;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -95,7 +96,7 @@ type ResponseCheck<'a> = &'a (dyn Fn(&ResponseKind) -> Result<(), Error> + Sync)
 /// Request of any API.
 #[derive(Clone, Copy)]
 struct AnyRequest<'a> {
-    key: i16,
+    api: ApiKey,
     name: &'static str,
     /// Encodes the request for a version.
     build: &'a (dyn Fn(i16) -> EncodedBody + Sync),
@@ -105,7 +106,7 @@ struct AnyRequest<'a> {
 
 impl<'a> AnyRequest<'a> {
     fn of<R: Call>(build: &'a (dyn Fn(i16) -> EncodedBody + Sync)) -> Self {
-        Self { key: R::KEY, name: R::NAME, build, error: R::error }
+        Self { api: R::API, name: R::NAME, build, error: R::error }
     }
 }
 
@@ -285,7 +286,7 @@ impl Client {
     ) -> BoxFuture<'a, Result<AnyResponse, Error>> {
         let accept = move |answer: AnyResponse| {
             let (code, message) = (request.error)(&answer.response);
-            code.ok().map_err(|code| Error::broker(what, code, message))?;
+            code.ok().map_err(|code| Error::from_response(request.api, what, code, message))?;
             check.map_or(Ok(()), |check| check(&answer.response)).map(|()| answer)
         };
         Box::pin(async move {
@@ -325,11 +326,11 @@ impl Client {
         wait: Duration,
         request: AnyRequest<'_>,
     ) -> Result<RawResponse, Error> {
-        let version = connection.choose(request.key, request.name)?;
+        let version = connection.choose(request.api as i16, request.name)?;
         let address = connection.address().clone();
         let body = (request.build)(version);
         let needs_zookeeper = body.as_ref().is_ok_and(|body| {
-            Dependency::from_request(connection.versions(), request.key, version, body)
+            Dependency::from_request(connection.versions(), request.api as i16, version, body)
                 == Some(Dependency::ZooKeeper)
         });
 
@@ -337,9 +338,9 @@ impl Client {
             // Other requests would wait behind this one, and the broker would seem frozen.
             let separate =
                 self.inner.pool.connection(&address, ConnectionUse::ZooKeeper, self.options()).await?;
-            separate.ask(request.key, version, body, wait).await
+            separate.ask(request.api as i16, version, body, wait).await
         } else {
-            connection.ask(request.key, version, body, wait).await
+            connection.ask(request.api as i16, version, body, wait).await
         };
         match answered {
             Ok(response) => Ok(RawResponse { response, version, address }),
@@ -352,7 +353,7 @@ impl Client {
 
     fn read(&self, request: AnyRequest<'_>, answer: RawResponse) -> Result<AnyResponse, Error> {
         let RawResponse { response, version, address } = answer;
-        match decode_any(&address, request.key, request.name, version, response) {
+        match decode_any(&address, request.api as i16, request.name, version, response) {
             Ok(response) => Ok(ResponseWithOrigin { response, version, address }),
             Err(error) => {
                 self.inner.pool.note_failure(&address);
@@ -478,7 +479,12 @@ impl Client {
             Some(_) => ErrorCode::LEADER_NOT_AVAILABLE,
             None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
         };
-        Err(Error::broker(format!("reach the leader of {topic}-{partition}"), code, None))
+        Err(Error::from_response(
+            ApiKey::Metadata,
+            format!("reach the leader of {topic}-{partition}"),
+            code,
+            None,
+        ))
     }
 
     /// Returns the coordinator of a group. Looks it up if it is unknown.
@@ -590,7 +596,7 @@ impl Client {
             return Ok(topic.clone());
         }
         let code = failed.first().map_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, |(_, code)| *code);
-        Err(Error::broker(Attempt::on_topic("find", name), code, None))
+        Err(Error::from_response(ApiKey::Metadata, Attempt::on_topic("find", name), code, None))
     }
 }
 
@@ -617,7 +623,9 @@ fn coordinator(response: &FindCoordinatorResponse, version: i16, what: &str) -> 
             response.coordinators.first().ok_or_else(|| invalid("the response contains no coordinator"))?;
         (found.error_code, found.error_message.as_ref(), found.node_id, &found.host, found.port)
     };
-    ErrorCode(code).ok().map_err(|code| Error::broker(what, code, message.map(|text| text.as_str())))?;
+    ErrorCode(code).ok().map_err(|code| {
+        Error::from_response(ApiKey::FindCoordinator, what, code, message.map(|text| text.as_str()))
+    })?;
     let port = u16::try_from(port).map_err(|_| invalid("the port of the coordinator is invalid"))?;
     let id = NodeId::from_wire(id.0).ok_or_else(|| invalid("the coordinator has no id"))?;
     Ok(Broker { id, address: Address { host: host.as_str().to_owned(), port }, rack: None })

@@ -11,6 +11,7 @@ use kr_client::admin::{
 use kr_client::{Attempt, Client, Error, ErrorCode, cluster_view};
 use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 
 use crate::cluster::unconfirmed::outdated;
 use crate::manifest::plan::ClusterState;
@@ -154,7 +155,10 @@ async fn find_hidden_topics(
         Ok(hidden) => {
             let code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
             let denied = |name: &String| {
-                Failure::of(name, &Error::broker(Attempt::on_topic("find", name), code, None))
+                Failure::of(
+                    name,
+                    &Error::from_response(ApiKey::Metadata, Attempt::on_topic("find", name), code, None),
+                )
             };
             let failures = hidden.iter().map(denied).collect();
             state.hidden_topics = hidden;

@@ -13,7 +13,7 @@ pub async fn topics(client: &Client, names: &[&str], right: AclOperation, verb: 
     let denied = allowed.into_iter().filter(|(_, allowed)| !allowed.allows(right));
     let code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
     denied
-        .map(|(name, _)| (name.clone(), Err(Error::broker(Attempt::on_topic(verb, &name), code, None))))
+        .map(|(name, _)| (name.clone(), Err(Error::denied(Attempt::on_topic(verb, &name), right, code))))
         .collect()
 }
 
@@ -35,5 +35,7 @@ pub async fn groups(client: &Client, ids: &[String], right: AclOperation, verb: 
     let allowed = client.group_operations(ids).await;
     let denied = allowed.into_iter().filter(|(_, allowed)| !allowed.allows(right));
     let code = ErrorCode::GROUP_AUTHORIZATION_FAILED;
-    denied.map(|(id, _)| (id.clone(), Err(Error::broker(Attempt::on_group(verb, &id), code, None)))).collect()
+    denied
+        .map(|(id, _)| (id.clone(), Err(Error::denied(Attempt::on_group(verb, &id), right, code))))
+        .collect()
 }

@@ -247,3 +247,33 @@ doctor
 topic trim team.spare --to latest --yes
 topic delete team.spare --yes
 """.strip().splitlines()
+
+# Everyday tasks of a user without rights. Each builds on the earlier ones, and the last ones clean up.
+FIRST_TASKS = """
+topic create first -p 1 -r 1
+produce first
+produce first --transactional-id first
+consume first
+tail first -n 1
+consume first -g first --commit
+topic describe first
+topic analyze first
+topic producers first
+offset list first
+topic config get first
+topic config set first max.message.bytes=2000000 --yes
+topic config unset first max.message.bytes --yes
+topic add-partitions first 2 --yes
+group describe first
+group reset first -t first --to earliest --yes
+group peek first -t first
+topic trim first --to end --yes
+acl add --allow first --op read -t first --yes
+acl remove --principal first --yes
+quota set --user first producer_byte_rate=500000000 --yes
+quota unset --user first producer_byte_rate --yes
+user set first --generate --yes
+user delete first --yes
+group delete first --yes
+topic delete first --yes
+""".strip().splitlines()

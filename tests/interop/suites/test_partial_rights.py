@@ -11,7 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from apache_cluster import ADMIN, KR, ApacheCluster
-from rights_commands import CHANGES, NOT_COVERED, OWN_TASKS, READS
+from rights_commands import CHANGES, FIRST_TASKS, NOT_COVERED, OWN_TASKS, READS
 from screen import Screen
 from versions import NEWEST
 from waiting import Background, run, until
@@ -41,7 +41,7 @@ _USERS = {
 _RESOURCES = {"topic": "-t *", "group": "-g *", "transactional id": "--txn *", "cluster": "--cluster"}
 _RESOURCES |= {"owner": "--user *", "user": "--user *"}
 _OPERATIONS = "Read|Write|Create|Delete|Alter|Describe|ClusterAction|DescribeConfigs|AlterConfigs|CreateTokens|DescribeTokens"
-_RIGHT = re.compile(rf"\b({_OPERATIONS}) on (?:the |all )?({'|'.join(_RESOURCES)})")
+_RIGHT = re.compile(rf"\b({_OPERATIONS})(?=(?:(?:,| and) (?:{_OPERATIONS}))* on (?:the |all )?({'|'.join(_RESOURCES)}))")
 # Fields that depend on the moment, the clock or the user's own name.
 _VOLATILE = re.compile(r"_ms$|^rate_seconds$|^offsets_per_second$|^usable|^free|^context$")
 # Part of a suggested command that names the context of its user.
@@ -239,6 +239,34 @@ class PartialRights(unittest.TestCase):
         self.assertEqual(set(), denied("produce events", "producer"))
         read = self.kr("consume events", "consumer")
         self.assertEqual((b"a\n", []), (read.stdout, _RIGHT.findall(read.stderr.decode())))
+
+    def set_rights(self, rights):
+        """Gives the newcomer exactly these rights, on the objects named `first`."""
+        self.kr("acl remove --principal newcomer --yes")
+        for operation, resource in rights:
+            self.kr(f"acl add --allow newcomer --op {operation} {_RESOURCES[resource].replace('*', 'first')} --yes")
+        until("the broker knows the ACLs", lambda: len(self.items("acl list --principal newcomer")) == len(rights))
+
+    def first_denial(self, line, rights):
+        """Returns the rights that the errors of a command name, or None if it succeeds."""
+        self.set_rights(rights)
+        done = self.kr(line, "newcomer", stdin=b"a\n", check=False)
+        errors = "\n".join(text for text in done.stderr.decode().splitlines() if text.startswith("error"))
+        named = set(_RIGHT.findall(errors) or _RIGHT.findall(done.stderr.decode()))
+        self.assertTrue(done.returncode == 0 or named, done.stderr)
+        return named if done.returncode else None
+
+    def test_one_request_for_each_object_is_enough_and_not_too_much(self):
+        self.addCleanup(self.set_rights, [])
+        for line in FIRST_TASKS:
+            with self.subTest(line=line):
+                granted = set()
+                while named := self.first_denial(line, granted):
+                    self.assertFalse({resource for _, resource in named} & {resource for _, resource in granted}, (granted, named))
+                    granted |= named
+                    for right in named:
+                        self.assertIsNotNone(self.first_denial(line, granted - {right}), f"{right} is not needed")
+                self.assertTrue(granted)
 
     def test_user_with_a_prefix_needs_no_other_rights(self):
         (self.cluster.home / "team.yaml").write_text("scope: {topics: [team.new.*]}\ntopics: [{name: team.new.a, partitions: 1}]")

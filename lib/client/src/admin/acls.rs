@@ -6,6 +6,7 @@ use kafka_protocol::messages::create_acls_request::AclCreation;
 use kafka_protocol::messages::delete_acls_request::DeleteAclsFilter;
 use kafka_protocol::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
 use kr_kafka::acl::{Acl, AclOperation, FILTER_ANY, FILTER_MATCH, PatternType, Permission, ResourceType};
+use kr_wire::api::ApiKey;
 use kr_wire::message::StrBytes;
 
 use super::{
@@ -162,7 +163,7 @@ impl Client {
             })
             .await?;
         let results = answer.response.results.iter().map(|r| (r.error_code, r.error_message.as_ref()));
-        Ok(in_order("add the ACL", acls, results))
+        Ok(in_order(ApiKey::CreateAcls, "add the ACL", acls, results))
     }
 
     /// Deletes exactly these ACLs. An ACL that does not exist counts as deleted.
@@ -191,12 +192,13 @@ impl Client {
                 _ => (result.error_code, result.error_message.as_ref()),
             }
         });
-        Ok(in_order("remove the ACL", acls, results))
+        Ok(in_order(ApiKey::DeleteAcls, "remove the ACL", acls, results))
     }
 }
 
 /// Assigns the results to the ACLs. The response contains them in the order of the request, without names.
 fn in_order<'a>(
+    api: ApiKey,
     what: &str,
     acls: &[Acl],
     mut results: impl Iterator<Item = (i16, Option<&'a StrBytes>)>,
@@ -204,7 +206,7 @@ fn in_order<'a>(
     let result = |acl: &Acl| {
         let what = format!("{what}: {acl}");
         let outcome = match results.next() {
-            Some((code, message)) => check_code(what, code, message),
+            Some((code, message)) => check_code(api, what, code, message),
             None => Err(missing_in_response(what)),
         };
         (acl.clone(), outcome)

@@ -197,7 +197,12 @@ impl Client {
             let (kind, name) = target.resource();
             let what = target.attempt("change the configs of");
             let result = match responses.get(&(kind, name.as_str())) {
-                Some(response) => check_code(what, response.error_code, response.error_message.as_ref()),
+                Some(response) => check_code(
+                    ApiKey::IncrementalAlterConfigs,
+                    what,
+                    response.error_code,
+                    response.error_message.as_ref(),
+                ),
                 None => Err(missing_in_response(what.to_string())),
             };
             (target.clone(), result)

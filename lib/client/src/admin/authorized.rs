@@ -107,7 +107,11 @@ impl Client {
                 && let Some(allowed) = self.cluster_operations().await
                 && !needed.rights.iter().any(|right| allowed.allows(*right))
             {
-                return Err(Error::broker(needed.what, ErrorCode::CLUSTER_AUTHORIZATION_FAILED, None));
+                return Err(Error::denied(
+                    needed.what,
+                    needed.rights[0],
+                    ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                ));
             }
         }
         Ok(())

@@ -8,6 +8,7 @@ use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kr_kafka::secrets::has_secret_url;
 use kr_kafka::wire_enum;
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::DescribeConfigsResponse;
@@ -229,7 +230,9 @@ impl Client {
 
         // Temporary errors are retried only if there is a single resource.
         let check = |response: &DescribeConfigsResponse| match response.results.as_slice() {
-            [one] => check_code(what.clone(), one.error_code, one.error_message.as_ref()),
+            [one] => {
+                check_code(ApiKey::DescribeConfigs, what.clone(), one.error_code, one.error_message.as_ref())
+            }
             _ => Ok(()),
         };
         let answer = match (self.request(route, &what, build, check).await, targets.as_slice()) {
@@ -274,7 +277,7 @@ fn resource(target: &ConfigTarget, detail: ConfigDetail) -> DescribeConfigsResou
 
 fn entries(target: &ConfigTarget, result: DescribeConfigsResult) -> Result<Vec<ConfigEntry>, Error> {
     let what = target.attempt("describe the configs of");
-    check_code(what, result.error_code, result.error_message.as_ref())?;
+    check_code(ApiKey::DescribeConfigs, what, result.error_code, result.error_message.as_ref())?;
     let mut entries: Vec<ConfigEntry> = result.configs.into_iter().map(entry).collect();
     entries.sort_by(|a, b| a.name.cmp(&b.name));
     if matches!(target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault) {

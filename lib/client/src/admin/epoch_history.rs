@@ -10,6 +10,7 @@ use kafka_protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
 use kafka_protocol::messages::{BrokerId, OffsetForLeaderEpochRequest, TopicName};
+use kr_wire::api::ApiKey;
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::messages::offset_for_leader_epoch_response::EpochEndOffset;
 
@@ -177,7 +178,9 @@ impl Client {
                 |version| request(topic_partition, epoch, version),
                 |response| {
                     let mut ends = response.topics.iter().flat_map(|topic| &topic.partitions);
-                    ends.try_for_each(|end| check_code(what.clone(), end.error_code, None))
+                    ends.try_for_each(|end| {
+                        check_code(ApiKey::OffsetForLeaderEpoch, what.clone(), end.error_code, None)
+                    })
                 },
             )
             .await?;

@@ -1,5 +1,7 @@
 //! Changes of feature levels (KIP-584, KIP-778; Kafka 2.7 and newer).
 
+use kr_wire::api::ApiKey;
+
 use kafka_protocol::messages::UpdateFeaturesRequest;
 use kafka_protocol::messages::update_features_request::FeatureUpdateKey;
 
@@ -51,7 +53,7 @@ impl Client {
         self.request(Route::Controller, what, build, |response| {
             response.results.iter().try_for_each(|result| {
                 let what = format!("change feature {}", result.feature.as_str());
-                check_code(what, result.error_code, result.error_message.as_ref())
+                check_code(ApiKey::UpdateFeatures, what, result.error_code, result.error_message.as_ref())
             })
         })
         .await?;

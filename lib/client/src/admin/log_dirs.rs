@@ -6,6 +6,7 @@ use kafka_protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDi
 use kafka_protocol::messages::describe_log_dirs_request::DescribableLogDirTopic;
 use kafka_protocol::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, TopicName};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::alter_replica_log_dirs_response::AlterReplicaLogDirPartitionResult;
@@ -97,7 +98,7 @@ impl Client {
         });
         let build = |_| DescribeLogDirsRequest::default().with_topics(topics.clone());
         let check = |response: &kr_wire::messages::DescribeLogDirsResponse| {
-            check_code(what.clone(), response.error_code, None)
+            check_code(ApiKey::DescribeLogDirs, what.clone(), response.error_code, None)
         };
 
         // The identity check is sent first, so that its timeout does not include the slower DescribeLogDirs. Its result is
@@ -109,7 +110,7 @@ impl Client {
 
         // Before version 3, a denied request gets no error code and no directories.
         if answer.version < 3 && answer.response.results.is_empty() {
-            check_code(what, ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0, None)?;
+            check_code(ApiKey::DescribeLogDirs, what, ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0, None)?;
         }
 
         // Redpanda lists the replicas again in its bucket for tiered storage.
@@ -144,7 +145,7 @@ impl Client {
         let results = by_partition(results, |t| (t.topic_name, t.partitions), |p| p.partition_index);
         let result = |(partition, result): (TopicPartition, AlterReplicaLogDirPartitionResult)| {
             let what = format!("move {partition} of broker {broker}");
-            (partition, check_code(what, result.error_code, None))
+            (partition, check_code(ApiKey::AlterReplicaLogDirs, what, result.error_code, None))
         };
         Ok(results.map(result).collect_map())
     }
@@ -161,7 +162,12 @@ fn all_partitions_of(name: &str, view: &ClusterView) -> DescribableLogDirTopic {
 /// Converts a directory in the response of a broker.
 fn log_dir(broker: NodeId, result: DescribeLogDirsResult) -> LogDir {
     let path = result.log_dir.as_str().to_owned();
-    let failure = check_code(format!("use directory {path} of broker {broker}"), result.error_code, None);
+    let failure = check_code(
+        ApiKey::DescribeLogDirs,
+        format!("use directory {path} of broker {broker}"),
+        result.error_code,
+        None,
+    );
     let replicas = by_partition(result.topics, |t| (t.name, t.partitions), |p| p.partition_index);
     let replicas = replicas.map(|(partition, replica)| LogDirReplica {
         partition,

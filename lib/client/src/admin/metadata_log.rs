@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use kafka_protocol::messages::fetch_snapshot_request::{self, PartitionSnapshot, TopicSnapshot};
 use kafka_protocol::messages::{BrokerId, FetchSnapshotRequest, TopicName};
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     EpochEndOffset, FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic,
@@ -124,7 +125,10 @@ impl Client {
         let malformed = |source| Error::Malformed { address: controller.clone(), api: "Fetch", source };
         let response = FetchResponse::decode(version, &body).map_err(malformed)?;
         let what = format!("read the metadata log of {controller}");
-        response.error.ok().map_err(|code: ErrorCode| Error::broker(what.clone(), code, None))?;
+        response
+            .error
+            .ok()
+            .map_err(|code: ErrorCode| Error::from_response(ApiKey::Fetch, what.clone(), code, None))?;
         let endpoints = response.node_endpoints;
         let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
         let partition = partition.ok_or_else(|| empty(controller, "Fetch"))?;
@@ -162,10 +166,10 @@ impl Client {
         let response = self.once(Route::At(controller), ConnectionUse::Fetch, wait, build).await?.response;
 
         let what = format!("read a snapshot of the metadata from {controller}");
-        check_code(what.clone(), response.error_code, None)?;
+        check_code(ApiKey::FetchSnapshot, what.clone(), response.error_code, None)?;
         let partition = response.topics.into_iter().flat_map(|topic| topic.partitions).next();
         let partition = partition.ok_or_else(|| empty(controller, FetchSnapshotRequest::NAME))?;
-        check_code(what, partition.error_code, None)?;
+        check_code(ApiKey::FetchSnapshot, what, partition.error_code, None)?;
         Ok(SnapshotPart { bytes: partition.unaligned_records, size: partition.size })
     }
 }
@@ -218,7 +222,7 @@ fn answer(
             let epoch = partition.current_leader.epoch;
             return Ok(MetadataLogResponse::Moved { code: partition.error, leader, epoch, address });
         }
-        code => return Err(Error::broker(what, code, None)),
+        code => return Err(Error::from_response(ApiKey::Fetch, what, code, None)),
     }
 
     Ok(match (partition.snapshot_id, partition.diverging_epoch) {

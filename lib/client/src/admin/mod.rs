@@ -98,6 +98,7 @@ pub use visibility::{Hidden, Listing};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::PartitionId;
 use kr_wire::message::StrBytes;
@@ -110,8 +111,15 @@ use crate::retry::{self, RetryDecision};
 use crate::task_set::TaskSet;
 
 /// Converts the error code of an item to a result.
-fn check_code(what: impl Into<Attempt>, code: i16, message: Option<&StrBytes>) -> Result<(), Error> {
-    ErrorCode(code).ok().map_err(|code| Error::broker(what, code, message.map(|text| text.as_str())))
+fn check_code(
+    api: ApiKey,
+    what: impl Into<Attempt>,
+    code: i16,
+    message: Option<&StrBytes>,
+) -> Result<(), Error> {
+    ErrorCode(code)
+        .ok()
+        .map_err(|code| Error::from_response(api, what, code, message.map(|text| text.as_str())))
 }
 
 /// Converts a text for a request.

@@ -10,6 +10,7 @@ use std::time::Duration;
 use kafka_protocol::messages::DescribeClusterRequest;
 use kr_kafka::profile::MetadataStore;
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::ids::{DirectoryId, NodeId};
 
 use super::cluster::{ClusterNode, cluster_node};
@@ -163,7 +164,12 @@ impl Client {
         let wait = self.patience(CONTROLLER_WAIT);
         let answer = self.once(Route::At(address), ConnectionUse::Control, wait, build).await?;
         let response = answer.response;
-        check_code("list the controllers", response.error_code, response.error_message.as_ref())?;
+        check_code(
+            ApiKey::DescribeCluster,
+            "list the controllers",
+            response.error_code,
+            response.error_message.as_ref(),
+        )?;
         Ok(response.brokers.iter().filter_map(|node| cluster_node(node, false)).collect())
     }
 

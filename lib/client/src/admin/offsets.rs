@@ -6,6 +6,7 @@ use std::time::Duration;
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_protocol::messages::{BrokerId, ListOffsetsRequest};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
@@ -312,7 +313,7 @@ fn error_subject(partition: &TopicPartition) -> String {
 }
 
 fn refused(partition: &TopicPartition, code: ErrorCode) -> Error {
-    Error::broker(error_subject(partition), code, None)
+    Error::from_response(ApiKey::ListOffsets, error_subject(partition), code, None)
 }
 
 fn request(topic_partitions: &[(TopicPartition, OffsetSpec)], asker: LookupRole) -> ListOffsetsRequest {
@@ -375,7 +376,7 @@ fn add_failures(
     for (partition, _) in requested {
         let what = error_subject(&partition);
         let failure = match code {
-            Some(code) => Error::broker(what, code, Some(&reason)),
+            Some(code) => Error::from_response(ApiKey::ListOffsets, what, code, Some(&reason)),
             None => Error::Records { what, reason: reason.clone() },
         };
         found.push((partition, Err(failure)));

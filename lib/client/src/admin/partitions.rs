@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kafka_protocol::messages::ElectLeadersRequest;
 use kafka_protocol::messages::elect_leaders_request::TopicPartitions;
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::messages::elect_leaders_response::PartitionResult as PartitionElectionResult;
 
 use super::{by_partition, check_code, topics_of};
@@ -63,7 +64,10 @@ impl Client {
         let results = by_partition(results, |t| (t.topic, t.partition_result), |p| p.partition_id);
         let result = |(topic_partition, result): (TopicPartition, PartitionElectionResult)| {
             let what = format!("elect a leader of {topic_partition}");
-            (topic_partition, check_code(what, result.error_code, result.error_message.as_ref()))
+            (
+                topic_partition,
+                check_code(ApiKey::ElectLeaders, what, result.error_code, result.error_message.as_ref()),
+            )
         };
         Ok(results.map(result).collect_map())
     }

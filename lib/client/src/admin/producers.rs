@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use kafka_protocol::messages::DescribeProducersRequest;
 use kafka_protocol::messages::describe_producers_request::TopicRequest;
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::messages::describe_producers_response::ProducerState;
@@ -82,6 +83,7 @@ impl Client {
                 let found = by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index);
                 results.extend(found.map(|(topic_partition, found)| {
                     let checked = check_code(
+                        ApiKey::DescribeProducers,
                         error_subject(&topic_partition),
                         found.error_code,
                         found.error_message.as_ref(),

@@ -2,6 +2,7 @@
 
 use kafka_protocol::messages::describe_quorum_request::{PartitionData, TopicData};
 use kafka_protocol::messages::{DescribeQuorumRequest, TopicName};
+use kr_wire::api::ApiKey;
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::DescribeQuorumResponse;
 use kr_wire::messages::describe_quorum_response::{self, ReplicaState};
@@ -105,9 +106,10 @@ fn request() -> DescribeQuorumRequest {
 }
 
 fn check(response: &DescribeQuorumResponse) -> Result<(), Error> {
-    check_code(WHAT, response.error_code, response.error_message.as_ref())?;
+    check_code(ApiKey::DescribeQuorum, WHAT, response.error_code, response.error_message.as_ref())?;
     let mut partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
-    partitions.try_for_each(|p| check_code(WHAT, p.error_code, p.error_message.as_ref()))
+    partitions
+        .try_for_each(|p| check_code(ApiKey::DescribeQuorum, WHAT, p.error_code, p.error_message.as_ref()))
 }
 
 fn status(answer: ResponseWithOrigin<DescribeQuorumResponse>) -> Result<QuorumStatus, Error> {

@@ -6,6 +6,7 @@ use kafka_protocol::messages::alter_client_quotas_request::{EntityData, EntryDat
 use kafka_protocol::messages::{AlterClientQuotasRequest, DescribeClientQuotasRequest};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 
 use super::{check_code, fail_if_temporary, wire_text};
 use crate::Client;
@@ -78,7 +79,8 @@ impl Client {
             });
             let entity = QuotaEntity(parts.collect_map());
             let what = format!("change the quotas of {entity}");
-            let outcome = check_code(what, entry.error_code, entry.error_message.as_ref());
+            let outcome =
+                check_code(ApiKey::AlterClientQuotas, what, entry.error_code, entry.error_message.as_ref());
             (entity, outcome)
         };
         Ok(answer.response.entries.iter().map(result).collect())

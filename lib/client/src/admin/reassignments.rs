@@ -12,6 +12,7 @@ use kafka_protocol::messages::{
 use kr_kafka::profile::ClusterProfile;
 use kr_kafka::rules::Rule;
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::ListPartitionReassignmentsResponse;
 use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
@@ -96,7 +97,15 @@ impl Client {
         let results = by_partition(results, |t| (t.name, t.partitions), |p| p.partition_index);
         let result = |(name, result): (TopicPartition, ReassignablePartitionResponse)| {
             let what = format!("reassign {name}");
-            (name, check_code(what, result.error_code, result.error_message.as_ref()))
+            (
+                name,
+                check_code(
+                    ApiKey::AlterPartitionReassignments,
+                    what,
+                    result.error_code,
+                    result.error_message.as_ref(),
+                ),
+            )
         };
         let mut results = results.map(result).collect_map();
 
@@ -144,7 +153,12 @@ impl Client {
         let build =
             |_| ListPartitionReassignmentsRequest::default().with_timeout_ms(timeout_ms).with_topics(None);
         let response = self.once(Route::Controller, ConnectionUse::Forwarded, wait, build).await?.response;
-        check_code("list reassignments", response.error_code, response.error_message.as_ref())?;
+        check_code(
+            ApiKey::ListPartitionReassignments,
+            "list reassignments",
+            response.error_code,
+            response.error_message.as_ref(),
+        )?;
         Ok(ongoing_reassignments(response))
     }
 }

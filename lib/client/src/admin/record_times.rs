@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::batch::{BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::error_code::ErrorCode;
@@ -166,7 +167,12 @@ fn next_steps(wanted: Vec<FetchRange>, fetched: Result<FetchResult, Error>) -> V
             let text = error.to_string();
             let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
             let failed = |wanted: FetchRange| {
-                let error = Error::broker(format!("read {}", wanted.topic_partition), code, Some(&text));
+                let error = Error::from_response(
+                    ApiKey::Fetch,
+                    format!("read {}", wanted.topic_partition),
+                    code,
+                    Some(&text),
+                );
                 (wanted.topic_partition, Step::Done(Err(error)))
             };
             return wanted.into_iter().map(failed).collect();
@@ -193,7 +199,7 @@ fn next_step(
     let what = || format!("read {topic_partition} at offset {from}");
     let failed = |reason: String| Step::Done(Err(Error::Records { what: what(), reason }));
     if let Err(code) = answer.error.ok() {
-        return Step::Done(Err(Error::broker(what(), code, None)));
+        return Step::Done(Err(Error::from_response(ApiKey::Fetch, what(), code, None)));
     }
 
     let Some(bytes) = answer.records.as_ref().filter(|bytes| !bytes.is_empty()) else {

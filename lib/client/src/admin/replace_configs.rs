@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use kr_wire::api::ApiKey;
+
 use kafka_protocol::messages::AlterConfigsRequest;
 use kafka_protocol::messages::alter_configs_request::{AlterConfigsResource, AlterableConfig};
 
@@ -46,6 +48,7 @@ impl Client {
         let answer = self.ask(target.route(), &what, build).await?;
         let response = answer.response.responses.first().ok_or_else(|| missing_in_response(what))?;
         check_code(
+            ApiKey::AlterConfigs,
             target.attempt("change the configs of"),
             response.error_code,
             response.error_message.as_ref(),

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     FetchPartition, FetchPartitionResponse, FetchReplica, FetchRequest, FetchResponse, FetchTopic,
@@ -102,7 +103,10 @@ impl Client {
             }
             tokio::time::sleep(pause).await;
         };
-        response.error.ok().map_err(|code: ErrorCode| Error::broker(what, code, None))?;
+        response
+            .error
+            .ok()
+            .map_err(|code: ErrorCode| Error::from_response(ApiKey::Fetch, what, code, None))?;
 
         let mut parts = BTreeMap::new();
         for topic in response.topics {
@@ -129,7 +133,7 @@ fn read_response(
     answer: FetchPartitionResponse,
 ) -> Result<ReplicaLogPart, Error> {
     let what = format!("read the log of {partition} on broker {broker}");
-    answer.error.ok().map_err(|code: ErrorCode| Error::broker(what, code, None))?;
+    answer.error.ok().map_err(|code: ErrorCode| Error::from_response(ApiKey::Fetch, what, code, None))?;
     Ok(ReplicaLogPart {
         batches: answer.records.unwrap_or_default(),
         high_watermark: answer.high_watermark,

@@ -16,6 +16,7 @@ use kafka_protocol::messages::{
     BrokerId, CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, MetadataRequest, TopicName,
 };
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::messages::create_topics_response::CreatableTopicResult;
@@ -223,8 +224,9 @@ impl Client {
                 let described = |name: &&str| {
                     let known = self.view().topic(name).cloned();
                     let code = failed.get(*name).copied().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-                    let result =
-                        known.ok_or_else(|| Error::broker(Attempt::on_topic("find", name), code, None));
+                    let result = known.ok_or_else(|| {
+                        Error::from_response(ApiKey::Metadata, Attempt::on_topic("find", name), code, None)
+                    });
                     ((*name).to_owned(), result)
                 };
                 let results: TopicResult<Topic> = names.iter().map(described).collect();
@@ -323,11 +325,17 @@ impl Client {
                     let name = result.name.as_str().to_owned();
                     // Without the right to describe configs, the response also lacks these counts.
                     let describing = Attempt::on_topic("describe the configs of", &name);
-                    let described = check_code(describing, result.topic_config_error_code, None);
+                    let described =
+                        check_code(ApiKey::DescribeConfigs, describing, result.topic_config_error_code, None);
                     self.note_denials("partition and replica counts", [&described]);
 
                     let what = Attempt::on_topic("create", &name);
-                    let checked = check_code(what, result.error_code, result.error_message.as_ref());
+                    let checked = check_code(
+                        ApiKey::CreateTopics,
+                        what,
+                        result.error_code,
+                        result.error_message.as_ref(),
+                    );
                     (name, checked.map(|()| created(&result, version)))
                 });
                 Ok(results.collect())
@@ -360,7 +368,15 @@ impl Client {
             let results = answer.response.results.into_iter().map(|result| {
                 let name = result.name.as_str().to_owned();
                 let what = Attempt::on_topic("add partitions to", &name);
-                (name, check_code(what, result.error_code, result.error_message.as_ref()))
+                (
+                    name,
+                    check_code(
+                        ApiKey::CreatePartitions,
+                        what,
+                        result.error_code,
+                        result.error_message.as_ref(),
+                    ),
+                )
             });
             Ok(results.collect())
         });
@@ -419,7 +435,11 @@ impl Client {
             let code = known.map_or(ErrorCode::UNKNOWN_TOPIC_ID.0, |topic| topic.error_code);
             let name = known.and_then(|topic| topic.name.as_ref()).map(|name| name.as_str().to_owned());
             let missing = || Error::broker(what.clone(), ErrorCode::UNKNOWN_TOPIC_ID, None);
-            (*id, check_code(what.clone(), code, None).and_then(|()| name.ok_or_else(missing)))
+            (
+                *id,
+                check_code(ApiKey::Metadata, what.clone(), code, None)
+                    .and_then(|()| name.ok_or_else(missing)),
+            )
         };
         Ok(ids.iter().map(result).collect())
     }
@@ -526,7 +546,7 @@ fn check_deletion(name: &str, result: &DeletableTopicResult) -> Result<(), Error
         let reason = format!("no topic has its id {} any more", TopicId(result.topic_id));
         return Err(Error::broker(what, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, Some(&reason)));
     }
-    check_code(what, result.error_code, result.error_message.as_ref())
+    check_code(ApiKey::DeleteTopics, what, result.error_code, result.error_message.as_ref())
 }
 
 /// Adds the successes and permanent errors of the `requested` topics to `done`. Returns the last temporary error.

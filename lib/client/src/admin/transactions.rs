@@ -7,6 +7,7 @@ use kafka_protocol::messages::{
     DescribeTransactionsRequest, InitProducerIdRequest, ListTransactionsRequest, ProducerId, TopicName,
     TransactionalId, WriteTxnMarkersRequest,
 };
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::messages::describe_transactions_response::TransactionState;
@@ -128,7 +129,7 @@ impl Client {
                     let message = format!("brokers do not know the state \"{}\"", state.as_str());
                     return Err(Error::broker(what.clone(), ErrorCode::INVALID_REQUEST, Some(&message)));
                 }
-                check_code(what.clone(), response.error_code, None)
+                check_code(ApiKey::ListTransactions, what.clone(), response.error_code, None)
             })
             .await?;
         // If brokers share an address, the listing may come from another one.
@@ -151,10 +152,9 @@ impl Client {
         let build = |_| DescribeTransactionsRequest::default().with_transactional_ids(vec![wanted.clone()]);
         let answer = self
             .request(Route::Transaction(id), &what, build, |response| {
-                response
-                    .transaction_states
-                    .iter()
-                    .try_for_each(|state| check_code(what.clone(), state.error_code, None))
+                response.transaction_states.iter().try_for_each(|state| {
+                    check_code(ApiKey::DescribeTransactions, what.clone(), state.error_code, None)
+                })
             })
             .await?;
         let address = answer.address;
@@ -246,7 +246,9 @@ impl Client {
             |response| {
                 let topics = response.markers.iter().flat_map(|marker| &marker.topics);
                 let mut partitions = topics.flat_map(|topic| &topic.partitions);
-                partitions.try_for_each(|partition| check_code(what.clone(), partition.error_code, None))
+                partitions.try_for_each(|partition| {
+                    check_code(ApiKey::WriteTxnMarkers, what.clone(), partition.error_code, None)
+                })
             },
         )
         .await?;

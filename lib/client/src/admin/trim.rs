@@ -6,6 +6,7 @@ use std::time::Duration;
 use kafka_protocol::messages::DeleteRecordsRequest;
 use kafka_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset, TopicId};
 
@@ -70,7 +71,9 @@ impl Client {
         let reason = error.to_string();
         let failed = |(partition, _): (TopicPartition, TrimTarget)| {
             let failure = match error.code() {
-                Some(code) => Error::broker(deletion(&partition), code, Some(&reason)),
+                Some(code) => {
+                    Error::from_response(ApiKey::DeleteRecords, deletion(&partition), code, Some(&reason))
+                }
                 None => Error::Records { what: deletion(&partition), reason: reason.clone() },
             };
             (partition, Err(failure))
@@ -111,8 +114,10 @@ impl Client {
         let result = |(partition, _): &(TopicPartition, TrimTarget)| {
             let start = match (others.get(&*partition.topic), answers.get(partition)) {
                 (Some(other), _) => Err(other.error(&partition.topic, &connection)),
-                (None, Some(answer)) => check_code(deletion(partition), answer.error_code, None)
-                    .map(|()| Offset(answer.low_watermark)),
+                (None, Some(answer)) => {
+                    check_code(ApiKey::DeleteRecords, deletion(partition), answer.error_code, None)
+                        .map(|()| Offset(answer.low_watermark))
+                }
                 (None, None) => Err(missing_in_response(deletion(partition))),
             };
             (partition.clone(), start)

@@ -11,6 +11,7 @@ use kafka_protocol::messages::alter_user_scram_credentials_request::{
 use kafka_protocol::messages::describe_user_scram_credentials_request::UserName;
 use kafka_protocol::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
 use kr_kafka::scram::ScramMechanism;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 
 use super::{check_code, fail_if_temporary, wire_text};
@@ -81,7 +82,12 @@ impl Client {
                 code if code == ErrorCode::RESOURCE_NOT_FOUND.0 => {
                     Err(Error::broker(what, ErrorCode(code), Some("the user has no SCRAM credential")))
                 }
-                code => check_code(what, code, result.error_message.as_ref()),
+                code => check_code(
+                    ApiKey::DescribeUserScramCredentials,
+                    what,
+                    code,
+                    result.error_message.as_ref(),
+                ),
             };
             (name, checked.map(|()| credentials))
         });
@@ -146,6 +152,7 @@ impl Client {
         let results = answer.response.results.into_iter().map(|result| {
             let name = result.user.as_str().to_owned();
             let outcome = check_code(
+                ApiKey::AlterUserScramCredentials,
                 format!("change user \"{name}\""),
                 result.error_code,
                 result.error_message.as_ref(),

@@ -9,6 +9,7 @@ use std::fmt;
 use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use kr_kafka::acl::AclOperation;
 use kr_wire::error_code::ErrorCode;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -16,6 +17,7 @@ use tokio::time::Instant;
 use super::probes::{AclAnswer, Extent, Gap, GapCause};
 use super::{NameScope, ResourceType};
 use crate::error::{Error, ErrorClass};
+use crate::task_rights;
 use crate::{BoxFuture, Client};
 
 /// Time for which a result is reused. Commands that poll notice changed rights after this time.
@@ -80,7 +82,14 @@ impl Hidden {
     fn from_gap(gap: Gap, listing: Listing, extent: &Extent) -> Self {
         let is_cluster_wide = *extent == Extent::Cluster
             && matches!(gap.cause, GapCause::NoWildcard | GapCause::NoClusterRight);
-        Self { subject: listing.name(), needs: gap.needs, is_cluster_wide, reason: gap.reason }
+
+        // Brokers leave out the offsets of hidden topics without a denial, so no error names the rights on them.
+        let mut reason = gap.reason;
+        let on_topics = task_rights::including(AclOperation::Describe, ResourceType::Topic, None);
+        if listing == Listing::CommittedOffsets && gap.needs.is_some() && on_topics == [AclOperation::Read] {
+            reason += "; this command also needs Read on the topics of the group";
+        }
+        Self { subject: listing.name(), needs: gap.needs, is_cluster_wide, reason }
     }
 
     fn unread(subject: &'static str, reason: String) -> Self {
@@ -339,7 +348,7 @@ impl Client {
         results: impl IntoIterator<Item = &'a Result<T, Error>>,
     ) {
         for error in results.into_iter().filter_map(|result| result.as_ref().err()) {
-            if let Some(right) = error.required_right() {
+            if let Some(right) = error.required_right().map(|right| right.to_string()) {
                 self.visibility().denied.entry((subject, right.clone())).or_insert_with(|| Hidden {
                     subject,
                     needs: Some(right),

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -128,7 +129,12 @@ impl Client {
                 Ok(()) => Ok(None),
                 Err(error) => {
                     let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
-                    Err(Error::broker(format!("read {partition}"), code, Some(&error.to_string())))
+                    Err(Error::from_response(
+                        ApiKey::Fetch,
+                        format!("read {partition}"),
+                        code,
+                        Some(&error.to_string()),
+                    ))
                 }
             };
             found.entry(partition).or_insert(without_record);

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use tokio::time::Instant;
@@ -124,7 +125,10 @@ impl Consumer {
         let Some((range, notice)) = locating.resolve(located) else {
             let reason = format!("the offset is out of range: {bounds}");
             let code = ErrorCode::OFFSET_OUT_OF_RANGE;
-            return self.lose(partition, Error::broker(format!("read {partition}"), code, Some(&reason)));
+            return self.lose(
+                partition,
+                Error::from_response(ApiKey::Fetch, format!("read {partition}"), code, Some(&reason)),
+            );
         };
 
         for notice in notice.into_iter().chain(open_transaction) {

@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use tokio::time::Instant;
@@ -324,7 +325,10 @@ impl Consumer {
         for partition in recreated {
             let code = ErrorCode::UNKNOWN_TOPIC_ID;
             let reason = "the topic was deleted and created again";
-            self.lose(&partition, Error::broker(format!("read {partition}"), code, Some(reason)));
+            self.lose(
+                &partition,
+                Error::from_response(ApiKey::Fetch, format!("read {partition}"), code, Some(reason)),
+            );
         }
     }
 
@@ -448,7 +452,7 @@ impl Consumer {
         for topic_partition in self.leaderless_partitions() {
             let code =
                 failed.get(&*topic_partition.topic).copied().unwrap_or(ErrorCode::LEADER_NOT_AVAILABLE);
-            let error = Error::broker(format!("read {topic_partition}"), code, None);
+            let error = Error::from_response(ApiKey::Fetch, format!("read {topic_partition}"), code, None);
             let attempt = self.readings.get(&topic_partition).map_or(0, |reading| reading.delay.attempt);
             match retry::after_code(code, attempt) {
                 RetryDecision::GiveUp => self.lose(&topic_partition, error),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchPartitionResponse, IsolationLevel};
 use kr_wire::ids::{NodeId, Offset};
@@ -48,7 +49,10 @@ impl Consumer {
                 let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
                 let reason = error.to_string();
                 for partition in partitions {
-                    self.postpone(partition, Error::broker(format!("read {partition}"), code, Some(&reason)));
+                    self.postpone(
+                        partition,
+                        Error::from_response(ApiKey::Fetch, format!("read {partition}"), code, Some(&reason)),
+                    );
                 }
                 return Ok(());
             }
@@ -177,7 +181,8 @@ impl Consumer {
             ErrorCode::UNKNOWN_LEADER_EPOCH => ErrorCode::NOT_LEADER_OR_FOLLOWER,
             code => code,
         };
-        let error = Error::broker(format!("read {topic_partition}"), answer.error, None);
+        let error =
+            Error::from_response(ApiKey::Fetch, format!("read {topic_partition}"), answer.error, None);
         if retry::after_code(code, reading.delay.attempt) == RetryDecision::GiveUp {
             return self.lose(topic_partition, error);
         }

@@ -23,6 +23,7 @@ use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use kafka_protocol::messages::{
     GroupId, HeartbeatRequest, JoinGroupRequest, LeaveGroupRequest, OffsetCommitRequest, SyncGroupRequest,
 };
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::message::StrBytes;
@@ -338,7 +339,7 @@ impl GroupConsumer {
         Err(Error::TimedOut {
             what: what.clone(),
             after,
-            source: Box::new(Error::broker(what, code, None)),
+            source: Box::new(Error::from_response(ApiKey::JoinGroup, what, code, None)),
             is_unsent: false,
         })
     }
@@ -464,7 +465,7 @@ impl GroupConsumer {
             partitions.map(|partition| partition.error_code).find(|code| *code != 0).unwrap_or(0)
         };
         let (code, _) = self.ask("commit offsets", build, first_error).await?;
-        code.ok().map_err(|code| Error::broker(what, code, None))?;
+        code.ok().map_err(|code| Error::from_response(ApiKey::OffsetCommit, what, code, None))?;
         self.uncommitted.retain(|partition| !positions.contains_key(partition));
         self.committed = positions;
         Ok(())
@@ -527,7 +528,7 @@ impl GroupConsumer {
                     if code.is_ok() || is_of_membership || !code.is_retriable() {
                         return Ok((code, answer.response));
                     }
-                    Error::broker(what, code, None)
+                    Error::from_response(ApiKey::JoinGroup, what, code, None)
                 }
                 Err(error) => error,
             };
@@ -540,6 +541,11 @@ impl GroupConsumer {
             ErrorCode::INCONSISTENT_GROUP_PROTOCOL => Some("its members do not support the range assignor"),
             _ => None,
         };
-        Error::broker(format!("{verb} group \"{}\"", self.options.group), code, words)
+        Error::from_response(
+            ApiKey::JoinGroup,
+            format!("{verb} group \"{}\"", self.options.group),
+            code,
+            words,
+        )
     }
 }

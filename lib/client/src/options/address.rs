@@ -48,7 +48,10 @@ impl std::str::FromStr for Address {
             Some(port) => port.parse().ok().filter(|port| *port != 0).ok_or_else(wrong)?,
             None => 9092,
         };
-        let is_wrong_host = host.is_empty() || host.chars().any(|c| c.is_whitespace() || c.is_control());
+        // The system would take a count or a port for an IP address, such as 3 for 0.0.0.3.
+        let is_bare_number = plain.bytes().all(|byte| byte.is_ascii_digit());
+        let is_wrong_host =
+            is_bare_number || host.is_empty() || host.chars().any(|c| c.is_whitespace() || c.is_control());
         if is_wrong_host { Err(wrong()) } else { Ok(Self { host: host.to_owned(), port }) }
     }
 }
@@ -69,7 +72,7 @@ mod tests {
         ] {
             assert_eq!(text.parse::<Address>().unwrap(), Address { host: host.to_owned(), port }, "{text}");
         }
-        for text in ["", ":1", "a:", "a:0", "a:99999", "a b:1", "[::1", "a:1;b:2", "a:1:2"] {
+        for text in ["", "3", "2181", ":1", "a:", "a:0", "a:99999", "a b:1", "[::1", "a:1;b:2", "a:1:2"] {
             assert!(text.parse::<Address>().is_err(), "{text}");
         }
     }

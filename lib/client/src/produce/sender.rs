@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use tokio::sync::{mpsc, oneshot};
@@ -478,7 +479,12 @@ impl Sender {
             let pause = retry::pause(self.client.options(), attempt, rand::random());
             match failed.get(&**name) {
                 Some(&code) if retry::after_code(code, attempt) == RetryDecision::GiveUp => {
-                    let error = Error::broker(Attempt::on_topic("write to", name), code, None);
+                    let error = Error::from_response(
+                        ApiKey::Produce,
+                        Attempt::on_topic("write to", name),
+                        code,
+                        None,
+                    );
                     self.give_up_topic(name, &Arc::new(error));
                 }
                 _ => self.want_metadata(Arc::clone(name), pause),

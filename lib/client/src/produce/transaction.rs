@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use kafka_protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use kafka_protocol::messages::{AddPartitionsToTxnRequest, EndTxnRequest, TransactionalId};
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::ProducerId as WireProducerId;
 
@@ -125,7 +126,9 @@ pub(super) async fn add_partitions(
         // If one partition is rejected, the others get a less helpful error code.
         let other = ErrorCode::OPERATION_NOT_ATTEMPTED.0;
         let code = codes.clone().find(|code| *code != 0 && *code != other).or(codes.find(|code| *code != 0));
-        code.map_or(Ok(()), |code| Err(Error::broker(&*what, ErrorCode(code), None)))
+        code.map_or(Ok(()), |code| {
+            Err(Error::from_response(ApiKey::AddPartitionsToTxn, &*what, ErrorCode(code), None))
+        })
     };
     client.request(Route::Transaction(&scope.id), &what, build, check).await?;
     scope.added().extend(keys.iter().cloned());

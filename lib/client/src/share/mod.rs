@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use kafka_protocol::messages::{GroupId, ShareGroupHeartbeatRequest, TopicName};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId, Uuid, uuid_text};
 use kr_wire::message::StrBytes;
@@ -292,9 +293,12 @@ impl ShareConsumer {
         let check = |response: &ShareGroupHeartbeatResponse| match ErrorCode(response.error_code) {
             ErrorCode::NONE => Ok(()),
             code if epoch != JOIN_EPOCH && is_fenced(code) => Ok(()),
-            code => {
-                Err(Error::broker(&what, code, response.error_message.as_ref().map(|text| text.as_str())))
-            }
+            code => Err(Error::from_response(
+                ApiKey::ShareGroupHeartbeat,
+                &what,
+                code,
+                response.error_message.as_ref().map(|text| text.as_str()),
+            )),
         };
         let answer =
             self.client.request(Route::Coordinator(group), &what, |_| request.clone(), check).await?;

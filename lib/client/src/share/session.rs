@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId, TopicId};
 use kr_wire::message::StrBytes;
@@ -311,7 +312,7 @@ fn partition(topic_partition: &TopicPartition, ranges: &[AcknowledgedRange]) -> 
 }
 
 fn refusal(what: &str, code: i16, message: Option<&StrBytes>) -> Error {
-    Error::broker(what, ErrorCode(code), message.map(|text| text.as_str()))
+    Error::from_response(ApiKey::ShareFetch, what, ErrorCode(code), message.map(|text| text.as_str()))
 }
 
 /// Sends a fetch to a leader, without retries.

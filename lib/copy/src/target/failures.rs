@@ -52,7 +52,7 @@ pub(super) fn cannot_fit(topic: &str, has: i32, needs: i32) -> Failure {
     let topic = operand(topic);
     let hint = format!(
         "run `kr topic add-partitions {topic} {needs}`; to keep fewer partitions, consume the source with -J, \
-         and pipe that into `kr produce {topic} -J --ignore partition`"
+         and pipe that into `kr produce -J --ignore partition {topic}`"
     );
     Failure { message: format!("{}, so nothing was copied to it", failure.message), ..failure.hint(hint) }
 }

@@ -10,7 +10,7 @@ use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::report::{Failure, successes};
 use kr_text::count::counted;
-use kr_text::shell::operand;
+use kr_text::shell::{operand_with, option};
 
 use super::ClusterCopy;
 use super::group_plan::is_of_consumer;
@@ -133,8 +133,10 @@ impl DifferingOffset {
             Mismatch::Behind { .. } => "stop its members in the target, and copy again with --yes".to_owned(),
             Mismatch::Ahead { expected, .. } => {
                 let partition = format!("{}:{}", self.target.topic, self.target.partition);
-                let reset =
-                    format!("kr group reset {} -t {} --to {expected}", operand(group), operand(&partition));
+                let reset = format!(
+                    "kr group reset {}",
+                    operand_with(group, &format!("{} --to {expected}", option("-t", &partition)))
+                );
                 format!("if it should continue where the source is, run `{reset}`")
             }
         }

@@ -141,16 +141,21 @@ impl Acl {
     /// Returns true if the ACL applies to an operation. If it allows READ, WRITE, DELETE or ALTER, it also allows
     /// DESCRIBE, and ALTER_CONFIGS also allows DESCRIBE_CONFIGS. A denied operation implies no other.
     pub fn applies_to_operation(&self, operation: AclOperation) -> bool {
-        use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
-        if self.operation == All || self.operation == operation {
+        if self.operation == AclOperation::All || self.operation == operation {
             return true;
         }
-        self.permission == Permission::Allow
-            && match operation {
-                Describe => matches!(self.operation, Read | Write | Delete | Alter),
-                DescribeConfigs => self.operation == AlterConfigs,
-                _ => false,
-            }
+        self.permission == Permission::Allow && self.operation.implies(operation)
+    }
+}
+
+impl AclOperation {
+    /// Returns true if an ACL that allows this operation allows a weaker one too.
+    pub fn implies(self, other: Self) -> bool {
+        match other {
+            Self::Describe => matches!(self, Self::Read | Self::Write | Self::Delete | Self::Alter),
+            Self::DescribeConfigs => self == Self::AlterConfigs,
+            _ => false,
+        }
     }
 }
 

@@ -239,7 +239,12 @@ mod tests {
             kr_client::connection::SecurityError::Denied { mechanism: "PLAIN", reason: String::new() };
         let login = Error::Security { address: "b:9092".parse().unwrap(), source };
         assert!(matches!(gap(&login), UnknownReason::Unreachable(_)));
-        let right = Error::broker("describe the quorum", ErrorCode::CLUSTER_AUTHORIZATION_FAILED, None);
+        let right = Error::from_response(
+            kr_wire::api::ApiKey::DescribeQuorum,
+            "describe the quorum",
+            ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+            None,
+        );
         assert!(matches!(gap(&right), UnknownReason::Denied(_)));
     }
 }

@@ -51,10 +51,11 @@ pub fn warning(target: &ConfigTarget, key: &str, configs: &[ConfigEntry]) -> Str
 /// Returns the failure for a key that the resource does not have.
 pub(super) fn failure(name: String, target: &ConfigTarget, key: &str, configs: &[ConfigEntry]) -> Failure {
     let operand = shell::operand(&target.resource().1);
+    let with_all = shell::operand_with(&target.resource().1, "--all");
     let command = match target {
-        ConfigTarget::Topic(_) => format!("`kr topic config get {operand} --all`"),
+        ConfigTarget::Topic(_) => format!("`kr topic config get {with_all}`"),
         ConfigTarget::Group(_) => format!("`kr group config get {operand}`"),
-        ConfigTarget::Broker(_) => format!("`kr broker config get {operand} --all`"),
+        ConfigTarget::Broker(_) => format!("`kr broker config get {with_all}`"),
         ConfigTarget::BrokerDefault => "`kr broker config get --default --all`".to_owned(),
         ConfigTarget::BrokerLogger(_) => format!("`kr broker logger list {operand}`"),
         ConfigTarget::ClientMetrics(_) => format!("`kr client-metrics describe {operand}`"),

@@ -7,6 +7,7 @@ use kr_client::cluster_view::Topic;
 use kr_client::{Attempt, Client, Error, ErrorCode};
 use kr_health::Facts;
 use kr_text::shell::operand;
+use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 
 use super::plan::{CORDON_HINT, Move};
@@ -67,10 +68,13 @@ pub async fn refuse_hidden<'a>(
     let known: BTreeSet<&str> = plan_cluster.partitions.keys().map(|name| &*name.topic).collect();
     let missing: BTreeSet<&str> = topics.filter(|topic| !known.contains(topic)).collect();
     match client.hidden_topics(&Vec::from_iter(missing)).await?.first() {
-        Some(name) => {
-            Err(Error::broker(Attempt::on_topic("find", name), ErrorCode::TOPIC_AUTHORIZATION_FAILED, None)
-                .into())
-        }
+        Some(name) => Err(Error::from_response(
+            ApiKey::Metadata,
+            Attempt::on_topic("find", name),
+            ErrorCode::TOPIC_AUTHORIZATION_FAILED,
+            None,
+        )
+        .into()),
         None => Ok(()),
     }
 }

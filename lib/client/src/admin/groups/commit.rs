@@ -8,6 +8,7 @@ use kafka_protocol::messages::offset_commit_request::{
 };
 use kafka_protocol::messages::{GroupId, OffsetCommitRequest};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use kr_wire::messages::OffsetCommitResponse;
@@ -85,7 +86,7 @@ impl Client {
         let check = |response: &OffsetCommitResponse| {
             let mut codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
             let coordinator_error = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
-            check_code(what.clone(), coordinator_error.unwrap_or(0), None)
+            check_code(ApiKey::OffsetCommit, what.clone(), coordinator_error.unwrap_or(0), None)
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
 
@@ -94,7 +95,7 @@ impl Client {
         let result = |(topic_partition, _): &(&TopicPartition, &NewOffset)| {
             let what = format!("set the offset of group \"{id}\" in {topic_partition}");
             let code = codes.get(*topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);
-            ((*topic_partition).clone(), check_code(what, code, None))
+            ((*topic_partition).clone(), check_code(ApiKey::OffsetCommit, what, code, None))
         };
         Ok(part.iter().map(result).collect())
     }

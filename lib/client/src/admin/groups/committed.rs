@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use kafka_protocol::messages::{GroupId, OffsetFetchRequest};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
 use kr_wire::messages::OffsetFetchResponse;
@@ -124,8 +125,8 @@ impl Client {
                     p.metadata,
                 )
             });
-            let outcome =
-                check_code(error_subject(&id), group.error_code, None).and_then(|()| offsets.collect());
+            let outcome = check_code(ApiKey::OffsetFetch, error_subject(&id), group.error_code, None)
+                .and_then(|()| offsets.collect());
             (id, outcome)
         };
         Ok(response.groups.into_iter().map(fetched).collect_map())
@@ -149,7 +150,7 @@ impl Client {
 }
 
 fn of_one(id: &str, response: OffsetFetchResponse) -> Result<Offsets, Error> {
-    check_code(error_subject(id), response.error_code, None)?;
+    check_code(ApiKey::OffsetFetch, error_subject(id), response.error_code, None)?;
     let found = by_partition(response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
     let offsets = found.filter_map(|(partition, p)| {
         committed(id, partition, p.error_code, p.committed_offset, p.committed_leader_epoch, p.metadata)
@@ -166,7 +167,12 @@ fn committed(
     epoch: i32,
     metadata: Option<StrBytes>,
 ) -> Option<Result<(TopicPartition, CommittedOffset), Error>> {
-    if let Err(error) = check_code(format!("read the offset of group \"{id}\" in {partition}"), code, None) {
+    if let Err(error) = check_code(
+        ApiKey::OffsetFetch,
+        format!("read the offset of group \"{id}\" in {partition}"),
+        code,
+        None,
+    ) {
         return Some(Err(error));
     }
     let offset = Offset::from_wire(offset)?;

@@ -6,12 +6,14 @@ use std::future::Future;
 
 use kafka_protocol::messages::FindCoordinatorRequest;
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::find_coordinator_response::Coordinator;
 use tokio::time::timeout;
 
 use super::super::wire_text;
+use crate::attempt::Attempt;
 use crate::calls::Call;
 use crate::cluster_view::Broker;
 use crate::error::Error;
@@ -207,8 +209,13 @@ impl Client {
     }
 
     fn learn_coordinator(&self, group: &str, found: &Coordinator) -> Result<NodeId, Error> {
-        let what = format!("find the coordinator of group \"{group}\"");
-        super::super::check_code(what.clone(), found.error_code, found.error_message.as_ref())?;
+        let what = Attempt::on_group("find the coordinator of", group);
+        super::super::check_code(
+            ApiKey::FindCoordinator,
+            what.clone(),
+            found.error_code,
+            found.error_message.as_ref(),
+        )?;
         let endpoint = NodeId::from_wire(found.node_id.0).zip(u16::try_from(found.port).ok());
         let Some((id, port)) = endpoint else {
             return Err(Error::broker(what, ErrorCode::COORDINATOR_NOT_AVAILABLE, None));

@@ -5,6 +5,7 @@ use kafka_protocol::messages::offset_delete_request::{
 };
 use kafka_protocol::messages::{DeleteGroupsRequest, GroupId, OffsetDeleteRequest};
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
@@ -26,7 +27,7 @@ impl Client {
             let result = |result: &kr_wire::messages::delete_groups_response::DeletableGroupResult| {
                 let id = result.group_id.as_str().to_owned();
                 let what = Attempt::on_group("delete", &id);
-                (id, check_code(what, result.error_code, result.error_message.as_ref()))
+                (id, check_code(ApiKey::DeleteGroups, what, result.error_code, result.error_message.as_ref()))
             };
             Ok(response.results.iter().map(result).collect_map())
         };
@@ -60,7 +61,7 @@ impl Client {
         let result = |topic_partition: &TopicPartition| {
             let what = format!("delete the offset of group \"{id}\" in {topic_partition}");
             let code = codes.get(topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);
-            (topic_partition.clone(), check_code(what, code, None))
+            (topic_partition.clone(), check_code(ApiKey::OffsetDelete, what, code, None))
         };
         Ok(topic_partitions.iter().map(result).collect())
     }

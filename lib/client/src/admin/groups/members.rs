@@ -3,6 +3,7 @@
 
 use kafka_protocol::messages::leave_group_request::MemberIdentity;
 use kafka_protocol::messages::{GroupId, LeaveGroupRequest};
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 
 use super::super::{check_code, wire_text};
@@ -79,7 +80,10 @@ impl Client {
                 }
             });
             let code = answered.map_or(ErrorCode::UNKNOWN_SERVER_ERROR.0, |member| member.error_code);
-            (name.clone(), check_code(format!("remove {name} of group \"{id}\""), code, None))
+            (
+                name.clone(),
+                check_code(ApiKey::LeaveGroup, format!("remove {name} of group \"{id}\""), code, None),
+            )
         };
         Ok(members.iter().map(result).collect())
     }

@@ -12,6 +12,7 @@ use kafka_protocol::messages::{
     TopicName,
 };
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::messages::AlterShareGroupOffsetsResponse;
@@ -85,7 +86,7 @@ impl Client {
             let mut codes =
                 response.responses.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
             let coordinator_error = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
-            check_code(what.clone(), coordinator_error.unwrap_or(0), None)
+            check_code(ApiKey::AlterShareGroupOffsets, what.clone(), coordinator_error.unwrap_or(0), None)
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
 
@@ -96,7 +97,12 @@ impl Client {
         let results = by_partition(results, |t| (t.topic_name, t.partitions), |p| p.partition_index);
         let mut outcomes: BTreeMap<_, _> = results
             .map(|(topic_partition, p)| {
-                let outcome = check_code(what(&topic_partition), p.error_code, p.error_message.as_ref());
+                let outcome = check_code(
+                    ApiKey::AlterShareGroupOffsets,
+                    what(&topic_partition),
+                    p.error_code,
+                    p.error_message.as_ref(),
+                );
                 (topic_partition, outcome)
             })
             .collect_map();
@@ -132,7 +138,12 @@ impl Client {
             let what = format!("delete the offsets of share group \"{id}\" in topic \"{topic}\"");
             let found = answer.response.responses.iter().find(|found| found.topic_name.as_str() == topic);
             let outcome = match found {
-                Some(found) => check_code(what, found.error_code, found.error_message.as_ref()),
+                Some(found) => check_code(
+                    ApiKey::DeleteShareGroupOffsets,
+                    what,
+                    found.error_code,
+                    found.error_message.as_ref(),
+                ),
                 None => Err(Error::broker(what, ErrorCode::UNKNOWN_SERVER_ERROR, None)),
             };
             (topic.clone(), outcome)
@@ -143,12 +154,12 @@ impl Client {
 
 fn offsets(id: &str, group: DescribeShareGroupOffsetsResponseGroup) -> Result<Offsets, Error> {
     let what = format!("read the offsets of share group \"{id}\"");
-    check_code(what, group.error_code, group.error_message.as_ref())?;
+    check_code(ApiKey::DescribeShareGroupOffsets, what, group.error_code, group.error_message.as_ref())?;
     let mut offsets = Offsets::new();
     for (partition, p) in by_partition(group.topics, |t| (t.topic_name, t.partitions), |p| p.partition_index)
     {
         let what = format!("read the offset of share group \"{id}\" in {partition}");
-        check_code(what, p.error_code, p.error_message.as_ref())?;
+        check_code(ApiKey::DescribeShareGroupOffsets, what, p.error_code, p.error_message.as_ref())?;
         if let Some(offset) = Offset::from_wire(p.start_offset) {
             let leader_epoch = LeaderEpoch::from_wire(p.leader_epoch);
             let lag = Some(p.lag).filter(|lag| *lag >= 0);

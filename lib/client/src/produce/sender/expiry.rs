@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use tokio::time::Instant;
 
@@ -106,5 +107,5 @@ fn timeout_cause(what: String, last_failure: Option<&Error>) -> Error {
     let code = failure.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
     // The new error names the code again.
     let reason = failure.to_string().replace(&format!(" ({})", code.name()), "");
-    Error::broker(what, code, Some(&reason))
+    Error::from_response(ApiKey::Produce, what, code, Some(&reason))
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_maps::CollectMap;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
 use kr_wire::produce::{ProducePartitionResponse, RecordError};
@@ -72,7 +73,8 @@ impl Sender {
                 Ok(answer.base_offset)
             }
             code => {
-                let error = Error::broker(what(), code, answer.error_message.as_deref());
+                let error =
+                    Error::from_response(ApiKey::Produce, what(), code, answer.error_message.as_deref());
                 Err(FailedAttempt { response: Some(Box::new(answer)), ..FailedAttempt::of_request(error) })
             }
         }
@@ -87,7 +89,7 @@ impl Sender {
         let error = |record: &RecordError| {
             let words = record.message.as_deref().or(answer.error_message.as_deref());
             let at = usize::try_from(record.batch_index).ok()?;
-            Some((at, Arc::new(Error::broker(what.clone(), answer.error, words))))
+            Some((at, Arc::new(Error::from_response(ApiKey::Produce, what.clone(), answer.error, words))))
         };
         let blamed: BTreeMap<usize, Arc<Error>> = answer.record_errors.iter().filter_map(error).collect_map();
         let queue = self.partitions.get_mut(key);

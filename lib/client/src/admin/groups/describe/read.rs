@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use kr_wire::api::ApiKey;
 use kr_wire::ids::PartitionId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::{
@@ -22,7 +23,12 @@ pub(super) type DescribedGroup = (String, Result<GroupDescription, Error>);
 /// Converts a consumer group (KIP-848) from this version of the API.
 pub(super) fn consumer(group: of_consumer::DescribedGroup, version: i16) -> DescribedGroup {
     let id = group.group_id.as_str().to_owned();
-    let outcome = check_code(error_subject(&id), group.error_code, group.error_message.as_ref());
+    let outcome = check_code(
+        ApiKey::ConsumerGroupDescribe,
+        error_subject(&id),
+        group.error_code,
+        group.error_message.as_ref(),
+    );
     let members = group.members.iter().map(|member| consumer_member(member, version >= 1));
     let description = GroupDescription {
         id: id.clone(),
@@ -40,7 +46,12 @@ pub(super) fn consumer(group: of_consumer::DescribedGroup, version: i16) -> Desc
 /// Converts a classic group. Before version 6, a group that does not exist has the state Dead.
 pub(super) fn classic(group: of_classic::DescribedGroup) -> DescribedGroup {
     let id = group.group_id.as_str().to_owned();
-    let outcome = check_code(error_subject(&id), group.error_code, group.error_message.as_ref());
+    let outcome = check_code(
+        ApiKey::DescribeGroups,
+        error_subject(&id),
+        group.error_code,
+        group.error_message.as_ref(),
+    );
     let state = group.group_state.as_str().to_owned();
     let outcome = if state == "Dead" { outcome.and(Err(missing(error_subject(&id)))) } else { outcome };
     let protocol_type = group.protocol_type.as_str();
@@ -60,7 +71,12 @@ pub(super) fn classic(group: of_classic::DescribedGroup) -> DescribedGroup {
 /// Converts a share group (KIP-932).
 pub(super) fn share(group: of_share::DescribedGroup) -> DescribedGroup {
     let id = group.group_id.as_str().to_owned();
-    let outcome = check_code(error_subject(&id), group.error_code, group.error_message.as_ref());
+    let outcome = check_code(
+        ApiKey::ShareGroupDescribe,
+        error_subject(&id),
+        group.error_code,
+        group.error_message.as_ref(),
+    );
     let description = GroupDescription {
         id: id.clone(),
         group_type: GroupType::Share,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::PartitionId;
 use kr_wire::messages::{TopicName, streams_group_describe_response as answer};
@@ -95,7 +96,12 @@ pub(super) fn topics_read(groups: &[answer::DescribedGroup]) -> Vec<&str> {
 pub(super) fn group(group: answer::DescribedGroup, sizes: &PartitionCounts) -> DescribedGroup {
     let id = group.group_id.to_string();
     if let Err(code) = ErrorCode(group.error_code).ok() {
-        let error = Error::broker(error_subject(&id), code, group.error_message.as_deref());
+        let error = Error::from_response(
+            ApiKey::StreamsGroupDescribe,
+            error_subject(&id),
+            code,
+            group.error_message.as_deref(),
+        );
         return (id, Err(error));
     }
     let read = group.topology.as_ref();
