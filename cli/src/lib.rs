@@ -42,11 +42,12 @@ use commands::{Cli, Command};
 use config::Config;
 use context::program::{NestedRun, Program};
 use context::{Context, suggest};
-use declaration::Declaration;
+use declaration::{Declaration, rights};
 use kafka_scripts::Invocation;
 use output::{ViewOptions, schemas, watch_option};
-use parse::guess::Guess;
+use parse::guess::{self, Guess, has_foreign_value};
 use parse::piped_names::{self, ExpandedLine};
+use parse::tree::Parsed;
 use parse::{complete, mistyped_secret, output_schema, pasted_comment, tree};
 use syntax::help;
 
@@ -80,11 +81,28 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     if let Err(error) = pasted_comment::refuse(&typed_words(&args)) {
         return error::report(error, &mut io);
     }
-    let ExpandedLine { args, selects_nothing } = match piped_names::expand(args, &mut io) {
+    let line = match piped_names::expand(args, &mut io) {
         Ok(expanded) => expanded,
         Err(error) => return error::report(error, &mut io),
     };
-    let (cli, matches) = match tree::parse(&args) {
+
+    let parsed = tree::parse(&line.args);
+    let may_offer = !line.selects_nothing && guess::is_guess(&parsed) && io.can_ask();
+    match may_offer.then(|| guess::offer(&line.args, &parsed, &environment)).flatten() {
+        Some(offer) if offer.is_accepted(&mut io) => run(offer.args, environment, io),
+        Some(_) => Exit::USAGE,
+        None => run_parsed(parsed, line, environment, io),
+    }
+}
+
+/// Loads the configuration and runs a line, or prints its help or its error.
+fn run_parsed(
+    parsed: Parsed,
+    ExpandedLine { args, selects_nothing }: ExpandedLine,
+    environment: Environment,
+    mut io: Io,
+) -> Exit {
+    let (cli, matches) = match parsed {
         Ok(parsed) => parsed,
         Err(error) => return finish_parse(&error, &args, &mut io),
     };
@@ -123,13 +141,6 @@ fn warn_of_unknown_zone(context: &mut Context) {
     }
 }
 
-/// Returns true if `-c`, `--config` or `--brokers` has a value that fits its meaning in another tool: a number, or a config.
-fn has_foreign_value(global: &args::GlobalArgs) -> bool {
-    let file = global.config.as_ref().map(|file| file.display().to_string());
-    let mut values = global.context.iter().chain(&file).chain(&global.bootstrap);
-    values.any(|value| value.contains('=') || value.parse::<u64>().is_ok())
-}
-
 /// Prints the result of a command whose list of names is empty: a document without items, or nothing.
 fn show_nothing(matches: &ArgMatches, context: &mut Context) -> Result<Exit, CliError> {
     if context.view.format == output::Format::Json
@@ -159,14 +170,16 @@ fn run_line(words: Vec<OsString>, mut context: Context) -> Exit {
 
 fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
     Box::pin(async move {
-        let (cli, _) = tree::parse(&words)
+        let (cli, matches) = tree::parse(&words)
             .map_err(|error| CliError::internal("cannot read the command line").caused_by(error))?;
+        let _rights = rights::declare(&matches);
         commands::run(cli.command, context).await
     })
 }
 
 /// Runs a parsed command in its own runtime and reports its error, if any.
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
+    let _rights = rights::declare(matches);
     let (path, _) = args::innermost(matches);
     if let Some(declaration) = Declaration::find(&path) {
         context.coverage = declaration.covers;

@@ -11,6 +11,7 @@ use crate::commands::{self, Cli, dev};
 use crate::output::options::{ViewArgs, with_metrics};
 use crate::output::schemas;
 use crate::output::{metrics, watch_option};
+use crate::parse::config_pair;
 use crate::process::discard::discard;
 use crate::syntax::split_line::needs_verb;
 use crate::syntax::vocabulary;
@@ -19,10 +20,15 @@ use crate::syntax::vocabulary;
 /// tree.
 const VERSION: [&str; 2] = ["--version", "-V"];
 
+/// Command line as values and as clap has matched it.
+pub type Parsed = Result<(Cli, ArgMatches), clap::Error>;
+
 /// Parses a command line.
 ///
 /// Returns clap's errors, which include requests for help and the version.
-pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
+pub fn parse(words: &[OsString]) -> Parsed {
+    let words = &config_pair::renamed(words, full)[..];
+
     // Building all commands would take a fifth of the time that a dev cluster needs to start. Errors and help need them.
     if let Some(Ok(parsed)) =
         only_named_command(words).map(|root| parse_exactly(&mut for_line(root, words), words))
@@ -77,12 +83,12 @@ fn only_named_command(words: &[OsString]) -> Option<Command> {
     Some(GlobalArgs::augment_args(Command::new("kr")).subcommand(command))
 }
 
-fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
+fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Parsed {
     let matches = tree.try_get_matches_from_mut(words)?;
     Ok((Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?, matches))
 }
 
-fn parse_with(tree: &mut Command, words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
+fn parse_with(tree: &mut Command, words: &[OsString]) -> Parsed {
     let wrong = match parse_exactly(tree, words) {
         Ok(parsed) => return Ok(parsed),
         Err(error) => error,

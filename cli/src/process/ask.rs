@@ -12,6 +12,11 @@ pub trait AnswerSource: Send {
     /// Asks a yes/no question. The default is no.
     fn agree(&mut self, question: &str) -> io::Result<bool>;
 
+    /// Asks a yes/no question for which Enter means yes.
+    fn accept(&mut self, question: &str) -> io::Result<bool> {
+        self.agree(question)
+    }
+
     /// Asks for a line of text.
     fn line(&mut self, question: &str) -> io::Result<String>;
 
@@ -53,6 +58,15 @@ impl Terminal {
 impl AnswerSource for Terminal {
     fn has_own_input(&self) -> bool {
         is_in_foreground()
+    }
+
+    fn accept(&mut self, question: &str) -> io::Result<bool> {
+        let terminal = Term::stderr();
+        terminal.write_str(&format!("{question} [Y/n] "))?;
+        // Any other key declines, because it may be the start of a pasted line.
+        let accepted = terminal.read_key().map(|key| matches!(key, Key::Enter | Key::Char('y' | 'Y')));
+        terminal.write_line(if matches!(accepted, Ok(true)) { "yes" } else { "no" })?;
+        accepted
     }
 
     fn agree(&mut self, question: &str) -> io::Result<bool> {

@@ -1,8 +1,10 @@
-//! Runs the lines that hints suggest for the commands of other tools, and checks their effect. `../data/hints.txt` has the
+//! Runs the lines that `kr` offers or suggests for the commands of other tools,
+//! and checks their effect. `../data/hints.txt` has the
 //! examples, and explains their form.
 
+use std::io::{Read, Write};
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 
 use kr_test_support::sample::sample;
 
@@ -10,13 +12,61 @@ use super::{User, lasting_port, text, words};
 
 const EXAMPLES: &str = include_str!("../data/hints.txt");
 
-/// Runs a shell command in the home directory, with `kr` on its path.
-fn shell(user: &User, line: &str) -> Output {
+/// Returns the arguments of `sh` for a command with `kr` on its path.
+fn script(line: &str) -> [String; 3] {
     let programs = Path::new(env!("CARGO_BIN_EXE_kr")).parent().unwrap();
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
-    let mut shell = Command::new("sh");
-    shell.args(["-c", &format!("echo k:v | {{ {line}; }}")]).current_dir(user.home.path());
-    shell.env_clear().envs(super::environment(user.home.path())).env("PATH", path).output().unwrap()
+    ["-c".to_owned(), format!("export PATH=\"$0\"; echo k:v | {{ {line}; }}"), path]
+}
+
+/// Runs a shell command in the home directory.
+fn shell(user: &User, line: &str) -> Output {
+    let home = user.home.path();
+    Command::new("sh")
+        .args(script(line))
+        .current_dir(home)
+        .env_clear()
+        .envs(super::environment(home))
+        .output()
+        .unwrap()
+}
+
+/// Like [`shell`], with a terminal for standard error, at which Enter answers each question.
+fn at_terminal(user: &User, line: &str) -> Output {
+    let home = user.home.path();
+    let (pty, pts) = crate::pty::open();
+    let child = pty_process::blocking::Command::new("sh")
+        .args(script(line))
+        .current_dir(home)
+        .env_clear()
+        .envs(super::environment(home))
+        .env("NO_COLOR", "1")
+        .stdout(Stdio::piped())
+        .spawn(pts)
+        .unwrap();
+    let waiting = std::thread::spawn(|| child.wait_with_output().unwrap());
+
+    let mut stderr = Vec::new();
+    for byte in std::io::BufReader::new(&pty).bytes().map_while(Result::ok) {
+        stderr.push(byte);
+        if stderr.ends_with(b"[Y/n]") || stderr.ends_with(b"[y/N]") {
+            (&pty).write_all(b"\r").unwrap();
+        }
+    }
+    Output { stderr, ..waiting.join().unwrap() }
+}
+
+/// Accepts the offer for a guess, which must be the suggested line. Without an offer, it runs that line.
+fn run_translation(user: &User, typed: &str, suggested: &str, is_offered: bool) -> Result<Output, String> {
+    let output = at_terminal(user, &format!("kr {typed}"));
+    let said = text(&output.stderr);
+    match is_offered {
+        true if said.starts_with(&format!("In kr, that is:  {suggested}\r\n")) && output.status.success() => {
+            Ok(output)
+        }
+        false if said.starts_with("error: ") => run_successfully(user, suggested),
+        _ => Err(format!("at a terminal: {said}")),
+    }
 }
 
 fn expect_text(printed: &[u8], wanted: &str) -> Result<(), String> {
@@ -38,7 +88,7 @@ fn check(user: &User, example: &str) -> Result<(), String> {
         return run_successfully(user, command).map(drop);
     }
 
-    let (typed, expectation) = example.split_once(" => ").unwrap();
+    let (typed, expectation) = example.trim_start_matches("~ ").split_once(" => ").unwrap();
     let refusal = shell(user, &format!("kr {typed}"));
     let hints = text(&refusal.stderr);
     let suggested = hints.split_once("did you mean `").and_then(|(_, rest)| Some(rest.split_once('`')?.0));
@@ -49,7 +99,7 @@ fn check(user: &User, example: &str) -> Result<(), String> {
     match (suggested, expectation.strip_prefix("advice: ")) {
         (None, Some(advice)) => expect_text(hints.as_bytes(), advice),
         (Some(suggested), None) => {
-            let output = run_successfully(user, suggested)?;
+            let output = run_translation(user, typed, suggested, !example.starts_with('~'))?;
             let outcome = match expectation.split_once(" => ") {
                 Some((command, wanted)) => expect_text(&shell(user, command).stdout, wanted),
                 None => expect_text(&output.stdout, expectation),
@@ -79,4 +129,51 @@ fn suggested_lines_do_what_was_meant() {
         examples.filter_map(|example| Some(format!("{example}\n    {}\n", check(&user, example).err()?)));
     let failed: String = failed.collect();
     assert!(failed.is_empty(), "{failed}");
+}
+
+#[test]
+fn enter_accepts_the_translation_but_confirms_no_loss() {
+    let user = User::new();
+    user.done(&words("dev up -d -n 1 --port 0 --topic orders:1"));
+    run_successfully(&user, "kr produce orders && kr group create billing -t orders --to earliest").unwrap();
+
+    let guesses = [
+        "topic purge orders",
+        "delete topic orders",
+        "topics --delete --topic orders",
+        "group reset billing --to latest",
+        "dev reset",
+    ];
+    for typed in guesses {
+        let said = text(&at_terminal(&user, &format!("kr {typed}")).stderr);
+        assert!(said.contains("Run it? [Y/n]") && said.contains("not confirmed"), "{typed}: {said}");
+    }
+    expect_text(&at_terminal(&user, "kr consume orders -o json").stdout, r#""value":"k:v""#).unwrap();
+    expect_text(
+        &at_terminal(&user, "kr consumer-groups --describe --group billing").stdout,
+        "orders 0 0 1 1",
+    )
+    .unwrap();
+}
+
+#[test]
+fn config_option_takes_a_pair_or_a_file() {
+    let user = User::new();
+    user.done(&words("dev up -d -n 1 --port 0"));
+    let create = "cp ~/.config/kr/config.toml a=b; kr topic create t -c dev --config a=b --config segment.ms=7777777 --config=cleanup.policy=compact";
+    let configs = run_successfully(&user, &format!("{create} && kr topic config get t")).unwrap().stdout;
+    expect_text(&configs, "7777777").and(expect_text(&configs, "compact")).unwrap();
+
+    let offered =
+        shell(&user, "KR_COMPLETE=fish kr -- kr topic create t --config segment.ms=1 --config retention.m")
+            .stdout;
+    expect_text(&offered, "retention.ms=").unwrap();
+}
+
+#[test]
+fn manual_is_formatted_only_for_a_terminal() {
+    let user = User::new();
+    expect_text(&shell(&user, "kr man consume").stdout, ".SH").unwrap();
+    let shown = text(&at_terminal(&user, "MANPAGER=cat kr man consume >&2").stderr);
+    assert!(!shown.is_empty() && !shown.contains(".SH"), "{shown}");
 }

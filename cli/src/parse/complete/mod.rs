@@ -25,11 +25,11 @@ use clap_complete::{ArgValueCompleter, CompletionCandidate};
 use crate::declaration::{Listing, Names};
 use crate::error::Exit;
 use crate::output::escape::is_unsafe;
-use crate::parse::tree;
+use crate::parse::{config_pair, tree};
 use crate::process::environment::Environment;
 use crate::process::io::Io;
 use crate::syntax::completion_scripts::VARIABLE;
-use crate::syntax::split_line::option_in;
+use crate::syntax::split_line::{SplitLine, option_in};
 use line::TypedLine;
 use typed::TypedCommand;
 
@@ -119,7 +119,12 @@ fn candidates(words: &[String], environment: &Environment) -> Vec<(String, Optio
 /// Returns the command tree, with names from the cluster that the line selects, and the words for clap. `words` ends with
 /// the one to complete, and `later` follows it.
 fn command_for(words: &[String], later: &[String], environment: &Environment) -> (Command, Vec<OsString>) {
-    let root = tree::full();
+    let mut root = tree::full();
+    if config_pair::is_taken_by(SplitLine::of(&root, words.get(1..).unwrap_or_default()).command) {
+        root = root.mut_arg("config", |arg| {
+            arg.add(Names::AnyOf(&[Names::Pairs(&Names::TopicConfigs), Names::Paths]))
+        });
+    }
     let typed =
         TypedCommand::parse(&selection::finished_words(&root, words, later, environment), environment);
     let words = without_values(&root, words).into_iter().map(OsString::from).collect();

@@ -7,7 +7,7 @@ use crate::args::{GlobalArgs, innermost, is_below};
 use crate::config::Config;
 use crate::config::dev_login::{DEFAULT_NAME, NAME_VARIABLE, admin_of};
 use crate::declaration::OwnProperties;
-use crate::parse::tree;
+use crate::parse::{config_pair, tree};
 use crate::process::environment::Environment;
 
 /// Command line before the word to complete.
@@ -33,7 +33,9 @@ impl TypedCommand {
     /// Reads as much of an incomplete command line as possible.
     pub(super) fn parse(words: &[String], environment: &Environment) -> Self {
         let root = tree::full().ignore_errors(true);
-        let matches = root.clone().try_get_matches_from(words).unwrap_or_default();
+        let args: Vec<_> = words.iter().map(Into::into).collect();
+        let matches =
+            root.clone().try_get_matches_from(config_pair::renamed(&args, tree::full)).unwrap_or_default();
         let (path, arguments) = innermost(&matches);
         let command = path.split(' ').try_fold(&root, |command, word| command.find_subcommand(word));
         let has_values = command.into_iter().flat_map(clap::Command::get_arguments).any(|arg| {

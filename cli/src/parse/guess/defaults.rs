@@ -45,6 +45,17 @@ impl Translation<'_> {
         }
     }
 
+    /// Returns true if an option remains that has another meaning in the tool.
+    pub(super) fn has_false_friend(&self, tool: Tool) -> bool {
+        match (self.command.as_str(), tool) {
+            // kcat copies its input with -T, and reads a configuration with -F.
+            (_, Tool::Kcat) => self.has(&["-T", "-F", "-c"]),
+            // In rpk, this is the format of the confirmation for each record.
+            ("produce", Tool::Rpk) => self.has(&["-o"]),
+            (_, Tool::Rpk) => self.has(&["--config"]),
+        }
+    }
+
     fn commit_and_wait(&mut self, tool: Tool) {
         if self.has(&["--group", "-g"]) && !self.has(&["--commit"]) && !self.mentions("enable.auto.commit=") {
             self.add("--commit");

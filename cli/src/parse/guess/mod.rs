@@ -1,10 +1,12 @@
-//! Translates a wrong guess into the command line that the user meant. The result is only printed, never run.
+//! Translates a wrong guess into the command line that the user meant. If there is exactly one, with the same meaning,
+//! the user gets the [`offer`](mod@offer) to run it.
 //!
 //! A line is rewritten step by step: by [`rules`] for other tools, by the table of Kafka's [`scripts`], and by a
 //! [`search`] in the command tree. It is suggested only if the parser then knows all its words, and gets the
 //! [`defaults`] of its tool.
 
 mod defaults;
+mod offer;
 mod rules;
 mod scripts;
 mod search;
@@ -20,9 +22,13 @@ use kr_client::options::properties::{is_command, is_secret};
 use kr_kafka::secrets::{has_secret_url, redact, redact_argument, redact_command};
 use kr_text::shell;
 
-use crate::parse::tree;
+use crate::config::Config;
+use crate::parse::tree::{self, Parsed};
+use crate::process::environment::Environment;
 use crate::syntax::split_line::{SplitLine, needs_verb};
 use defaults::{Tool, Translation};
+use offer::Offer;
+pub(crate) use offer::{has_foreign_value, is_guess};
 use rules::Rewritten;
 pub(crate) use scripts::{is_only_run, script_flag_hint};
 
@@ -50,6 +56,24 @@ pub(crate) struct Guess {
     fallback: String,
     /// Patterns of the rules that were applied, so that a test can find those without an example.
     patterns: Vec<&'static str>,
+    /// Words of the line that can be run in place of the guess.
+    runnable: Option<Vec<String>>,
+    /// True if a step had several results, dropped something, or may have changed the meaning.
+    is_inexact: bool,
+}
+
+/// Returns the offer for a line that [`is_guess`], if it has an exact translation.
+pub(crate) fn offer(args: &[OsString], parsed: &Parsed, environment: &Environment) -> Option<Offer> {
+    // A context may really be named like a number.
+    if let Ok((cli, _)) = parsed
+        && has_foreign_value(&cli.global)
+        && Config::load(&cli.global, environment).is_ok()
+    {
+        return None;
+    }
+    let typed: Vec<String> =
+        args.iter().skip(1).map(|word| word.to_str().map(str::to_owned)).collect::<Option<_>>()?;
+    Guess::of(&tree::full(), &typed).into_offer()
 }
 
 impl Guess {
@@ -59,8 +83,11 @@ impl Guess {
     pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
         let start = SplitLine::of(root, typed);
         let mut guess = Self { fallback: help_hint(&start), ..Self::default() };
-        if let Some(advice) = scripts::advice_to_run(root, &start) {
+        // The rules do not know where the options end.
+        guess.is_inexact = typed.iter().any(|word| word == "--");
+        if let Some((advice, words)) = scripts::advice_to_run(root, &start) {
             guess.notes.push(advice);
+            guess.runnable = words;
             return guess;
         }
 
@@ -77,12 +104,17 @@ impl Guess {
             line.rest.append(&mut line.between);
             let rewritten = match guess.rewrite(root, &line) {
                 Rewritten::Lines(lines) => lines,
+                Rewritten::Similar(words) => {
+                    guess.is_inexact = true;
+                    vec![words]
+                }
                 Rewritten::Advice(advice) => {
                     guess.notes.push(advice);
                     continue;
                 }
             };
 
+            guess.is_inexact |= rewritten.len() > 1;
             if rewritten.is_empty() {
                 guess.fallback = scripts::explain_flag(root, &line).unwrap_or_else(|| help_hint(&line));
                 // The first candidate is the typed line itself, which is no suggestion.
@@ -107,36 +139,48 @@ impl Guess {
             return rewritten;
         }
 
-        Rewritten::Lines(match scripts::translate_flag(root, line, &mut self.notes) {
-            Some(words) => vec![words],
-            None if needs_verb(line.command) => return search::commands(root, line),
-            None => Vec::from_iter(search::arguments(root, line)),
-        })
+        match scripts::translate_flag(root, line, &mut self.notes) {
+            Some(rewritten) => rewritten,
+            None if needs_verb(line.command) => search::commands(root, line),
+            None => search::arguments(root, line).unwrap_or(Rewritten::Lines(Vec::new())),
+        }
     }
 
     /// Adds a translation if it parses, or lacks only arguments.
     fn add(&mut self, mut line: SplitLine<'_>, tool: Option<Tool>, typed: &[String]) {
         let whole = |line: &SplitLine<'_>| [&line.leading[..], &line.path, &line.rest].concat();
-        let files = parse(&whole(&line)).map(|matches| files_to_produce(&matches)).unwrap_or_default();
+        let files = parse(&whole(&line)).map(|(_, matches)| files_to_produce(&matches)).unwrap_or_default();
         if files.iter().any(|file| !file.exists()) {
             // The last word of `kr send orders hello` is a value.
             return self.notes.push(VALUES_ON_STDIN.to_owned());
         }
         if let Some(tool) = tool {
             let command = line.path.join(" ");
-            Translation { command, words: &mut line.rest, typed, has_files: !files.is_empty() }
-                .keep_defaults_of(tool);
+            let mut translation =
+                Translation { command, words: &mut line.rest, typed, has_files: !files.is_empty() };
+            translation.keep_defaults_of(tool);
+            self.is_inexact |= translation.has_false_friend(tool);
         }
 
         let words = whole(&line);
         let shown = shown_line(&words);
-        match parse(&words).as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg))) {
+        let parsed = parse(&words);
+        if !is_guess(&parsed) && !offer::adds_override(&line, typed) {
+            self.runnable = Some(words);
+        }
+        match parsed.as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg))) {
+            Ok((cli, _)) if has_foreign_value(&cli.global) => {}
             Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => self.lines.push(shown),
             Err((ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing)))) => {
                 self.incomplete.push(format!("{shown} {}", missing.join(" ")));
             }
             Err(_) => {}
         }
+    }
+
+    fn into_offer(self) -> Option<Offer> {
+        let words = self.runnable.filter(|_| !self.is_inexact)?;
+        Some(Offer { args: with_program(&words), shown: shown_line(&words) })
     }
 
     /// Returns the translations and the notes. It is empty if the meaning of the line is unknown.
@@ -153,9 +197,12 @@ impl Guess {
     }
 }
 
-fn parse(words: &[String]) -> Result<ArgMatches, clap::Error> {
-    let args: Vec<OsString> = std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect();
-    tree::parse(&args).map(|(_, matches)| matches)
+fn with_program(words: &[String]) -> Vec<OsString> {
+    std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect()
+}
+
+fn parse(words: &[String]) -> Parsed {
+    tree::parse(&with_program(words))
 }
 
 fn files_to_produce(matches: &ArgMatches) -> Vec<PathBuf> {

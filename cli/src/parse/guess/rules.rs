@@ -9,8 +9,17 @@ const RULES: &str = include_str!("rules.txt");
 pub(super) enum Rewritten {
     /// Words of the command lines that may be meant.
     Lines(Vec<Vec<String>>),
+    /// Words of a line that drops something, or may have another meaning. It is suggested, but never run.
+    Similar(Vec<String>),
     /// Advice for a line that has no single equivalent.
     Advice(String),
+}
+
+impl Rewritten {
+    /// Creates the result with one line.
+    pub(super) fn line(words: Vec<String>, is_exact: bool) -> Self {
+        if is_exact { Self::Lines(vec![words]) } else { Self::Similar(words) }
+    }
 }
 
 /// Returns the pattern and the result of each rule.
@@ -25,6 +34,7 @@ pub(super) fn apply(words: &[String]) -> Option<(&'static str, Rewritten)> {
         let (captures, rest) = find(pattern, words)?;
         let rewritten = match result.strip_prefix('"') {
             Some(advice) => Rewritten::Advice(advice.trim_end_matches('"').to_owned()),
+            None if result.starts_with('~') => Rewritten::Similar(fill(&result[1..], &captures, rest)),
             None => Rewritten::Lines(
                 result.split(" || ").map(|line| fill(line, &captures, rest.clone())).collect(),
             ),

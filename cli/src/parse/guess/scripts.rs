@@ -5,7 +5,7 @@
 use clap::Command;
 
 use super::is_pair;
-use super::rules::with_value;
+use super::rules::{Rewritten, with_value};
 use crate::args::is_below;
 use crate::syntax::split_line::{SplitLine, option_in};
 
@@ -70,12 +70,15 @@ pub(crate) fn is_only_run(word: &str) -> bool {
 }
 
 /// Points to the script for a line that lacks its full name, such as `kr topics --list` or `kr console-consumer`.
-pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<String> {
+/// Also returns the line for the script, if the script has all its options.
+pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<(String, Option<Vec<String>>)> {
     let first = line.rest.first()?;
     let (script, command) =
         SCRIPTS.iter().filter(|(script, _)| is_only_run(script)).find(|(script, command)| {
             if line.path.is_empty() {
-                return script_name(first) == *script;
+                // A verb may follow, as in `kr consumer-groups list`.
+                return script_name(first) == *script
+                    && line.rest.get(1).is_none_or(|next| next.starts_with('-'));
             }
             let has_flag_for_verb = line.command.has_subcommands() && foreign_flags(root, line).contains(&0);
             let has_action = line.rest.iter().any(|word| ACTIONS.contains(&word.as_str()));
@@ -84,7 +87,15 @@ pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<Stri
 
     let action = line.rest.iter().find(|word| ACTIONS.contains(&word.as_str()));
     let start = action.map_or(format!("kafka-{script}"), |action| format!("kafka-{script} {action}"));
-    Some(format!("put the options of Kafka's script after `kr {start}`, or see `kr {command} --help`"))
+    let advice =
+        format!("put the options of Kafka's script after `kr {start}`, or see `kr {command} --help`");
+
+    let options = if line.path.is_empty() { &line.rest[1..] } else { &line.rest[..] };
+    let is_known = |word: &String| rows(script).any(|(flag, _)| word.split('=').next() == Some(flag));
+    let is_of_script = options.first().is_some_and(is_known)
+        && options.iter().filter(|word| word.starts_with("--")).all(is_known);
+    let words = [&line.leading[..], &line.between, &[format!("kafka-{script}")], options].concat();
+    Some((advice, is_of_script.then_some(words)))
 }
 
 /// Returns the flags of a script with their equivalents.
@@ -135,7 +146,7 @@ pub(super) fn translate_flag(
     root: &Command,
     line: &SplitLine<'_>,
     notes: &mut Vec<String>,
-) -> Option<Vec<String>> {
+) -> Option<Rewritten> {
     if line.path.is_empty() {
         return None;
     }
@@ -148,21 +159,23 @@ pub(super) fn translate_flag(
         {
             let mut rest = line.rest.clone();
             rest.insert(at + 2, flag.clone());
-            return Some([line.path.clone(), rest].concat());
+            return Some(Rewritten::Lines(vec![[line.path.clone(), rest].concat()]));
         }
 
         for equivalent in equivalents(line, &line.rest[at]) {
-            if let Some(words) =
+            if let Some(rewritten) =
                 equivalent.strip_prefix("kr ").and_then(|text| replaced(root, line, at, text))
             {
-                return Some(words);
+                return Some(rewritten);
             }
             if !line.command.has_subcommands()
                 && let Some(reason) = equivalent.strip_prefix("unneeded: ")
             {
                 let (flag, _, length) = with_value(&line.rest[at..]).unwrap_or((&line.rest[at], "", 1));
                 notes.push(format!("{flag} is not needed: {reason}"));
-                return Some([&line.path, &line.rest[..at], &line.rest[at + length..]].concat());
+                return Some(Rewritten::Similar(
+                    [&line.path, &line.rest[..at], &line.rest[at + length..]].concat(),
+                ));
             }
         }
     }
@@ -170,7 +183,7 @@ pub(super) fn translate_flag(
 }
 
 /// Replaces the flag at a position with its equivalent, if that fits the command of the line.
-fn replaced(root: &Command, line: &SplitLine<'_>, at: usize, equivalent: &str) -> Option<Vec<String>> {
+fn replaced(root: &Command, line: &SplitLine<'_>, at: usize, equivalent: &str) -> Option<Rewritten> {
     let new = SplitLine::of(root, &super::words(equivalent));
     let arguments = [new.leading, new.rest].concat();
     let takes_value = equivalent.contains(VALUE);
@@ -195,10 +208,15 @@ fn replaced(root: &Command, line: &SplitLine<'_>, at: usize, equivalent: &str) -
         _ => &line.path,
     };
 
+    // A flag may select the command. Otherwise, a row without arguments only says where to look.
+    let selects_command = ACTIONS.contains(&line.rest[at].as_str())
+        || new.path.last().is_some_and(|verb| line.rest[at] == format!("--{verb}"));
+    let is_exact = !has_unused_value && (!arguments.is_empty() || selects_command);
+
     let (_, value, length) = if takes_value { value? } else { ("", "", 1) };
     let arguments: Vec<String> =
         arguments.iter().map(|word| word.replace(VALUE, value).replace("+-", "-")).collect();
-    Some([path, &line.rest[..at], &arguments, &line.rest[at + length..]].concat())
+    Some(Rewritten::line([path, &line.rest[..at], &arguments, &line.rest[at + length..]].concat(), is_exact))
 }
 
 /// Names the equivalent of the first flag that could not be translated.

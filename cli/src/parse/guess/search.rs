@@ -173,22 +173,22 @@ fn named_below(noun: &Command, word: &str) -> Vec<String> {
 }
 
 /// Corrects the arguments of a known command.
-pub(super) fn arguments(root: &Command, line: &SplitLine<'_>) -> Option<Vec<String>> {
+pub(super) fn arguments(root: &Command, line: &SplitLine<'_>) -> Option<Rewritten> {
     let SplitLine { command, path, rest, .. } = line;
     let has_no_operand = rest.first().is_none_or(|word| word.starts_with('-'));
     let is_global =
         |pair: &[String]| option_in(root, &pair[0]).is_some_and(|(_, length)| length == pair.len());
-    let renamed = |name| Some([words(name), rest.clone()].concat());
+    let renamed = |name| Some(Rewritten::Lines(vec![[words(name), rest.clone()].concat()]));
     match (path.join(" ").as_str(), rest.split_last()) {
         ("dev start", _) if has_no_operand => return renamed("dev up"),
         ("topic describe", _) if rest.chunks(2).all(is_global) => return renamed("partition list"),
-        ("migrate prepare", None) => return renamed("migrate prepare --sample"),
+        ("migrate prepare", None) => return Some(Rewritten::Similar(words("migrate prepare --sample"))),
         ("dev stop", _) if rest.is_empty() => return renamed("dev down"),
         ("consume" | "tail", Some((last, before))) if last == "-f" => {
-            return Some([path, before, &words("--follow")].concat());
+            return Some(Rewritten::Lines(vec![[path, before, &words("--follow")].concat()]));
         }
-        ("topic describe", Some((last, before))) if last == "-c" => {
-            return Some([path, before, &words("--section configs")].concat());
+        ("topic describe", Some((last, before))) if last == "-c" || last == "--config" => {
+            return Some(Rewritten::Lines(vec![[path, before, &words("--section configs")].concat()]));
         }
         _ => {}
     }
@@ -199,7 +199,14 @@ pub(super) fn arguments(root: &Command, line: &SplitLine<'_>) -> Option<Vec<Stri
     unknown.find_map(|(at, word)| {
         let typed = word.strip_prefix("--")?.split('=').next()?;
         let shown = command.get_arguments().chain(root.get_arguments()).filter(|arg| !arg.is_hide_set());
-        let name = shown.filter_map(clap::Arg::get_long).find(|name| is_typo(typed, name))?;
-        Some([path, &rest[..at], &[word.replacen(typed, name, 1)], &rest[at + 1..]].concat())
+        let mut names = shown.filter_map(clap::Arg::get_long).filter(|name| is_typo(typed, name));
+        let name = names.next()?;
+
+        // A longer name is often another option: `--file` is not `--file-per-record`.
+        let is_exact = name.len() <= typed.len() + 1 && names.all(|other| other == name);
+        Some(Rewritten::line(
+            [path, &rest[..at], &[word.replacen(typed, name, 1)], &rest[at + 1..]].concat(),
+            is_exact,
+        ))
     })
 }

@@ -65,11 +65,36 @@ fn guesses_get_the_command_with_their_meaning() {
 }
 
 #[test]
+fn translation_that_drops_or_changes_something_is_not_offered() {
+    let root = tree::full();
+    for (inexact, exact) in [
+        ("read t --timeout-ms 5", "read t"),
+        ("read t --frobnicate x", "read t --avro"),
+        ("kcat -t t", "kcat -C -t t"),
+        ("kcat -P -t t -T -z", "kcat -P -t t"),
+        ("kcat -P -t t -c 5", "kcat -C -t t -c 5"),
+        ("kafkactl consume t", "rpk topic consume t"),
+        ("topic purge t --yse", "topic purge t --yes"),
+        ("topic alter t --partitions 5 --config retention.ms=1", "topic alter t --partitions 5"),
+        ("topic create t --if-not", "topic create t --partitons 3"),
+        ("topics --list --frobnicate", "topics --list"),
+        ("security user create u -p secret", "security user create u"),
+    ] {
+        let is_offered = |line| Guess::of(&root, &words(line)).into_offer().is_some();
+        assert_eq!([inexact, exact].map(is_offered), [false, true], "{inexact}");
+    }
+}
+
+#[test]
 fn rules_name_existing_options() {
     let root = tree::full();
     for (pattern, result) in rules::all() {
-        let line = SplitLine::of(&root, &words(result));
-        for word in line.rest.iter().filter(|word| word.starts_with('-') && !line.command.has_subcommands()) {
+        let line = SplitLine::of(&root, &words(result.trim_start_matches('~')));
+        for word in line
+            .rest
+            .iter()
+            .filter(|word| word.starts_with('-') && !word.contains('$') && !line.command.has_subcommands())
+        {
             assert!(
                 crate::syntax::split_line::option_in(line.command, word)
                     .or(crate::syntax::split_line::option_in(&root, word))
@@ -85,7 +110,8 @@ fn every_rule_has_an_example_that_runs() {
     let root = tree::full();
     let examples =
         include_str!("../../../tests/data/hints.txt").lines().filter(|line| !line.starts_with('#'));
-    let typed = examples.filter_map(|line| Some(line.split_once(" => ")?.0.replace('\'', "")));
+    let typed = examples
+        .filter_map(|line| Some(line.trim_start_matches("~ ").split_once(" => ")?.0.replace('\'', "")));
     let applied: Vec<&str> = typed.flat_map(|line| Guess::of(&root, &words(&line)).patterns).collect();
 
     let without_example: Vec<&str> =
