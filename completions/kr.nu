@@ -2314,7 +2314,7 @@ module completions {
     --topic(-t): string       # Same as TOPIC
     --partitions(-p): string  # Number of partitions [default: num.partitions of the cluster]
     --replication-factor(-r): string # Replicas per partition [default: default.replication.factor of the cluster]
-    --config-entry(-C): string # Set a topic config; may be repeated
+    --config-entry(-C): string # Set a topic config, also with --config KEY=VALUE; may be repeated
     --assign: string          # Brokers of each partition, preferred leader first, such as 1:2:3,2:3:1
     --like: string            # Copy partitions, replicas and configs of this topic, unless other options set them
     --file: string            # Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster file; or the output of `kr topic describe`
@@ -2479,6 +2479,7 @@ module completions {
 
   # Add partitions to a topic
   export extern "kr topic add-partitions" [
+    --add: string             # Add this number of partitions, instead of naming the total
     --assign: string          # Brokers of each new partition, preferred leader first, such as 1:2:3,2:3:1
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -2506,7 +2507,7 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic
-    count: string             # New total number of partitions
+    count?: string            # New total number of partitions
   ]
 
   def "nu-complete kr topic set-rf by" [] {
@@ -11290,7 +11291,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    id?: string               # Id of the change or its first characters, or `last` [default: the last change, after confirmation]
+    id?: string               # Id of the change or its first characters, or `last`
   ]
 
   def "nu-complete kr completion shell" [] {

@@ -9,6 +9,7 @@ use std::ffi::OsString;
 use clap::{Arg, Args as _, Command};
 
 use crate::args::{GLOBAL, GlobalArgs};
+use crate::declaration::EverydayOptions;
 use crate::output::options::{HEADING as OUTPUT, ViewArgs};
 use crate::output::watch_option;
 use crate::syntax::split_line::SplitLine;
@@ -86,7 +87,15 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
     // A list of commands matters more than examples, so it stays above them.
     let is_opening = |paragraph: &String| paragraph.starts_with("Examples") && !lists_commands(command);
     let (mut opening, mut closing): (Vec<_>, Vec<_>) = paragraphs(&examples, is_long).partition(is_opening);
-    opening.insert(0, about.map(ToString::to_string).unwrap_or_default());
+    let about = about.map(ToString::to_string).unwrap_or_default();
+    match (everyday_options(command), about.split_once("\n\n")) {
+        // The details give way, so that these options are on the first screen.
+        (Some(options), Some((summary, details))) => {
+            opening.splice(0..0, [summary.to_owned(), options]);
+            closing.insert(0, details.to_owned());
+        }
+        _ => opening.insert(0, about),
+    }
     closing.push(footer(command, if is_long { &[] } else { &rare }));
 
     // Of the global options, `-b` and `-c` are added to the copy of the command, unless it already has them.
@@ -108,6 +117,23 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
         .before_help(opening.join("\n\n"))
         .after_help(closing.join("\n\n").trim_start().to_owned());
     with_headings(&path.join(" "), shown.render_help().to_string().replace(NO_BREAK_SPACE, " "))
+}
+
+/// Lists the [`EverydayOptions`] of a command, if it has some.
+fn everyday_options(command: &Command) -> Option<String> {
+    let EverydayOptions(options) = command.get()?;
+    let spelled = |long: &str| {
+        let arg =
+            command.get_arguments().find(|arg| arg.get_long() == Some(long)).expect("a test shows each page");
+        let value =
+            arg.get_value_names().filter(|_| !arg.is_require_equals_set() && arg.get_action().takes_values());
+        let short = arg.get_short().map(|short| format!("-{short}, ")).unwrap_or_default();
+        format!("{short}--{long} {}", value.map_or("", |names| names[0].as_str()))
+    };
+    let width = options.iter().map(|(_, meaning)| meaning.len()).max()?;
+    let lines =
+        options.iter().map(|(long, meaning)| format!("\n  {meaning:width$}  {}", spelled(long).trim_end()));
+    Some(format!("Everyday options:{}", lines.collect::<String>()))
 }
 
 fn lists_commands(command: &Command) -> bool {

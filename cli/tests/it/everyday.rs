@@ -34,6 +34,17 @@ fn first_screen_of_every_help_page_has_the_usage_and_all_examples() {
 }
 
 #[test]
+fn first_screen_of_large_commands_has_their_everyday_options() {
+    for (command, option) in
+        [("dev up", "--schema-registry"), ("produce", "-p, --partition N"), ("consume", "-F, --follow")]
+    {
+        let words: Vec<String> = command.split(' ').chain(["--help"]).map(str::to_owned).collect();
+        let page = kr::syntax::help::page(&tree::full(), &words, Some(80));
+        assert!(page.lines().take(24).any(|line| line.ends_with(option)), "{page}");
+    }
+}
+
+#[test]
 fn long_help_lists_common_options_before_rare_ones() {
     let page = kr(&["dev", "up", "--help"]).stdout;
     assert!(page.find("-d, --detach").unwrap() < page.find("--ephemeral").unwrap(), "{page}");

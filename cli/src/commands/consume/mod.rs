@@ -36,7 +36,7 @@ use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
-use crate::declaration::OwnProperties;
+use crate::declaration::{EverydayOptions, OwnProperties};
 use crate::inputs::record_options::partitioner::PartitionerArg;
 use crate::inputs::record_options::schemas::{HEADING, RecordSchemaArgs};
 use crate::inputs::record_options::window::{self, Until, Window};
@@ -55,10 +55,22 @@ const READING: &str = "Reading";
 const GROUPS: &str = "Groups";
 const PRINTING: &str = "Printing";
 
+const EVERYDAY: EverydayOptions = EverydayOptions(&[
+    ("offset", "Start at an offset or a time"),
+    ("tail", "Only the newest N records"),
+    ("limit", "Stop after N records"),
+    ("follow", "Wait for new records"),
+    ("where", "Only records that match"),
+    ("group", "Join a group; commits need --commit"),
+    ("format", "Print these fields, such as '%k %v\\n'"),
+    ("json", "Print whole records as JSON"),
+]);
+
 /// Arguments of `kr consume` and `kr tail`.
 #[derive(Debug, Default, Args)]
 #[command(after_help = AFTER_HELP, after_long_help = after_long_help())]
 #[command(add = OwnProperties(&Formatter::PROPERTIES))]
+#[command(add = EVERYDAY)]
 pub struct ConsumeArgs {
     /// Topics to read
     #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
@@ -193,7 +205,6 @@ Examples:
   kr consume orders -g billing --commit --follow
   kr consume orders -o -1h --where 'value.amount > 100 && header(\"region\") == \"eu\"'
   kr consume orders -J -o @2026-01-01:2026-01-02 > orders.jsonl
-  kr consume orders --key order-17 -f '%p %o %d{rfc3339} %v\\n'
   kr consume orders -o @09:15 -f '%k %{value.customer.name}\\n'
   kr consume prices --latest-per-key -f '%k=%v\\n'
   kr consume orders --decode | jq .amount

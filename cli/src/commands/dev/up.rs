@@ -22,12 +22,26 @@ use super::status::warn_of_offline_partitions;
 use crate::commands::prelude::*;
 use crate::config::register_dev_context;
 use crate::context::dev_clusters::{remove_leftovers, up_error};
+use crate::declaration::EverydayOptions;
 use crate::output::json;
 
 declare!("dev up", selects: DevCluster, needs: []);
 
+const EVERYDAY: EverydayOptions = EverydayOptions(&[
+    ("detach", "Run in the background"),
+    ("nodes", "Number of brokers"),
+    ("topic", "Create a topic"),
+    ("port", "Port of the first broker"),
+    ("name", "Run beside other clusters"),
+    ("fresh", "Delete earlier data first"),
+    ("set", "Set a Kafka property"),
+    ("schema-registry", "Add a schema registry"),
+    ("secure", "Use TLS, logins and ACLs"),
+]);
+
 /// Arguments of `kr dev up`.
 #[derive(Clone, Debug, Default, Args)]
+#[command(add = EVERYDAY)]
 pub struct UpArgs {
     #[command(flatten)]
     pub name: NameArgs,

@@ -11,6 +11,8 @@ use kr_text::shell::quoted;
 use crate::context::Context;
 use crate::declaration::{Dash, Names, declare};
 use crate::error::{CliError, Exit};
+use crate::process::signals;
+use crate::syntax::help;
 
 pub use page::pages;
 
@@ -18,7 +20,7 @@ declare!("man", selects: Nothing, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:
-  kr man topic list | man -l -
+  kr man topic list
   kr man --install
   export MANPATH=\"$HOME/.local/share/man:$MANPATH\"
   man kr-topic-list
@@ -50,8 +52,26 @@ pub fn run(args: &ManArgs, context: &mut Context) -> Result<Exit, CliError> {
                 .hint("list the commands with `kr --help`")
         })?;
     }
-    context.io.print(page::page(&root, command).text)?;
+    let page = page::page(&root, command);
+    if !context.io.stdout_is_terminal {
+        context.io.print(page.text)?;
+    } else if !show_with_man(&page.file, &page.text).unwrap_or(false) {
+        // The help has the same texts.
+        let words = [&args.command[..], &["--help".to_owned()]].concat();
+        let columns = context.io.screen().map(|screen| screen.columns);
+        context.io.print(help::page(&(context.program.tree)(), &words, columns))?;
+    }
     Ok(Exit::DONE)
+}
+
+/// Returns true if the system's `man` has shown the page. Unlike standard input, a path works with every `man`.
+fn show_with_man(name: &str, roff: &[u8]) -> std::io::Result<bool> {
+    let directory = tempfile::tempdir()?;
+    let file = directory.path().join(name);
+    std::fs::write(&file, roff)?;
+    // Ctrl-C is a key of the pager.
+    signals::stop_handling();
+    Ok(kr_os::process::user_command("man").arg(file).status()?.success())
 }
 
 /// Writes all manual pages to a directory, by default `~/.local/share/man/man1`, and explains how `man` finds them.

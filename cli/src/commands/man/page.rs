@@ -52,6 +52,7 @@ const REFERENCE: [(&str, &[(&str, &str)]); 3] = [
                 "Changes made from this machine, with the data to undo them.",
             ),
             ("~/.local/state/kr/recordings/", "Recorded sessions of the terminal UI."),
+            ("~/.local/state/kr/columns.json", "Columns of records in the terminal UI."),
             ("~/.local/state/kr/copies/", "Progress of copies."),
             ("~/.local/state/kr/throttles/", "Throttles to restore after a reassignment."),
             (

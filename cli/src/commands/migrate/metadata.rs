@@ -21,7 +21,7 @@ pub struct MetadataArgs {
     /// Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is
     /// given
     #[arg(long, value_name = "CONTROLLERS", value_delimiter = ',', help_heading = HEADING)]
-    #[arg(add = Names::FreeText)]
+    #[arg(value_parser = controller_address, add = Names::FreeText)]
     controllers: Vec<String>,
     /// Client properties for the controller listener, or the server.properties of a controller [default:
     /// --command-config]
@@ -33,6 +33,16 @@ pub struct MetadataArgs {
     /// Connection options from an earlier call, so that secrets are requested only once.
     #[arg(skip)]
     pub(super) known_options: Option<Box<kr_client::Options>>,
+}
+
+/// Rejects a count, which `kr dev up --controllers` takes.
+fn controller_address(text: &str) -> Result<String, &'static str> {
+    match text.parse::<u32>() {
+        Ok(_) => Err(
+            "it takes HOST:PORT of running controllers, not their number; leave it out if there are none yet",
+        ),
+        Err(_) => Ok(text.to_owned()),
+    }
 }
 
 impl MetadataArgs {

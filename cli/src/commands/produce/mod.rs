@@ -32,7 +32,7 @@ use kr_text::local_time::parse_time;
 use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
-use crate::declaration::OwnProperties;
+use crate::declaration::{EverydayOptions, OwnProperties};
 use crate::inputs::record_options::compression::Compression;
 use crate::inputs::record_options::partitioner::PartitionerArg;
 use crate::inputs::record_options::producer::AcksArg;
@@ -48,10 +48,21 @@ declare!("produce" | "topic produce", selects: Cluster, needs: []);
 const INPUT: &str = "Input";
 const DELIVERY: &str = "Delivery";
 
+const EVERYDAY: EverydayOptions = EverydayOptions(&[
+    ("key", "Key of all records"),
+    ("key-delim", "Split each line into key and value"),
+    ("header", "Add a header"),
+    ("partition", "Write to this partition"),
+    ("null", "Write empty values as tombstones"),
+    ("json", "Read the output of `kr consume -J`"),
+    ("encode", "Encode JSON with the schema of the topic"),
+]);
+
 /// Arguments of `kr produce`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP, after_long_help = after_long_help())]
 #[command(add = OwnProperties(&LineSyntax::PROPERTIES))]
+#[command(add = EVERYDAY)]
 pub struct ProduceArgs {
     /// Topic to write to. With -J, or %t in -f, use - to let each record name its topic
     #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::AsTyped)]

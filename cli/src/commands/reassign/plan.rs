@@ -55,7 +55,7 @@ pub enum PlanCommand {
     ///
     /// They get a part of every topic, and of its leaders. Nothing moves until you save the plan
     /// with --out and pass it to `kr reassign run`.
-    #[command(after_help = EXAMPLES)]
+    #[command(after_help = EXAMPLES, mut_args = hidden(&["to"]))]
     Add {
         /// New brokers: 4, 4-6 or 4,6-8
         #[arg(value_name = "BROKER", required = true, add = Names::BROKERS, add = Dash::PipedNames)]
@@ -98,11 +98,23 @@ pub enum PlanCommand {
     ///
     /// Only the order of the replicas changes. Save the plan with --out, and execute it with
     /// `kr reassign run`, which also elects the new leaders.
-    #[command(after_help = EXAMPLES)]
+    #[command(after_help = EXAMPLES, mut_args = hidden(&["to", "by", "max_move", "throttle"]))]
     Leaders {
         #[command(flatten)]
         options: PlanOptions,
     },
+}
+
+/// Removes options from the help of a plan that refuses them.
+fn hidden(ids: &'static [&'static str]) -> impl Fn(clap::Arg) -> clap::Arg {
+    |arg| if ids.contains(&arg.get_id().as_str()) { arg.hide(true) } else { arg }
+}
+
+/// Value of `--to`; `None` for all brokers.
+type Receivers = Option<BrokerSet>;
+
+fn parse_receivers(text: &str) -> Result<Receivers, String> {
+    if text == "all" { Ok(None) } else { text.parse().map(Some) }
 }
 
 /// Options of all plans.
@@ -112,8 +124,8 @@ pub struct PlanOptions {
     #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',', add = Names::TOPICS)]
     topics: Vec<String>,
     /// Brokers that may receive replicas [default: all]
-    #[arg(long, value_name = "IDS", add = Names::BROKERS)]
-    to: Vec<BrokerSet>,
+    #[arg(long, value_name = "IDS", value_parser = parse_receivers, add = Names::BROKERS)]
+    to: Vec<Receivers>,
     #[command(flatten)]
     exclusions: ExclusionArgs,
     /// Balance the number of replicas, or their bytes
@@ -169,7 +181,7 @@ impl PlanCommand {
         PlanRequest {
             strategy,
             topics,
-            targets: nodes(&options.to),
+            targets: nodes(&options.to.iter().cloned().collect::<Option<Vec<_>>>().unwrap_or_default()),
             exclusions: (&options.exclusions).into(),
             measure: options.by.into(),
             max_bytes: options.max_move,

@@ -4,7 +4,7 @@
 use kr_ops::change::PartitionIncrease;
 use kr_ops::send::Target;
 use kr_ops::topic::lookup::confirm_absence;
-use kr_text::shell::operand;
+use kr_text::shell::operand_with;
 
 use super::create::parse_assignment;
 use crate::commands::prelude::*;
@@ -25,7 +25,11 @@ pub struct AddPartitionsArgs {
     topic: String,
     /// New total number of partitions
     #[arg(value_name = "COUNT", value_parser = clap::value_parser!(i32).range(1..))]
-    count: i32,
+    #[arg(required_unless_present = "add")]
+    count: Option<i32>,
+    /// Add this number of partitions, instead of naming the total
+    #[arg(long, value_name = "N", conflicts_with = "count", value_parser = clap::value_parser!(u16).range(1..))]
+    add: Option<u16>,
     /// Brokers of each new partition, preferred leader first, such as 1:2:3,2:3:1
     #[arg(long, value_name = "BROKERS", add = Names::FreeText)]
     assign: Option<String>,
@@ -72,7 +76,10 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
     };
 
     let before = topic.partitions.len();
-    let wanted = usize::try_from(args.count).unwrap_or(usize::MAX);
+    let wanted = match args.count {
+        Some(total) => usize::try_from(total).unwrap_or(usize::MAX),
+        None => before + args.add.map_or(0, usize::from),
+    };
     if wanted < before {
         let message = format!(
             "topic \"{}\" has {}, and Kafka cannot remove any",
@@ -80,8 +87,8 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
             counted(before, "partition")
         );
         let hint = format!(
-            "run `kr topic create NEW -p {wanted}`, then `kr consume {} -J | kr produce NEW -J --ignore partition`",
-            operand(&args.topic)
+            "run `kr topic create NEW -p {wanted}`, then `kr consume {} | kr produce NEW -J --ignore partition`",
+            operand_with(&args.topic, "-J")
         );
         return Err(CliError::new(Kind::Failed, message).hint(hint));
     }

@@ -47,7 +47,8 @@ pub enum UndoCommand {
     #[command(hide = true)]
     Show(apply::ShowArgs),
     /// Same as `kr undo`, but the id is required
-    #[command(hide = true)]
+    #[command(hide = true, override_usage = "kr undo apply [OPTIONS] <ID>")]
+    #[command(mut_arg("id", |id| id.help("Id of the change or its first characters, or `last`")))]
     Apply(apply::ApplyArgs),
 }
 

@@ -38,7 +38,7 @@ pub struct CreateArgs {
     #[arg(short = 'r', long = "replication-factor", aliases = ["replicas", "rf"], value_name = "N")]
     #[arg(value_parser = clap::value_parser!(i16).range(1..))]
     replication_factor: Option<i16>,
-    /// Set a topic config; may be repeated
+    /// Set a topic config, also with --config KEY=VALUE; may be repeated
     #[arg(short = 'C', long = "config-entry", alias = "topic-config", value_name = "KEY=VALUE")]
     #[arg(value_parser = topic_config, add = Names::Pairs(&Names::TopicConfigs))]
     configs: Vec<(String, String)>,
