@@ -120,7 +120,9 @@ pub fn changed_by_cluster(now: &Files, recorded: &Fingerprints) -> Option<Sympto
     let is_changed = |file: &&File| recorded.get(&file.path()) != Some(&fingerprint(&file.properties.text()));
     let changed: Vec<String> = now.files.iter().filter(is_changed).map(File::path).collect();
     let evidence = format!("the folder is out of date: its current data would change {}", some(&changed));
-    (!changed.is_empty()).then(|| Symptom::of("ZooKeeper", evidence))
+    let symptom = Symptom::of("ZooKeeper", evidence)
+        .with_sentence("The current data in ZooKeeper would change {files}");
+    (!changed.is_empty()).then(|| symptom.with_value("files", some(&changed)))
 }
 
 /// Returns a blocker for each broker that runs or has replicas, but has no files: the copy would wait for it forever.
@@ -130,6 +132,7 @@ pub fn brokers_without_files(model: &Model, files: &[PhaseFile]) -> Vec<Symptom>
     ids.retain(|id| files.iter().all(|file| file.properties.node_id() != Some(*id)));
     let symptom = |id| {
         Symptom::of(format!("broker {id}"), "the folder is out of date: it has no files for this broker")
+            .with_sentence("The folder has no files for {subject}")
             .at(Severity::Blocker)
             .with_fix("run `kr migrate prepare DIR` with the files of all brokers in --properties")
     };

@@ -80,6 +80,12 @@ pub struct Symptom<Subject = String> {
     pub severity: Option<Severity>,
     /// Fix, if it differs from the default of the check.
     pub fix: Option<&'static str>,
+    /// Template of the sentence that people read, if it differs from the default of the check.
+    pub sentence: Option<&'static str>,
+    /// Template of the fix that people read, which can name the affected object.
+    pub advice: Option<&'static str>,
+    /// Placeholders of the two templates, with their values. Never a secret.
+    pub values: Vec<(&'static str, String)>,
 }
 
 impl Symptom {
@@ -92,7 +98,15 @@ impl Symptom {
 impl<Subject> Symptom<Subject> {
     /// Creates an observation with the severity and the fix of its check.
     pub fn about(subject: Subject, evidence: impl Into<String>) -> Self {
-        Self { subject, evidence: evidence.into(), severity: None, fix: None }
+        Self {
+            subject,
+            evidence: evidence.into(),
+            severity: None,
+            fix: None,
+            sentence: None,
+            advice: None,
+            values: Vec::new(),
+        }
     }
 
     /// Overrides the severity of the check.
@@ -103,6 +117,22 @@ impl<Subject> Symptom<Subject> {
     /// Overrides the fix of the check.
     pub fn with_fix(self, fix: &'static str) -> Self {
         Self { fix: Some(fix), ..self }
+    }
+
+    /// Overrides the sentence of the check.
+    pub fn with_sentence(self, template: &'static str) -> Self {
+        Self { sentence: Some(template), ..self }
+    }
+
+    /// Overrides the fix in the text that people read. Reports keep the fix.
+    pub fn with_advice(self, template: &'static str) -> Self {
+        Self { advice: Some(template), ..self }
+    }
+
+    /// Sets the text that replaces `{placeholder}` in the sentence and the advice.
+    pub fn with_value(mut self, placeholder: &'static str, value: impl fmt::Display) -> Self {
+        self.values.push((placeholder, value.to_string()));
+        self
     }
 
     /// Appends a clause to the evidence, unless it is empty.

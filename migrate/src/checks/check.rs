@@ -2,7 +2,6 @@
 
 use kr_kafka::finding::{self, Symptom};
 
-use super::phrase::Phrase;
 use super::{Facts, Input};
 use crate::timeline::Step;
 
@@ -24,8 +23,8 @@ pub struct Rule {
     pub(super) judge: fn(&Facts<'_>) -> Vec<Symptom>,
     /// Problem and its consequence in full sentences, true for every symptom of the check.
     pub(super) problem: &'static str,
-    /// Sentences for the symptoms. The first one that matches is used.
-    pub(super) phrases: &'static [Phrase],
+    /// Template for symptoms without their own sentence. `description.rs` lists the placeholders.
+    pub(super) sentence: &'static str,
 }
 
 /// Result of a check.

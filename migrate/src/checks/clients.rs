@@ -2,7 +2,6 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::timeline::Step;
 
@@ -17,7 +16,7 @@ pub(super) const CHECKS: &[Check] = &[Check {
         reference: "confluentinc/librdkafka#4895, KAFKA-19444, Kafka's upgrade notes",
         judge: locked_out_clients,
         problem: "Some logins would fail after a later upgrade to Kafka 4.",
-        phrases: &[Phrase::new("With {subject}, {evidence}")],
+        sentence: "With {subject}, {evidence}",
     },
 }];
 

@@ -2,7 +2,6 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::phrase::Phrase;
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::confluent::{self, LINK_METADATA, RULE_PROVIDERS, ZK_ACL};
@@ -21,7 +20,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: ignored_by_kafka_3,
             problem: "Kafka 3 ignores some old settings, so an upgrade can change addresses or quotas.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -35,10 +34,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "Confluent's documentation, migration from ZooKeeper to KRaft",
             judge: confluent_platform,
             problem: "Confluent Platform has its own requirements for the migration.",
-            phrases: &[
-                Phrase::for_subject("Confluent Platform", "{evidence}"),
-                Phrase::new("In {subject}, {evidence}"),
-            ],
+            sentence: "In {subject}, {evidence}",
         },
     },
     Check {
@@ -52,7 +48,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "tulios/kafkajs#1563",
             judge: automatic_topics,
             problem: "In KRaft, the request that creates a topic automatically reports it as unknown.",
-            phrases: &[Phrase::new("With {subject}, {evidence}")],
+            sentence: "With {subject}, {evidence}",
         },
     },
 ];
@@ -90,7 +86,7 @@ fn confluent_platform(facts: &Facts<'_>) -> Vec<Symptom> {
             format!("kr was never run against it; Confluent Server needs {LINK_METADATA}=true on all nodes")
         }
     };
-    let mut found = vec![Symptom::of("Confluent Platform", evidence)];
+    let mut found = vec![Symptom::of("Confluent Platform", evidence).with_sentence("{evidence}")];
     for node in facts.properties.iter().filter(|node| confluent::is_server(node)) {
         let error = |evidence| Symptom::of(&node.name, evidence).at(Severity::Error).with_fix(FIX);
         if node.is_true(FLAG) && !node.is_true(LINK_METADATA) {

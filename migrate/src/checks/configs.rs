@@ -7,7 +7,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::java;
 use kr_kafka::properties::Properties;
 
-use super::phrase::{DELETE_ZNODE, Phrase};
+use super::description::DELETE_ZNODE;
 use super::properties::migrating_controllers;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::effective::ENCODER_SECRET;
@@ -36,17 +36,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-14801",
             judge: passwords,
             problem: "The copy aborts unless the controllers can decrypt the passwords in broker configs.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "not checked without *: *",
-                    "Without {1}, kr could not try to decrypt {2} in {znode}",
-                ),
-                Phrase::for_evidence("*: no * for *", "{1} has no {2} for {3} in {znode}"),
-                Phrase::for_evidence(
-                    "*: * cannot decrypt *",
-                    "The secret from {1} cannot decrypt {3} in {znode}",
-                ),
-            ],
+            sentence: "The secret from {source} cannot decrypt {keys} in {znode}",
         },
     },
     Check {
@@ -60,7 +50,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ZkConfigMigrationClient, QuotaConfigHandler",
             judge: quotas,
             problem: "An invalid quota would stop the migration, or keep brokers from starting.",
-            phrases: &[Phrase::new("{znode} {evidence}")],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -74,7 +64,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ScramCredentialUtils",
             judge: credentials,
             problem: "The copy would abort at a malformed SCRAM credential.",
-            phrases: &[Phrase::new("In {znode}, {evidence}")],
+            sentence: "In {znode}, {evidence}",
         },
     },
     Check {
@@ -88,7 +78,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16222, KAFKA-16411",
             judge: encoded,
             problem: "Controllers before 3.6.2 and 3.7.1 lose default quotas and those of encoded names.",
-            phrases: &[Phrase::new("This affects {znode}")],
+            sentence: "This affects {znode}",
         },
     },
     Check {
@@ -102,11 +92,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-15374",
             judge: broker_names,
             problem: "The copy would abort at a broker config that belongs to no broker.",
-            phrases: &[Phrase::for_subject(
-                "/config/brokers/*",
-                "A config is stored under \"{1}\", which is not a broker id",
-            )
-            .with_fix(DELETE_ZNODE)],
+            sentence: "A config is stored under {name}, which is not a broker id",
         },
     },
     Check {
@@ -120,11 +106,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ZkConfigMigrationClient",
             judge: user_paths,
             problem: "Kafka cannot interpret a znode among the users and quotas, so it cannot be copied.",
-            phrases: &[
-                Phrase::for_evidence("the name is *", "The name of {znode} is not correctly URL-encoded")
-                    .with_fix(DELETE_ZNODE),
-                Phrase::new("{znode} does not belong to Kafka").with_fix(DELETE_ZNODE),
-            ],
+            sentence: "The name of {znode} is not correctly URL-encoded",
         },
     },
     Check {
@@ -138,13 +120,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-18051",
             judge: acls,
             problem: "Some ACLs are damaged, and cannot be copied as they are.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "*: unknown operation or permission",
-                    "{znode} has an unknown operation or permission for {1}",
-                ),
-                Phrase::new("{znode} {evidence}"),
-            ],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -158,10 +134,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "AclAuthorizer, loadAllAcls",
             judge: lost_acls,
             problem: "Some ACLs have an unknown type or location. They would be lost without a warning.",
-            phrases: &[Phrase::for_evidence(
-                "* resources",
-                "Kafka does not read the ACLs below {znode} (resources: {1})",
-            )],
+            sentence: "Kafka does not read the ACLs below {znode} (resources: {count})",
         },
     },
     Check {
@@ -175,11 +148,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "AclEntry",
             judge: idle_acls,
             problem: "Some ACL entries are empty or duplicates, and would not be copied.",
-            phrases: &[
-                Phrase::for_evidence("* duplicate ACLs", "{znode} repeats {1} of its entries"),
-                Phrase::for_evidence("has no ACLs", "{znode} is empty"),
-                Phrase::new("{znode} {evidence}"),
-            ],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -193,7 +162,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-15219",
             judge: old_version_tokens,
             problem: "Delegation tokens cannot be copied with the planned metadata.version.",
-            phrases: &[Phrase::for_evidence("* tokens", "The cluster has {1} of them")],
+            sentence: "The cluster has {count} of them",
         },
     },
     Check {
@@ -207,7 +176,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "DelegationTokenManagerZk",
             judge: tokens,
             problem: "Some delegation tokens are expired or unreadable.",
-            phrases: &[Phrase::new("{znode} {evidence}").with_fix(DELETE_ZNODE)],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -221,7 +190,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-15552",
             judge: producer_ids,
             problem: "The copy would abort, because the last block of producer ids is unreadable.",
-            phrases: &[Phrase::new("{znode} {evidence}")],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -235,7 +204,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "/consumers",
             judge: consumers,
             problem: "Consumers older than Kafka 0.9 keep offsets in ZooKeeper. These are not copied.",
-            phrases: &[Phrase::for_subject("/consumers/*", "Group \"{1}\" has offsets there")],
+            sentence: "Group {name} has offsets there",
         },
     },
     Check {
@@ -251,7 +220,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "IpConfigHandler, ClientQuotaMetadataManager",
             judge: unresolved,
             problem: "A connection quota for an IPv6 address or unknown host keeps brokers from starting.",
-            phrases: &[Phrase::new("The host in {znode} {evidence}")],
+            sentence: "The host in {znode} {evidence}",
         },
     },
     Check {
@@ -265,7 +234,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ConfigRecord",
             judge: clear_passwords,
             problem: "KRaft stores the passwords of dynamic broker configs in plain text.",
-            phrases: &[Phrase::new("{znode} contains {evidence}")],
+            sentence: "{znode} contains {evidence}",
         },
     },
 ];
@@ -313,6 +282,8 @@ fn controller_secrets(facts: &Facts<'_>) -> Vec<(String, EncoderSecret)> {
 }
 
 fn passwords(facts: &Facts<'_>) -> Vec<Symptom> {
+    const NOT_TRIED: &str =
+        "Without --password-encoder-secret, kr could not try to decrypt {keys} in {znode}";
     let secrets = controller_secrets(facts);
     let mut found = Vec::new();
     for (path, entries) in stored_passwords(facts) {
@@ -321,19 +292,25 @@ fn passwords(facts: &Facts<'_>) -> Vec<Symptom> {
                 |value: &str| matches!(secret, EncoderSecret::Known(secret) if decode(value, secret).is_ok());
             let lost: Vec<_> =
                 entries.iter().filter(|(_, value)| !is_read(value)).map(|(key, _)| *key).collect();
-            let (evidence, severity) = match secret {
+            let keys = some(&lost);
+            let symptom = match secret {
                 _ if lost.is_empty() => continue,
                 EncoderSecret::Unknown => {
-                    (format!("not checked without --password-encoder-secret: {}", some(lost)), Warning)
+                    Symptom::of(&path, format!("not checked without --password-encoder-secret: {keys}"))
+                        .at(Warning)
+                        .with_sentence(NOT_TRIED)
                 }
                 EncoderSecret::NotSet => {
-                    (format!("{source}: no {ENCODER_SECRET} for {}", some(lost)), Blocker)
+                    Symptom::of(&path, format!("{source}: no {ENCODER_SECRET} for {keys}"))
+                        .with_sentence("{source} has no password.encoder.secret for {keys} in {znode}")
+                        .with_value("source", source)
                 }
                 EncoderSecret::Known(_) => {
-                    (format!("{source}: {ENCODER_SECRET} cannot decrypt {}", some(lost)), Blocker)
+                    Symptom::of(&path, format!("{source}: {ENCODER_SECRET} cannot decrypt {keys}"))
+                        .with_value("source", source)
                 }
             };
-            found.push(Symptom::of(&path, evidence).at(severity));
+            found.push(symptom.with_value("keys", keys));
         }
     }
     found.dedup();
@@ -437,21 +414,25 @@ fn encoded(facts: &Facts<'_>) -> Vec<Symptom> {
 fn broker_names(facts: &Facts<'_>) -> Vec<Symptom> {
     let names = facts.model().configs.brokers.keys();
     let odd = names.filter(|name| *name != DEFAULT_ENTITY && java::parse_int(name).is_none());
-    odd.map(|name| Symptom::of(format!("/config/brokers/{name}"), "is not a broker id")).collect()
+    let symptom = |name| Symptom::of(format!("/config/brokers/{name}"), "is not a broker id");
+    odd.map(|name| symptom(name).with_value("name", name).with_advice(DELETE_ZNODE)).collect()
 }
 
 fn user_paths(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found: Vec<Symptom> = entity_names(facts)
         .into_iter()
         .filter(|(_, name)| java::url_decode(name).is_none())
-        .map(|(path, _)| Symptom::of(path, "the name is encoded incorrectly"))
+        .map(|(path, _)| Symptom::of(path, "the name is encoded incorrectly").with_advice(DELETE_ZNODE))
         .collect();
     let tree = facts.tree();
     for user in facts.model().configs.users.keys() {
         let path = format!("/config/users/{user}");
         let odd = tree.children(&path).filter(|name| *name != "clients");
         found.extend(odd.map(|name| {
-            Symptom::of(format!("{path}/{name}"), "is not a node of Kafka and is ignored").at(Warning)
+            Symptom::of(format!("{path}/{name}"), "is not a node of Kafka and is ignored")
+                .at(Warning)
+                .with_sentence("{znode} does not belong to Kafka")
+                .with_advice(DELETE_ZNODE)
         }));
     }
     found
@@ -468,6 +449,8 @@ fn acls(facts: &Facts<'_>) -> Vec<Symptom> {
                 let symptom = |acl: &crate::model::AclBinding| {
                     Symptom::of(&node.path, format!("{}: unknown operation or permission", acl.principal))
                         .at(Warning)
+                        .with_sentence("{znode} has an unknown operation or permission for {principal}")
+                        .with_value("principal", &acl.principal)
                 };
                 found.extend(unknown.map(symptom));
             }
@@ -478,7 +461,10 @@ fn acls(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn lost_acls(facts: &Facts<'_>) -> Vec<Symptom> {
     let lost = facts.model().lost_acls.iter();
-    lost.map(|lost| Symptom::of(&lost.path, format!("{} resources", lost.resources))).collect()
+    lost.map(|lost| {
+        Symptom::of(&lost.path, format!("{} resources", lost.resources)).with_value("count", lost.resources)
+    })
+    .collect()
 }
 
 fn idle_acls(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -488,10 +474,12 @@ fn idle_acls(facts: &Facts<'_>) -> Vec<Symptom> {
         if entries.is_junk {
             found.push(Symptom::of(&node.path, "is not JSON and is ignored"));
         } else if entries.bindings.is_empty() {
-            found.push(Symptom::of(&node.path, "has no ACLs"));
+            found.push(Symptom::of(&node.path, "has no ACLs").with_sentence("{znode} is empty"));
         }
         if entries.duplicates > 0 {
-            found.push(Symptom::of(&node.path, format!("{} duplicate ACLs", entries.duplicates)));
+            let symptom = Symptom::of(&node.path, format!("{} duplicate ACLs", entries.duplicates))
+                .with_sentence("{znode} repeats {count} of its entries");
+            found.push(symptom.with_value("count", entries.duplicates));
         }
     }
     found
@@ -502,7 +490,7 @@ fn old_version_tokens(facts: &Facts<'_>) -> Vec<Symptom> {
     if count == 0 || facts.settings.metadata_version >= TOKENS {
         return Vec::new();
     }
-    vec![Symptom::of("/delegation_token/tokens", format!("{count} tokens"))]
+    vec![Symptom::of("/delegation_token/tokens", format!("{count} tokens")).with_value("count", count)]
 }
 
 fn tokens(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -517,7 +505,7 @@ fn tokens(facts: &Facts<'_>) -> Vec<Symptom> {
             Ok(Some(token)) => (token.expires_ms <= facts.now_ms).then(|| Symptom::of(path, "has expired")),
         }
     });
-    odd.collect()
+    odd.map(|symptom| symptom.with_advice(DELETE_ZNODE)).collect()
 }
 
 fn producer_ids(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -532,5 +520,7 @@ fn consumers(facts: &Facts<'_>) -> Vec<Symptom> {
     let groups = tree.children("/consumers");
     let with_offsets =
         groups.filter(|group| tree.children(&format!("/consumers/{group}/offsets")).next().is_some());
-    with_offsets.map(|group| Symptom::of(format!("/consumers/{group}"), "has offsets")).collect()
+    with_offsets
+        .map(|group| Symptom::of(format!("/consumers/{group}"), "has offsets").with_value("name", group))
+        .collect()
 }

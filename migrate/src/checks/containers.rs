@@ -7,7 +7,6 @@ use kr_kafka::image::{Image, Vendor};
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::Service;
 
-use super::phrase::Phrase;
 use super::software::LAST_LINE;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::inner_listener::InnerListener;
@@ -34,11 +33,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "docker compose up",
             judge: lost_data,
             problem: "A broker's data can be lost when its container is replaced.",
-            phrases: &[
-                Phrase::for_evidence("sets no *", "{subject} {evidence}"),
-                Phrase::for_evidence("* (user *) *", "In {subject}, {1} {3}"),
-                Phrase::new("In {subject}, {evidence}"),
-            ],
+            sentence: "In {subject}, {problem}",
         },
     },
     Check {
@@ -52,16 +47,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "Compose specification",
             judge: unfit_services,
             problem: "A Compose service needs your attention before the migration.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "gets no overrides: *",
-                    "kr cannot write Compose overrides for {subject}: {1}",
-                ),
-                Phrase::for_subject("controller *", "For {subject}, {evidence}"),
-                Phrase::for_evidence("looks for *", "{subject} {evidence}")
-                    .with_fix("change the Compose file, then run `docker compose up -d --no-deps {id}`"),
-                Phrase::new("{subject} {evidence}"),
-            ],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -75,14 +61,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-866",
             judge: unreachable_brokers,
             problem: "The new controller could not reach a broker from its own container.",
-            phrases: &[Phrase::for_evidence(
-                "advertises * between brokers*",
-                "{subject} advertises {1} between brokers",
-            )
-            .with_fix(
-                "add a listener for use inside the project; the dry run of the Compose file shows the \
-                     lines",
-            )],
+            sentence: "{subject} advertises {address} between brokers",
         },
     },
 ];
@@ -122,23 +101,27 @@ fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
 fn doubtful_data(node: &Properties, service: &Service) -> Option<Symptom> {
     let is_guess = node.is_left_to_image("log.dirs");
     let directories = if is_guess { Vec::new() } else { log_directories(node) };
-    let evidence = match directories
+    let symptom = match directories
         .iter()
         .find(|directory| storage(&service.fields, &[], directory) != Storage::Lasting)
     {
-        Some(directory) => format!("{directory} is in no volume of the file"),
+        Some(directory) => Symptom::of(&node.name, format!("{directory} is in no volume of the file"))
+            .with_sentence("In {subject}, {evidence}"),
         None if directories.is_empty() => {
-            "sets no log.dirs, and kr does not know where its image keeps the data".to_owned()
+            Symptom::of(&node.name, "sets no log.dirs, and kr does not know where its image keeps the data")
+                .with_sentence("{subject} {evidence}")
         }
         None => return None,
     };
     let fix = "make sure that the data is in a named volume or on the host, before any container is replaced";
-    Some(Symptom::of(&node.name, evidence).at(Severity::Warning).with_fix(fix))
+    Some(symptom.at(Severity::Warning).with_fix(fix))
 }
 
 fn lost_directory(node: &Properties, service: &Service, image: &Image, directory: &str) -> Option<Symptom> {
-    let symptom =
-        |problem: &str| Symptom::of(&node.name, format!("{directory} (user {}) {problem}", image.user));
+    let symptom = |problem: &str| {
+        Symptom::of(&node.name, format!("{directory} (user {}) {problem}", image.user))
+            .with_value("problem", format!("{directory} {problem}"))
+    };
     if image.vendor == Vendor::Wurstmeister && node.get("log.dirs").is_none() {
         return Some(symptom("is named after the container, so the next one starts empty"));
     }
@@ -161,6 +144,8 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
 }
 
 fn unreachable_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
+    const ADVICE: &str =
+        "add a listener for use inside the project; the dry run of the Compose file shows the lines";
     // Several such brokers could not replicate either, so they may run otherwise than the file says. ZooKeeper tells.
     let is_guess =
         facts.zookeeper.is_none() && given(facts).iter().filter(|node| node.is_broker()).count() > 1;
@@ -175,7 +160,8 @@ fn unreachable_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
         let mut evidence =
             vec![format!("advertises {} between brokers, and needs {variables}", repair.loopback)];
         evidence.extend(repair.other_changes);
-        found.push(Symptom::of(&node.name, evidence.join(" and ")).at(severity));
+        let symptom = Symptom::of(&node.name, evidence.join(" and ")).at(severity);
+        found.push(symptom.with_value("address", repair.loopback).with_advice(ADVICE));
     }
     found
 }
@@ -284,7 +270,9 @@ fn without_brokers(tool: &KafkaTool<'_>, broker: &Properties) -> Option<Symptom>
         "looks for the brokers in ZooKeeper, where KRaft brokers do not register, and needs {variable}={address} in place of {}",
         tool.zookeeper_settings()
     );
-    Some(Symptom::of(format!("service {}", tool.name), evidence).at(Severity::Error))
+    let advice = "change the Compose file, then run `docker compose up -d --no-deps {service}`";
+    let symptom = Symptom::of(format!("service {}", tool.name), evidence).at(Severity::Error);
+    Some(symptom.with_advice(advice).with_value("service", tool.name))
 }
 
 fn of_new_controller(file: &Properties, broker: &Properties) -> Option<Symptom> {
@@ -293,7 +281,9 @@ fn of_new_controller(file: &Properties, broker: &Properties) -> Option<Symptom> 
     let (service, image) = broker.service().zip(broker.known_image())?;
     let voters: Vec<Voter> = file.list("controller.quorum.voters").into_iter().flat_map(str::parse).collect();
     let Voter { id, host, .. } = voters.iter().find(|voter| Some(voter.id) == file.node_id())?;
-    let symptom = |evidence: String| Symptom::of(format!("controller {id}"), evidence);
+    let symptom = |evidence: String| {
+        Symptom::of(format!("controller {id}"), evidence).with_sentence("For {subject}, {evidence}")
+    };
 
     if !uses_host_network(&service.fields) {
         if !is_container_name(host) {

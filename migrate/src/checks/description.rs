@@ -1,13 +1,22 @@
 //! Findings in full sentences, for the answers that people read.
+//!
+//! Subjects and evidence are terse, and must stay as they are: waivers and saved reports contain them. So each symptom
+//! also has a template for a sentence. It can contain `{evidence}`, `{subject}`, the subject as an explained `{znode}` or
+//! as a quoted `{name}`, and the values of the symptom. A value called `name` is quoted in place of the subject.
+//! Advice can contain `{subject}` and the values, which are quoted for a shell.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_kafka::finding::Severity;
+use kr_kafka::finding::{Severity, Symptom};
 use kr_text::sentence::sentence;
+use kr_text::shell;
 
-use super::Finding;
-use super::phrase::Phrase;
+use super::{Finding, subjects};
+
+/// Advice for a symptom whose subject is a znode that has to go.
+pub(super) const DELETE_ZNODE: &str =
+    "save the znode's content, then run `zookeeper-shell.sh ZOOKEEPER_CONNECT deleteall {subject}`";
 
 /// Number of subjects that an observation names. It counts the rest.
 const NAMED_SUBJECTS: usize = 3;
@@ -30,7 +39,7 @@ pub struct Description {
 /// Describes findings, worst first.
 pub fn describe<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Description> {
     let groups = grouped(findings, |finding| {
-        (finding.check.id, finding.severity(), phrase(finding).fix_template().unwrap_or(finding.fix()))
+        (finding.check.id, finding.severity(), finding.symptom.advice.unwrap_or(finding.fix()))
     });
 
     let mut descriptions: Vec<Description> = groups.iter().map(|group| describe_group(group)).collect();
@@ -55,15 +64,14 @@ fn grouped<'a, Key: Ord>(
     groups
 }
 
-fn phrase(finding: &Finding) -> Phrase {
-    let own = finding.check.rule.phrases.iter().copied().find(|phrase| phrase.matches(&finding.symptom));
-    own.unwrap_or(Phrase::new("{subject}: {evidence}"))
+fn template(finding: &Finding) -> &'static str {
+    finding.symptom.sentence.unwrap_or(finding.check.rule.sentence)
 }
 
 fn describe_group(findings: &[&Finding]) -> Description {
     let first = findings[0];
     let alike =
-        grouped(findings.iter().copied(), |finding| (phrase(finding), finding.symptom.evidence.as_str()));
+        grouped(findings.iter().copied(), |finding| (template(finding), finding.symptom.evidence.as_str()));
     Description {
         check: first.check.id,
         severity: first.severity(),
@@ -75,11 +83,17 @@ fn describe_group(findings: &[&Finding]) -> Description {
 
 /// Describes the first of several findings with the same evidence, and lists the subjects of the others.
 fn observation(findings: &[&Finding]) -> String {
-    let phrase = phrase(findings[0]);
-    let first = sentence(&phrase.observation(&findings[0].symptom));
+    let symptom = &findings[0].symptom;
+    let first = sentence(&fill(template(findings[0]), |placeholder| match placeholder {
+        "subject" => Some(subjects::nodes(&symptom.subject)),
+        "name" => Some(quoted_name(symptom)),
+        "znode" => Some(subjects::znode(&symptom.subject)),
+        "evidence" => Some(subjects::with_services(&symptom.evidence)),
+        other => value(symptom, other).map(subjects::with_services),
+    }));
 
     let mut seen = BTreeSet::new();
-    let mut names: Vec<String> = findings.iter().map(|finding| phrase.short_name(&finding.symptom)).collect();
+    let mut names: Vec<String> = findings.iter().map(|finding| short_name(finding)).collect();
     names.retain(|name| seen.insert(name.clone()));
     if names.len() > NAMED_SUBJECTS {
         let unnamed = names.split_off(NAMED_SUBJECTS);
@@ -95,10 +109,47 @@ fn observation(findings: &[&Finding]) -> String {
 
 /// Returns the fix with the names of the first finding.
 fn fix(findings: &[&Finding]) -> String {
-    let own_fix = |finding: &Finding| phrase(finding).fix(&finding.symptom);
-    let first = own_fix(findings[0]);
+    let first = advice(&findings[0].symptom);
     let text = sentence(first.as_deref().unwrap_or(findings[0].fix()));
 
-    let is_for_all = findings.iter().all(|finding| own_fix(finding) == first);
+    let is_for_all = findings.iter().all(|finding| advice(&finding.symptom) == first);
     if is_for_all { text } else { format!("{text} Do the same for the rest.") }
+}
+
+fn advice(symptom: &Symptom) -> Option<String> {
+    Some(fill(symptom.advice?, |placeholder| match placeholder {
+        "subject" => Some(shell::operand(&symptom.subject)),
+        other => value(symptom, other).map(shell::word),
+    }))
+}
+
+/// Returns the name of a subject in a list of further subjects.
+fn short_name(finding: &Finding) -> String {
+    match template(finding) {
+        text if text.contains("{name}") => quoted_name(&finding.symptom),
+        text if text.contains("{znode}") => finding.symptom.subject.clone(),
+        _ => subjects::nodes(&finding.symptom.subject),
+    }
+}
+
+fn quoted_name(symptom: &Symptom) -> String {
+    format!("\"{}\"", value(symptom, "name").unwrap_or(&symptom.subject))
+}
+
+fn value<'a>(symptom: &'a Symptom, placeholder: &str) -> Option<&'a str> {
+    symptom.values.iter().find(|(name, _)| *name == placeholder).map(|(_, value)| value.as_str())
+}
+
+/// Replaces the placeholders of a template in one pass, so that braces in a value stay as they are.
+fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> String {
+    let mut text = String::new();
+    let mut rest = template;
+    while let Some((before, opened)) = rest.split_once('{')
+        && let Some((placeholder, after)) = opened.split_once('}')
+    {
+        text.push_str(before);
+        text.push_str(&value(placeholder).unwrap_or_else(|| format!("{{{placeholder}}}")));
+        rest = after;
+    }
+    text + rest
 }

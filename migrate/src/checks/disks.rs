@@ -6,7 +6,6 @@ use std::path::Path;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, releases, some};
 use crate::source::disks::{Disk, PartitionDir, Use, is_tmp_executable};
 use crate::source::log_facts::LogFacts;
@@ -35,7 +34,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "kafka-storage format",
             judge: other_cluster,
             problem: "The controllers were formatted for another cluster, so the brokers cannot join.",
-            phrases: &[Phrase::for_evidence("of cluster *", "{subject} has the cluster id {1}")],
+            sentence: "{subject} is part {evidence}",
         },
     },
     Check {
@@ -49,7 +48,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16431, KAFKA-16195",
             judge: offline,
             problem: "A log directory is offline. That would stop the broker during the migration.",
-            phrases: &[Phrase::new("{subject} reports a failure of {evidence}")],
+            sentence: "{subject} reports a failure of {evidence}",
         },
     },
     Check {
@@ -63,7 +62,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "zstd-jni, snappy-java",
             judge: no_exec,
             problem: "Compression with zstd or Snappy can fail, because their libraries run from /tmp.",
-            phrases: &[Phrase::new("{subject} {evidence}")],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -77,7 +76,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16814",
             judge: no_id,
             problem: "A broker would fail to migrate, because some of its logs have no topic id.",
-            phrases: &[Phrase::new("In {subject}, this affects {evidence}")],
+            sentence: "In {subject}, this affects {evidence}",
         },
     },
     Check {
@@ -91,7 +90,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16180, KAFKA-14616",
             judge: other_id,
             problem: "Some logs belong to an older topic of the same name. The broker would set them aside.",
-            phrases: &[Phrase::new("In {subject}, this affects {evidence}")],
+            sentence: "In {subject}, this affects {evidence}",
         },
     },
     Check {
@@ -105,7 +104,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-15605",
             judge: unassigned,
             problem: "A broker has logs of partitions that are not assigned to it. KRaft sets them aside.",
-            phrases: &[Phrase::new("{subject} holds {evidence}")],
+            sentence: "{subject} holds {evidence}",
         },
     },
     Check {
@@ -119,15 +118,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "BrokerMetadataCheckpoint",
             judge: meta,
             problem: "A broker may not start, because a meta.properties file is missing or does not fit.",
-            phrases: &[
-                Phrase::for_evidence("of cluster *", "{subject} has the cluster id {1}"),
-                Phrase::for_evidence(
-                    "of different brokers: *",
-                    "The log directories belong to the brokers {1}",
-                ),
-                Phrase::for_evidence("version *", "The file in {subject} has {evidence}"),
-                Phrase::new("{subject} {evidence}"),
-            ],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -141,7 +132,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16463",
             judge: old_log,
             problem: "A broker still has the metadata log of an earlier attempt, which can break this one.",
-            phrases: &[Phrase::new("{subject} {evidence}")],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -155,10 +146,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16082, KAFKA-16297",
             judge: transient_logs,
             problem: "Some logs are being moved, deleted or set aside. KRaft can mishandle them at startup.",
-            phrases: &[
-                Phrase::for_evidence("is moving *", "{subject} {evidence}"),
-                Phrase::new("{subject} holds {evidence}"),
-            ],
+            sentence: "{subject} holds {evidence}",
         },
     },
     Check {
@@ -172,7 +160,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "metadata.log.dir",
             judge: temporary_log,
             problem: "The controllers would keep the only copy of the metadata where it can be lost.",
-            phrases: &[Phrase::new("For {subject}, {evidence}")],
+            sentence: "For {subject}, {evidence}",
         },
     },
 ];
@@ -274,25 +262,28 @@ fn meta(facts: &Facts<'_>) -> Vec<Symptom> {
 
     let mut found = Vec::new();
     for disk in brokers(facts) {
-        let mut add = |evidence: String| found.push(Symptom::of(disk.path.display().to_string(), evidence));
+        let symptom = |evidence: String| Symptom::of(disk.path.display().to_string(), evidence);
         let Some(meta) = &disk.meta else {
-            add("has no meta.properties".to_owned());
+            found.push(symptom("has no meta.properties".to_owned()));
             continue;
         };
 
         if meta.version != Some(0) {
             let version = meta.version.map_or("none".to_owned(), |version| version.to_string());
-            add(format!("version {version}, but a rollback to ZooKeeper requires 0"));
+            let evidence = format!("version {version}, but a rollback to ZooKeeper requires 0");
+            found.push(symptom(evidence).with_sentence("The file in {subject} has {evidence}"));
         }
         if let (Some(wanted), Some(id)) = (wanted, &meta.cluster_id)
             && wanted != id
         {
-            add(format!("of cluster {id}, not {wanted}"));
+            let evidence = format!("of cluster {id}, not {wanted}");
+            found.push(symptom(evidence).with_sentence("{subject} is part {evidence}"));
         }
     }
 
     if ids.len() > 1 {
-        found.push(Symptom::of("log directories", format!("of different brokers: {}", some(ids))));
+        let symptom = Symptom::of("log directories", format!("of different brokers: {}", some(ids)));
+        found.push(symptom.with_sentence("These are log directories {evidence}"));
     }
     found
 }
@@ -325,7 +316,10 @@ fn transient_logs(facts: &Facts<'_>) -> Vec<Symptom> {
     let on_disks = brokers(facts).filter_map(|disk| dirs(disk, |dir| dir.used_as != Use::Replica));
     let reported = facts.nodes.iter().filter_map(|node| {
         let moved: Vec<&String> = node.log_dirs.iter().flatten().flat_map(|dir| &dir.future).collect();
-        (!moved.is_empty()).then(|| Symptom::of(node.name(), format!("is moving {}", some(moved))))
+        (!moved.is_empty()).then(|| {
+            Symptom::of(node.name(), format!("is moving {}", some(moved)))
+                .with_sentence("{subject} {evidence}")
+        })
     });
     on_disks.chain(reported).collect()
 }

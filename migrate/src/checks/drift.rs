@@ -9,7 +9,6 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{Properties, keys};
 use kr_maps::CollectMap;
 
-use super::phrase::Phrase;
 use super::registered_settings::{acls_without_authorizer, differences_from_registration};
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, registered, some};
@@ -48,7 +47,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: |facts| Drift::of(facts).between_phases,
             problem: "A node's settings would change between the phases, so the gates stay closed.",
-            phrases: &[Phrase::new("In {subject}, {evidence}")],
+            sentence: "In {subject}, {evidence}",
         },
     },
     Check {
@@ -63,13 +62,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: |facts| Drift::of(facts).from_cluster,
             problem: "A file does not match the running cluster. A restart with it could change settings.",
-            phrases: &[
-                Phrase::for_evidence("has *", "{subject} {evidence}"),
-                Phrase::for_evidence("lacks *", "{subject} {evidence}"),
-                Phrase::for_evidence("uses *", "{subject} {evidence}"),
-                Phrase::for_evidence("belongs *", "{subject} {evidence}"),
-                Phrase::new("In {subject}, {evidence}"),
-            ],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -83,15 +76,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: |facts| Drift::of(facts).not_compared,
             problem: "Some settings were not compared with the running brokers. A restart could change them.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "hidden by the broker, or not known here: *",
-                    "For {subject}, kr cannot see the current {1}",
-                ),
-                Phrase::for_evidence("did not *", "{subject} {evidence}"),
-                Phrase::for_evidence("the id of *", "{subject} belongs to an unknown node"),
-                Phrase::new("For {subject}, kr cannot verify {evidence}"),
-            ],
+            sentence: "For {subject}, kr cannot verify {evidence}",
         },
     },
 ];
@@ -210,7 +195,10 @@ impl Drift {
                 Some(id) => drift
                     .from_cluster
                     .push(Symptom::of(&file.name, format!("belongs to node {id}, which has no other file"))),
-                None => drift.not_compared.push(Symptom::of(&file.name, "the id of its node is unknown")),
+                None => drift.not_compared.push(
+                    Symptom::of(&file.name, "the id of its node is unknown")
+                        .with_sentence("{subject} belongs to an unknown node"),
+                ),
             }
         }
         drift
@@ -254,7 +242,8 @@ impl Drift {
         let file = &configs.files[0];
         let is_registered = facts.zookeeper.is_some_and(|(_, model)| registered(model).contains(&id));
         if configs.node.is_some() || facts.has_asked_brokers && is_registered {
-            let symptom = Symptom::of(format!("broker {id}"), "did not report its settings");
+            let symptom = Symptom::of(format!("broker {id}"), "did not report its settings")
+                .with_sentence("{subject} {evidence}");
             self.not_compared.push(symptom.at(Severity::Error).with_fix(FIX));
         }
 
@@ -287,8 +276,10 @@ fn compare_with_running(
 
 /// Returns the symptom for settings that could not be compared with the running broker.
 fn unknown_settings(file: &Properties, keys: BTreeSet<String>) -> Symptom {
-    let evidence = format!("hidden by the broker, or not known here: {}", Vec::from_iter(keys).join(", "));
-    let symptom = Symptom::of(&file.name, evidence);
+    let keys = Vec::from_iter(keys).join(", ");
+    let symptom = Symptom::of(&file.name, format!("hidden by the broker, or not known here: {keys}"))
+        .with_sentence("For {subject}, kr cannot see the current {keys}")
+        .with_value("keys", keys);
     if file.variables().is_none() {
         return symptom;
     }
@@ -306,7 +297,9 @@ impl ReportedKeys {
     fn add(&mut self, file: &Properties, comparison: Comparison, place: &str) -> Vec<Symptom> {
         let new =
             comparison.differences.into_iter().filter(|difference| self.0.insert(difference.key.clone()));
-        new.map(|difference| Symptom::of(&file.name, difference.describe(place))).collect()
+        new.map(|difference| Symptom::of(&file.name, difference.describe(place)))
+            .map(|symptom| symptom.with_sentence("In {subject}, {evidence}"))
+            .collect()
     }
 }
 

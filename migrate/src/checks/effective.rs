@@ -7,7 +7,6 @@ use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, has_placeholder};
 use kr_kafka::secrets::is_secret_config;
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, registered, some};
 use crate::config::effective::{
     DynamicConfig, EffectiveConfig, ListenerEffect, NodeMode, Violation, broker_id, encoder_secrets,
@@ -38,13 +37,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "DynamicListenerConfig",
             judge: dynamic_listeners,
             problem: "Listeners were changed at run time. KRaft does not support that, and uses the file.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "*: the broker's file was not read",
-                    "{znode} sets {1}, and the broker's file was not read",
-                ),
-                Phrase::new("For {subject}, {evidence}"),
-            ],
+            sentence: "For {subject}, {evidence}",
         },
     },
     Check {
@@ -58,13 +51,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "BrokerServer, SocketServer",
             judge: listener_security,
             problem: "Security settings were changed at run time. In KRaft, listeners start from the file.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "*: the broker's file was not read",
-                    "{znode} sets {1}, and the broker's file was not read",
-                ),
-                Phrase::new("For {subject}, {evidence}"),
-            ],
+            sentence: "For {subject}, {evidence}",
         },
     },
     Check {
@@ -78,7 +65,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "DynamicBrokerConfig",
             judge: rejected_settings,
             problem: "If KRaft rejects one dynamic config of a node, it ignores all the others too.",
-            phrases: &[Phrase::new("For {subject}, {evidence}")],
+            sentence: "For {subject}, {evidence}",
         },
     },
     Check {
@@ -92,7 +79,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig, ChannelBuilders",
             judge: invalid_files,
             problem: "Some settings can keep a node from starting.",
-            phrases: &[Phrase::new("In {subject}, {evidence}")],
+            sentence: "In {subject}, {evidence}",
         },
     },
     Check {
@@ -106,7 +93,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "DynamicBrokerConfig",
             judge: ignored_settings,
             problem: "Some dynamic broker configs are invalid. Brokers ignore them, also in KRaft.",
-            phrases: &[Phrase::new("{znode} has an invalid entry: {evidence}")],
+            sentence: "{znode} has an invalid entry: {evidence}",
         },
     },
     Check {
@@ -120,7 +107,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ConnectionQuotas",
             judge: unresolved_hosts,
             problem: "Connection limits fail if one of their hosts does not resolve.",
-            phrases: &[Phrase::for_evidence("*: *", "In {1} of {subject}, {2}")],
+            sentence: "In {key} of {subject}, {problem}",
         },
     },
 ];
@@ -200,7 +187,10 @@ fn not_compared(facts: &Facts<'_>, is_wanted: fn(&str) -> bool) -> Vec<Symptom> 
     let found = without_file(facts).into_iter().filter_map(|(path, dynamic)| {
         let names: Vec<&String> = dynamic.own.keys().filter(|key| is_wanted(key)).collect();
         let evidence = format!("{}: the broker's file was not read", some(&names));
-        (!names.is_empty()).then(|| Symptom::of(path, evidence).at(Error).with_fix(READ_FILE))
+        let symptom = Symptom::of(path, evidence)
+            .with_sentence("{znode} sets {keys}, and the broker's file was not read")
+            .with_value("keys", some(&names));
+        (!names.is_empty()).then(|| symptom.at(Error).with_fix(READ_FILE))
     });
     found.collect()
 }
@@ -398,7 +388,8 @@ fn unresolved_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
                     (format!("{host} cannot be looked up here: no name server answers"), Warning)
                 }
             };
-            found.push(Symptom::of(subject, format!("{KEY}: {evidence}")).at(severity));
+            let symptom = Symptom::of(subject, format!("{KEY}: {evidence}")).at(severity);
+            found.push(symptom.with_value("key", KEY).with_value("problem", evidence));
         }
     };
 

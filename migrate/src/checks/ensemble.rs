@@ -2,7 +2,6 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::source::zk_servers::ZkServer;
 use crate::timeline::Step;
@@ -27,7 +26,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-902",
             judge: old,
             problem: "ZooKeeper is older than the release that Kafka 3.9 is built for.",
-            phrases: &[Phrase::new("The server {subject} {evidence}")],
+            sentence: "The server {subject} {evidence}",
         },
     },
     Check {
@@ -41,12 +40,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "mntr",
             judge: unhealthy,
             problem: "ZooKeeper is unhealthy or cannot tolerate a failure. The migration depends on it.",
-            phrases: &[
-                Phrase::for_subject("ensemble", "{evidence}"),
-                Phrase::for_evidence("does not answer", "The server {subject} {evidence}"),
-                Phrase::for_evidence("average *", "The server {subject} has an {evidence}"),
-                Phrase::new("The server {subject} reports {evidence}"),
-            ],
+            sentence: "The server {subject} reports {evidence}",
         },
     },
 ];
@@ -69,19 +63,21 @@ fn old(facts: &Facts<'_>) -> Vec<Symptom> {
 fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
     for server in facts.zk_servers {
-        let mut add = |evidence: String| found.push(Symptom::of(&server.address, evidence));
+        let symptom = |evidence: String| Symptom::of(&server.address, evidence);
         let number = |name: &str| server.numbers.get(name).copied().unwrap_or_default();
         let has_answered = !server.version.is_empty();
         if !has_answered {
-            add("does not answer".to_owned());
+            found
+                .push(symptom("does not answer".to_owned()).with_sentence("The server {subject} {evidence}"));
             continue;
         }
 
         if number("zk_avg_latency") > SLOW_MS {
-            add(format!("average latency of {} ms", number("zk_avg_latency")));
+            let evidence = format!("average latency of {} ms", number("zk_avg_latency"));
+            found.push(symptom(evidence).with_sentence("The server {subject} has an {evidence}"));
         }
         if number("zk_outstanding_requests") > MANY_WAITING {
-            add(format!("{} outstanding requests", number("zk_outstanding_requests")));
+            found.push(symptom(format!("{} outstanding requests", number("zk_outstanding_requests"))));
         }
 
         let elections = number("zk_cnt_election_time");
@@ -89,7 +85,7 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
         let hours = (up_ms / HOUR_MS).max(1.0);
         // The election at startup does not count.
         if (elections - 1.0) / hours > ELECTIONS_PER_HOUR {
-            add(format!("{elections} elections in {hours:.0} hours"));
+            found.push(symptom(format!("{elections} elections in {hours:.0} hours")));
         }
     }
 
@@ -98,7 +94,7 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
     let majority = all / 2 + 1;
     if up <= majority {
         let evidence = format!("{up} of {all} servers answer: the next failure stops the ensemble");
-        found.push(Symptom::of("ensemble", evidence));
+        found.push(Symptom::of("ensemble", evidence).with_sentence("{evidence}"));
     }
     found
 }

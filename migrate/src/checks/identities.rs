@@ -7,7 +7,6 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{Properties, has_placeholder, login_key};
 
 use super::effective::configured_nodes;
-use super::phrase::Phrase;
 use super::properties::{migrating_controllers, resolved};
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::kerberos_rules::KerberosName;
@@ -33,7 +32,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "confluentinc/confluent-kubernetes-examples#386",
             judge: no_credentials,
             problem: "The controllers could not log in to the brokers, which would get no updates.",
-            phrases: &[Phrase::new("{subject} has {evidence}")],
+            sentence: "{subject} has {evidence}",
         },
     },
     Check {
@@ -47,13 +46,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "zookeeper.set.acl",
             judge: unreachable_nodes,
             problem: "No ZooKeeper identity may write to all znodes, so the controllers would be rejected.",
-            phrases: &[
-                Phrase::for_evidence("no identity *", "Nobody may write to {subject}"),
-                Phrase::for_evidence(
-                    "* may write to * secured*",
-                    "The identity {1} may write to {2} of the secured znodes, but not to {subject}",
-                ),
-            ],
+            sentence: "The identity {evidence}: {subject}",
         },
     },
     Check {
@@ -67,7 +60,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ZooKeeper's SASL authentication",
             judge: identities_of_hosts,
             problem: "ZooKeeper treats each host as another identity, and may reject the new controllers.",
-            phrases: &[Phrase::new("Its ACLs name {evidence}")],
+            sentence: "Its ACLs name {evidence}",
         },
     },
     Check {
@@ -81,7 +74,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ssl.endpoint.identification.algorithm",
             judge: certificates,
             problem: "Other nodes may reject the certificate of a controller.",
-            phrases: &[Phrase::new("{subject} {evidence}")],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -96,7 +89,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "sasl.kerberos.service.name",
             judge: principals_of_other_hosts,
             problem: "Nodes could not log in to a controller whose Kerberos principal is for another host.",
-            phrases: &[Phrase::new("In {subject}, {evidence}")],
+            sentence: "In {subject}, {evidence}",
         },
     },
 ];
@@ -174,7 +167,8 @@ fn unreachable_nodes(facts: &Facts<'_>) -> Vec<Symptom> {
 
     let widest = paths_by_identity.into_iter().max_by_key(|(_, paths)| paths.len());
     let Some((identity, writable)) = widest else {
-        return vec![Symptom::of(some(secured), "no identity may write to them")];
+        let symptom = Symptom::of(some(secured), "no identity may write to them");
+        return vec![symptom.with_sentence("Nobody may write to {subject}")];
     };
     let unreachable: Vec<&String> = secured.difference(&writable).collect();
     if unreachable.is_empty() {

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::phrase::{DELETE_ZNODE, Phrase};
+use super::description::DELETE_ZNODE;
+use super::subjects::acl_resource;
 use super::{Check, Facts, Input, Rule, is_copied};
 use crate::convert::{MAX_STRING_BYTES, Outcome, Settings, convert, sync_problems};
 use crate::model::{Effect, UnknownNode};
@@ -26,10 +27,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaServer, KafkaController",
             judge: startup,
             problem: "A znode would keep a restarted broker from starting or becoming the controller.",
-            phrases: &[
-                Phrase::for_subject("/cluster/id", "{znode} {evidence}"),
-                Phrase::new("{znode} {evidence}").with_fix(DELETE_ZNODE),
-            ],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -44,10 +42,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KRaftMigrationZkWriter, handleSnapshot",
             judge: synchronization,
             problem: "The migration would hang after the copy, and leave the brokers without a controller.",
-            phrases: &[
-                Phrase::ACL_WITH_SLASH.with_fix(DELETE_ACL),
-                Phrase::new("{znode} {evidence}").with_fix(DELETE_ZNODE),
-            ],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -61,14 +56,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ZkData",
             judge: unknown,
             problem: "ZooKeeper has znodes that Kafka does not expect, and may not migrate as you intend.",
-            phrases: &[
-                Phrase::ACL_WITH_SLASH.with_fix(DELETE_ACL),
-                Phrase::for_evidence("Kafka ignores *", "{znode} is ignored, and would not be copied"),
-                Phrase::for_evidence("is not *", "{znode} {evidence}"),
-                Phrase::for_evidence("brokers in *", "Because of {znode}, brokers may miss changes")
-                    .with_fix(DELETE_ZNODE),
-                Phrase::new("In {znode}, {evidence}"),
-            ],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -82,7 +70,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "MetadataRecordSerde, BatchAccumulator",
             judge: too_large,
             problem: "The copy would abort at an entry that is too large for the metadata log.",
-            phrases: &[Phrase::new("{znode} {evidence}")],
+            sentence: "{znode} {evidence}",
         },
     },
 ];
@@ -96,13 +84,13 @@ fn stops_election(node: &UnknownNode) -> bool {
 fn startup(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let mut found: Vec<Symptom> =
-        model.startup_problems.iter().map(|problem| Symptom::of(&problem.path, &problem.why)).collect();
+        model.startup_problems.iter().map(|problem| znode_to_delete(&problem.path, &problem.why)).collect();
     if let Some(Err(problem)) = &model.cluster_id {
         let fix = "write the cluster.id of the brokers' meta.properties to the node: {\"version\":\"1\",\"id\":\"ID\"}";
         found.push(Symptom::of(&problem.path, &problem.why).with_fix(fix));
     }
     let notifications = model.unknown_nodes.iter().filter(|node| stops_election(node));
-    found.extend(notifications.map(|node| Symptom::of(node.path(), "is not named like a notification")));
+    found.extend(notifications.map(|node| znode_to_delete(&node.path(), "is not named like a notification")));
     if is_copied(model) {
         let for_rollback = |symptom: Symptom| {
             let evidence = format!("{}: a rollback would fail", symptom.evidence);
@@ -114,7 +102,21 @@ fn startup(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn synchronization(facts: &Facts<'_>) -> Vec<Symptom> {
-    sync_problems(facts.model()).into_iter().map(|problem| Symptom::of(problem.path, problem.why)).collect()
+    let problems = sync_problems(facts.model()).into_iter();
+    problems.map(|problem| znode_to_delete(&problem.path, &problem.why)).collect()
+}
+
+/// Reports a znode that has to go. One below an ACL list is the ACL of a resource with a slash in its name.
+fn znode_to_delete(path: &str, evidence: &str) -> Symptom {
+    let symptom = Symptom::of(path, evidence);
+    match acl_resource(path) {
+        Some((kind, name)) if name.contains('/') => symptom
+            .with_sentence("An ACL names the {kind} {name}, with a slash")
+            .with_value("kind", kind)
+            .with_value("name", name)
+            .with_advice(DELETE_ACL),
+        _ => symptom.with_advice(DELETE_ZNODE),
+    }
 }
 
 /// Reports the znodes outside Kafka's layout with their effect. Those that stop an election or the synchronization
@@ -128,21 +130,25 @@ fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
         let of = |evidence: &str| Symptom::of(node.path(), evidence);
         Some(match node.effect {
             Effect::ReportedElsewhere => return None,
-            Effect::Ignored | Effect::ReadAtElection(_) => of("Kafka ignores it, and it is not copied"),
+            Effect::Ignored | Effect::ReadAtElection(_) => of("Kafka ignores it, and it is not copied")
+                .with_sentence("{znode} is ignored, and would not be copied"),
             Effect::KeepsParent => of("is not copied, and dual write fails when it has to delete the parent"),
             Effect::LostAcl => {
-                of("is not copied, and dual write fails when the last ACL of the parent is deleted")
-                    .at(Severity::Error)
-                    .with_fix(
-                        "delete the node; create ACLs of names with a slash after the migration is final",
-                    )
+                let evidence =
+                    "is not copied, and dual write fails when the last ACL of the parent is deleted";
+                znode_to_delete(&node.path(), evidence).at(Severity::Error).with_fix(
+                    "delete the node; create ACLs of names with a slash after the migration is final",
+                )
             }
             Effect::Renamed => {
                 of("the name is not URL-encoded: its quotas have no effect now, but will have in KRaft")
+                    .with_sentence("In {znode}, {evidence}")
                     .with_fix("delete the node, and set the quotas and credentials again with Kafka's tools")
             }
             Effect::HidesNotifications => {
                 of("brokers in ZooKeeper mode may miss the changes that this folder announces")
+                    .with_sentence("Because of {znode}, brokers may miss changes")
+                    .with_advice(DELETE_ZNODE)
                     .with_fix("delete the node")
             }
         })

@@ -11,7 +11,6 @@ use kr_kafka::properties::{Properties, has_placeholder, login_key};
 use kr_kafka::scram::{Hash, ScramMechanism};
 
 use super::effective::configured_nodes;
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::config::missing_login;
 use crate::config::principal::NodeListener;
@@ -37,10 +36,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "JaasContext",
             judge: |facts| facts.with_logins(missing_logins),
             problem: "Nodes need a proper login for the controller listener to elect a leader and register.",
-            phrases: &[
-                Phrase::for_evidence("has no *", "{subject} {evidence}"),
-                Phrase::new("For {subject}, {evidence}"),
-            ],
+            sentence: "For {subject}, {evidence}",
         },
     },
     Check {
@@ -54,7 +50,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-84",
             judge: |facts| facts.with_logins(wrong_passwords),
             problem: "Brokers reject a node whose SCRAM password is not the one in ZooKeeper.",
-            phrases: &[Phrase::new("In {subject}, the {evidence} does not match")],
+            sentence: "In {subject}, the {evidence} does not match",
         },
     },
 ];
@@ -82,14 +78,15 @@ fn doubtful_image_logins<'a>(nodes: impl Iterator<Item = &'a Properties>) -> Vec
         let (listener, mechanism) = NodeListener::Controller.on(node);
         let Some(login) = used_image_login(node, listener, mechanism) else { continue };
 
-        let evidence = if *first_login.get_or_insert(login) != login {
-            "its image builds another login than on the other nodes"
+        let symptom = if *first_login.get_or_insert(login) != login {
+            Symptom::of(&node.name, "its image builds another login than on the other nodes")
         } else if jaas::parse(login).is_ok_and(|entry| entry.option("password") == Some(BITNAMI_PASSWORD)) {
-            "has no login of its own, so its image builds one with a public password"
+            Symptom::of(&node.name, "has no login of its own, so its image builds one with a public password")
+                .with_sentence("{subject} {evidence}")
         } else {
             continue;
         };
-        found.push(Symptom::of(&node.name, evidence).at(Severity::Warning).with_fix(FIX));
+        found.push(symptom.at(Severity::Warning).with_fix(FIX));
     }
     found
 }

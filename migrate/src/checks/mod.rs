@@ -22,7 +22,6 @@ mod logins;
 mod mark;
 mod operations;
 mod origins;
-mod phrase;
 mod plugins;
 mod properties;
 mod quorum;

@@ -6,7 +6,6 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_text::count::counted;
 use kr_wire::metadata_records::MetadataRecord;
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, some};
 use crate::folder::PREPARE_AGAIN;
 use crate::secrets::Mask;
@@ -73,10 +72,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-20960",
             judge: migrating,
             problem: "Some brokers still run in ZooKeeper mode. Finalizing would disconnect them.",
-            phrases: &[
-                Phrase::for_subject("/brokers/ids", "ZooKeeper still lists the broker ids [{evidence}]"),
-                Phrase::new("{subject} is {evidence}"),
-            ],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -90,7 +86,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-13270",
             judge: large,
             problem: "A znode is near or above ZooKeeper's default size limit, so reading it may fail.",
-            phrases: &[Phrase::new("{znode} has {evidence}")],
+            sentence: "{znode} has {evidence}",
         },
     },
     Check {
@@ -104,10 +100,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ephemeral nodes outside /brokers/ids and /controller",
             judge: foreign_sessions,
             problem: "Other programs seem to use ZooKeeper. After the migration, Kafka no longer updates it.",
-            phrases: &[
-                Phrase::for_evidence("of session *", "{znode} belongs to session {1}"),
-                Phrase::new("The server {subject} has {evidence}"),
-            ],
+            sentence: "{znode} is an ephemeral node {evidence}",
         },
     },
     Check {
@@ -121,7 +114,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-500, KIP-604",
             judge: old_tools,
             problem: "Some scripts or runbooks use ZooKeeper, and would stop working.",
-            phrases: &[Phrase::new("{subject} does so in {evidence}")],
+            sentence: "{subject} does so in {evidence}",
         },
     },
     Check {
@@ -135,13 +128,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "Apache Kafka's documentation, monitoring KRaft",
             judge: old_metrics,
             problem: "Alerts or dashboards use metrics that KRaft brokers do not report.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "*; on controllers only",
-                    "{subject} uses metrics that move to the controllers ({1})",
-                ),
-                Phrase::new("{subject} uses metrics that disappear ({evidence})"),
-            ],
+            sentence: "{subject} uses metrics that disappear ({evidence})",
         },
     },
     Check {
@@ -155,7 +142,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-866",
             judge: changes_during_migration,
             problem: "Versions or brokers changed during the migration, which puts a rollback at risk.",
-            phrases: &[Phrase::new("{subject} {evidence}")],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -169,7 +156,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-590",
             judge: restarts,
             problem: "Clients will notice that leaders move and that the controller id changes.",
-            phrases: &[Phrase::new("The migration needs {evidence}")],
+            sentence: "The migration needs {evidence}",
         },
     },
     Check {
@@ -183,7 +170,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-17870",
             judge: large_requests,
             problem: "KRaft rejects a request that creates more than 10,000 partitions.",
-            phrases: &[Phrase::new("A request from {subject} asked for {evidence}")],
+            sentence: "A request from {subject} asked for {evidence}",
         },
     },
     Check {
@@ -197,7 +184,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "LoggingFaultHandler",
             judge: faults,
             problem: "A node has logged a fault that Kafka reports nowhere else.",
-            phrases: &[Phrase::new("{subject} reports: {evidence}")],
+            sentence: "{subject} reports: {evidence}",
         },
     },
     Check {
@@ -211,7 +198,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KRaftMigrationZkWriter",
             judge: lost_changes,
             problem: "Some changes did not reach ZooKeeper. A rollback would bring back the old state.",
-            phrases: &[Phrase::new("The two sides differ for {subject} ({evidence})")],
+            sentence: "The two sides differ for {subject} ({evidence})",
         },
     },
     Check {
@@ -225,14 +212,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "kr migrate prepare",
             judge: |facts| facts.outdated.to_vec(),
             problem: "The migration folder is out of date, so its scripts could install old settings.",
-            phrases: &[
-                Phrase::for_subject("broker *", "The folder has no files for {subject}"),
-                Phrase::for_evidence(
-                    "*: its current data would change *",
-                    "The current data in ZooKeeper would change {2}",
-                ),
-                Phrase::new("{subject} {evidence}"),
-            ],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -247,7 +227,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "kr migrate prepare",
             judge: |facts| facts.unfinished.to_vec(),
             problem: "The generated files lack settings that kr cannot derive from your inputs.",
-            phrases: &[Phrase::new("{subject} {evidence}")],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -261,7 +241,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KRaftMigrationZkWriter, handleConfigsSnapshot",
             judge: only_kraft,
             problem: "ZooKeeper cannot store some new configs, so the controllers stop updating it.",
-            phrases: &[Phrase::new("The config of {subject} sets {evidence}")],
+            sentence: "The config of {subject} sets {evidence}",
         },
     },
 ];
@@ -281,7 +261,8 @@ fn migrating(facts: &Facts<'_>) -> Vec<Symptom> {
         .collect();
     let ids: Vec<&String> = facts.model().brokers.keys().collect();
     if !ids.is_empty() {
-        found.push(Symptom::of("/brokers/ids", some(ids)));
+        let symptom = Symptom::of("/brokers/ids", some(ids));
+        found.push(symptom.with_sentence("ZooKeeper still lists the broker ids [{evidence}]"));
     }
     found
 }
@@ -332,7 +313,8 @@ fn foreign_sessions(facts: &Facts<'_>) -> Vec<Symptom> {
         }
         if !foreign.is_empty() {
             let evidence = format!("sessions without a broker: {}", some(foreign));
-            found.push(Symptom::of(&server.address, evidence));
+            let symptom = Symptom::of(&server.address, evidence);
+            found.push(symptom.with_sentence("The server {subject} has {evidence}"));
         }
     }
     found
@@ -356,8 +338,10 @@ fn old_tools(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn old_metrics(facts: &Facts<'_>) -> Vec<Symptom> {
     let moved = words(facts, &MOVED_METRICS).into_iter().map(|symptom| {
-        let evidence = format!("{}; on controllers only", symptom.evidence);
-        Symptom { evidence, ..symptom }
+        let lines = symptom.evidence;
+        Symptom::of(symptom.subject, format!("{lines}; on controllers only"))
+            .with_sentence("{subject} uses metrics that move to the controllers ({lines})")
+            .with_value("lines", lines)
     });
     words(facts, &GONE_METRICS).into_iter().chain(moved).collect()
 }

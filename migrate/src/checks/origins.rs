@@ -36,7 +36,8 @@ impl Verdict {
         for finding in
             self.findings.iter_mut().filter(|finding| !OF_GENERATED_FILES.contains(&finding.check.id))
         {
-            for text in [&mut finding.symptom.subject, &mut finding.symptom.evidence] {
+            let values = finding.symptom.values.iter_mut().map(|(_, value)| value);
+            for text in values.chain([&mut finding.symptom.subject, &mut finding.symptom.evidence]) {
                 let named: Vec<_> = inputs().filter(|(generated, _)| text.contains(*generated)).collect();
                 named.into_iter().for_each(|(generated, input)| *text = text.replace(generated, input));
             }

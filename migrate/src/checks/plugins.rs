@@ -6,7 +6,6 @@ use kr_client::options::jaas;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{has_placeholder, keys};
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::effective::{DynamicConfig, encoder_secrets};
 use crate::config::principal::DEFAULT_BUILDER;
@@ -75,7 +74,7 @@ pub(super) const CHECKS: &[Check] = &[Check {
         reference: "KIP-866",
         judge: unknown_classes,
         problem: "Some plugins are not part of Apache Kafka, so kr cannot tell if they work in KRaft.",
-        phrases: &[Phrase::new("The class {subject} is named in {evidence}")],
+        sentence: "The class {subject} is named in {evidence}",
     },
 }];
 

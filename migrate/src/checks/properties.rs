@@ -9,7 +9,6 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, keys};
 
 use super::effective::configured_nodes;
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::canonical::canonical_spelling;
 use crate::config::kafka2::SIMPLE_AUTHORIZER;
@@ -36,7 +35,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "bitnami/charts#20496",
             judge: shared_ids,
             problem: "A controller has the id of a broker. In KRaft, every node needs its own id.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -50,7 +49,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "bitnami/containers#54066",
             judge: combined,
             problem: "A node that is both broker and controller cannot start during a migration.",
-            phrases: &[Phrase::new("In {subject}, {evidence}")],
+            sentence: "In {subject}, {evidence}",
         },
     },
     Check {
@@ -64,7 +63,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-595",
             judge: voters,
             problem: "The quorum has too few controllers to tolerate a failure, or an even number.",
-            phrases: &[Phrase::for_evidence("* voters", "The number of controllers in {subject} is {1}")],
+            sentence: "The number of controllers in {subject} is {count}",
         },
     },
     Check {
@@ -78,7 +77,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-14909, KAFKA-15704",
             judge: unflagged,
             problem: "A controller is not in migration mode, so the migration would not start.",
-            phrases: &[Phrase::new("On {subject}, {evidence}")],
+            sentence: "On {subject}, {evidence}",
         },
     },
     Check {
@@ -92,7 +91,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "controller.quorum.voters",
             judge: quorum,
             problem: "The nodes disagree about who the controllers are, and may not find the leader.",
-            phrases: &[Phrase::new("{subject} is {evidence}")],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -106,7 +105,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaZkClient, createTopLevelPaths",
             judge: connect,
             problem: "The nodes have different ZooKeeper addresses, and may read different metadata.",
-            phrases: &[Phrase::new("{subject} is {evidence}")],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -120,7 +119,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-595",
             judge: shared_hosts,
             problem: "The controllers would lose their majority if one host failed.",
-            phrases: &[Phrase::new("The host {subject} {evidence}")],
+            sentence: "The host {subject} {evidence}",
         },
     },
     Check {
@@ -134,7 +133,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-17042, KAFKA-17543",
             judge: generated_ids,
             problem: "A broker needs a fixed id to migrate, because KRaft does not generate ids.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -148,7 +147,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: two_ids,
             problem: "A node has two different ids, and would not start.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -162,7 +161,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-17788, KAFKA-17790",
             judge: control_plane,
             problem: "KRaft has no control plane listener. A broker with one would not start in KRaft mode.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -177,7 +176,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: controller_listener,
             problem: "The controller listener is set up wrongly, so a node would not start.",
-            phrases: &[Phrase::new("In {subject}, {evidence}")],
+            sentence: "In {subject}, {evidence}",
         },
     },
     Check {
@@ -191,10 +190,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16468",
             judge: between_brokers,
             problem: "The nodes disagree about the inter-broker listener, which the controllers need too.",
-            phrases: &[
-                Phrase::for_evidence("* has no security protocol", "In {subject}, {evidence}"),
-                Phrase::new("{subject} is {evidence}"),
-            ],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -208,7 +204,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-14621, KAFKA-15098",
             judge: authorizer,
             problem: "The authorizer is too old for the migration.",
-            phrases: &[Phrase::new("{subject} uses {evidence}")],
+            sentence: "{subject} uses {evidence}",
         },
     },
     Check {
@@ -222,7 +218,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "confluentinc/cp-ansible#1805",
             judge: kraft_authorizer,
             problem: "A KRaft node would not start, because its authorizer needs ZooKeeper.",
-            phrases: &[Phrase::new("{subject} uses {evidence}")],
+            sentence: "{subject} uses {evidence}",
         },
     },
     Check {
@@ -236,7 +232,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "AclAuthorizer",
             judge: other_ensemble,
             problem: "The ACLs may be in another ZooKeeper ensemble, from which nothing is copied.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -250,7 +246,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "bitnami/containers#23237",
             judge: unauthorized,
             problem: "The brokers have an authorizer, but a controller has none. ACL changes would fail.",
-            phrases: &[Phrase::new("{subject} has {evidence}")],
+            sentence: "{subject} has {evidence}",
         },
     },
     Check {
@@ -264,7 +260,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: defaults,
             problem: "The nodes have different defaults. In KRaft, those of the controllers apply.",
-            phrases: &[Phrase::new("{subject} is {evidence}")],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -278,7 +274,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-19026, KIP-1252",
             judge: plugins,
             problem: "The nodes have different policies or plugins. In KRaft, the controllers run them.",
-            phrases: &[Phrase::new("{subject} is {evidence}")],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -292,10 +288,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "delegation.token.secret.key, password.encoder.secret",
             judge: secrets,
             problem: "The nodes have different secrets, so tokens or stored passwords would not work.",
-            phrases: &[
-                Phrase::for_evidence("different values", "{subject} has {evidence}"),
-                Phrase::new("{subject} is {evidence}"),
-            ],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -309,7 +302,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-1030, KAFKA-18136",
             judge: removed,
             problem: "Some settings no longer exist in Kafka 4.0.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -323,7 +316,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16195",
             judge: metadata_directory,
             problem: "The metadata log would go into the first log directory, whose failure stops the node.",
-            phrases: &[Phrase::new("{subject} has {evidence}, but no metadata.log.dir")],
+            sentence: "{subject} has {evidence}, but no metadata.log.dir",
         },
     },
     Check {
@@ -337,7 +330,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-900",
             judge: scram,
             problem: "The controllers log in with SCRAM, but have no credentials before they form a quorum.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -351,7 +344,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "zookeeper.set.acl",
             judge: set_acl,
             problem: "The nodes protect znodes differently, so new znodes could be open or unreadable.",
-            phrases: &[Phrase::new("{subject} is {evidence}")],
+            sentence: "{subject} is {evidence}",
         },
     },
 ];
@@ -426,7 +419,9 @@ fn voters(facts: &Facts<'_>) -> Vec<Symptom> {
     let minimum = if brokers.len() == 1 { 1 } else { 3 };
 
     let odd = lists.into_iter().filter(|voters| voters.len() < minimum || voters.len() % 2 == 0);
-    odd.map(|voters| Symptom::of("controller.quorum.voters", format!("{} voters", voters.len()))).collect()
+    let symptom =
+        |count| Symptom::of("controller.quorum.voters", format!("{count} voters")).with_value("count", count);
+    odd.map(|voters| symptom(voters.len())).collect()
 }
 
 fn shared_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -533,8 +528,10 @@ fn between_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
         resolved(facts.broker_files(), &[NAME]).filter_map(|node| node.get(NAME)).collect();
     for node in resolved(facts.controller_files(), &[PROTOCOL_MAP]) {
         let unmapped = names.iter().filter(|name| node.protocol(name).is_none());
-        found
-            .extend(unmapped.map(|name| Symptom::of(&node.name, format!("{name} has no security protocol"))));
+        found.extend(unmapped.map(|name| {
+            Symptom::of(&node.name, format!("{name} has no security protocol"))
+                .with_sentence("In {subject}, {evidence}")
+        }));
     }
     found
 }
@@ -610,12 +607,11 @@ fn secrets(facts: &Facts<'_>) -> Vec<Symptom> {
         if values.len() > 1 {
             let without = nodes().filter(|node| value(node).is_none());
             let without = some(without.map(|node| &node.name));
-            let evidence = if without.is_empty() {
-                "different values".to_owned()
+            found.push(if without.is_empty() {
+                Symptom::of(what, "different values").with_sentence("{subject} has {evidence}")
             } else {
-                format!("not set on {without}")
-            };
-            found.push(Symptom::of(what, evidence));
+                Symptom::of(what, format!("not set on {without}"))
+            });
         }
     }
     found

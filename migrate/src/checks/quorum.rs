@@ -3,7 +3,6 @@
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::release::Release;
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Mark, Rule, time};
 use crate::model::{Controller, MIGRATION};
 use crate::source::log_facts::{LogFacts, Migration};
@@ -34,8 +33,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-19988",
             judge: dash,
             problem: "The cluster id starts with a dash, so kafka-storage can mistake it for an option.",
-            phrases: &[Phrase::for_evidence("*", "The id is {1}")
-                .with_fix("write --cluster-id={1}, with the equals sign, when you format the controllers")],
+            sentence: "The id is {id}",
         },
     },
     Check {
@@ -50,13 +48,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ZkMigrationState NONE is final",
             judge: started_without_flag,
             problem: "The controllers first started outside migration mode, so they will never migrate.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "its migration state is *",
-                    "The migration state in their metadata log is {1}",
-                ),
-                Phrase::new("Their metadata log contains no migration state"),
-            ],
+            sentence: "The migration state in their metadata log is NONE",
         },
     },
     Check {
@@ -71,7 +63,7 @@ pub(super) const CHECKS: &[Check] = &[
             judge: leftover,
             problem: "ZooKeeper records a migration. New controllers would skip the copy and erase the \
                       metadata.",
-            phrases: &[Phrase::new("{znode} is at {evidence}")],
+            sentence: "{znode} is at {evidence}",
         },
     },
     Check {
@@ -85,10 +77,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-19480",
             judge: unreadable_migration,
             problem: "The controllers could not read the state of the migration, and would not begin.",
-            phrases: &[Phrase::new("{znode} {evidence}").with_fix(
-                "while no KRaft controller is running, run `zookeeper-shell.sh ZOOKEEPER_CONNECT \
-                     deleteall {subject}`",
-            )],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -102,14 +91,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaZkClient, tryRegisterKRaftControllerAsActiveController",
             judge: persistent_controller,
             problem: "No broker can become the controller while the znode /controller is taken.",
-            phrases: &[
-                Phrase::for_evidence("KRaft controller *", "/controller names {evidence}"),
-                Phrase::for_evidence(
-                    "broker *, but *",
-                    "/controller names broker {1}, but belongs to no session",
-                ),
-                Phrase::new("/controller {evidence}"),
-            ],
+            sentence: "/controller names {evidence}",
         },
     },
     Check {
@@ -123,7 +105,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaZkClient, tryRegisterKRaftControllerAsActiveController",
             judge: no_controller,
             problem: "ZooKeeper lacks a controller or its epoch. KRaft needs a working cluster to take over.",
-            phrases: &[Phrase::new("{znode} {evidence}")],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -137,7 +119,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "/isr_change_notification, /config/changes, /kafka-acl-changes",
             judge: notifications,
             problem: "Notifications are piling up in ZooKeeper, so a broker may be stuck.",
-            phrases: &[Phrase::for_evidence("* nodes", "{znode} holds {1} of them")],
+            sentence: "{znode} holds {evidence}",
         },
     },
     Check {
@@ -151,9 +133,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "/migration",
             judge: progress,
             problem: "ZooKeeper records the progress of a migration.",
-            phrases: &[
-                Phrase::new("The last entry is from {evidence}").with_fix("you do not need to do anything")
-            ],
+            sentence: "The last entry is from {evidence}",
         },
     },
     Check {
@@ -167,14 +147,17 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-20488",
             judge: epochs,
             problem: "A rollback would take partitions offline, because the controller epoch is too low.",
-            phrases: &[Phrase::new("The controller epoch is {evidence}")],
+            sentence: "The controller epoch is {evidence}",
         },
     },
 ];
 
 fn dash(facts: &Facts<'_>) -> Vec<Symptom> {
     match &facts.model().cluster_id {
-        Some(Ok(id)) if id.starts_with('-') => vec![Symptom::of("/cluster/id", id)],
+        Some(Ok(id)) if id.starts_with('-') => {
+            let advice = "write --cluster-id={id}, with the equals sign, when you format the controllers";
+            vec![Symptom::of("/cluster/id", id).with_advice(advice).with_value("id", id)]
+        }
         _ => Vec::new(),
     }
 }
@@ -185,7 +168,8 @@ fn started_without_flag(facts: &Facts<'_>) -> Vec<Symptom> {
         Some(Migration::None) => vec![Symptom::of("metadata log", "its migration state is NONE")],
         // A log without records was never used by a controller.
         None if log.metadata_version.is_some() => {
-            vec![Symptom::of("metadata log", "it contains no migration state")]
+            let symptom = Symptom::of("metadata log", "it contains no migration state");
+            vec![symptom.with_sentence("Their metadata log contains no migration state")]
         }
         _ => Vec::new(),
     }
@@ -232,22 +216,27 @@ fn leftover(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn unreadable_migration(facts: &Facts<'_>) -> Vec<Symptom> {
     let node = facts.tree().get(MIGRATION);
-    match &facts.model().migration {
-        Some(Err(unreadable)) => vec![Symptom::of(&unreadable.path, &unreadable.why)],
+    let symptom = match &facts.model().migration {
+        Some(Err(unreadable)) => Symptom::of(&unreadable.path, &unreadable.why),
         None if facts.tree().children(MIGRATION).next().is_some() => {
-            vec![Symptom::of(MIGRATION, "has no data, but children: controllers cannot replace it")]
+            Symptom::of(MIGRATION, "has no data, but children: controllers cannot replace it")
         }
         None if node.is_some() && facts.release.is_some_and(|release| release < REPLACES_NULL) => {
-            vec![Symptom::of(MIGRATION, "has no data: controllers before 3.9.2 stop at it")]
+            Symptom::of(MIGRATION, "has no data: controllers before 3.9.2 stop at it")
         }
-        _ => Vec::new(),
-    }
+        _ => return Vec::new(),
+    };
+    let advice = "while no KRaft controller is running, run `zookeeper-shell.sh ZOOKEEPER_CONNECT \
+                  deleteall {subject}`";
+    vec![symptom.with_advice(advice)]
 }
 
 fn persistent_controller(facts: &Facts<'_>) -> Vec<Symptom> {
     const PATH: &str = "/controller";
     match &facts.model().controller {
-        Some(Err(unreadable)) => vec![Symptom::of(PATH, &unreadable.why).with_fix(ELECT_AGAIN)],
+        Some(Err(unreadable)) => vec![
+            Symptom::of(PATH, &unreadable.why).with_sentence("{subject} {evidence}").with_fix(ELECT_AGAIN),
+        ],
         Some(Ok(controller)) if controller.is_kraft() => {
             let seen = format!("KRaft controller {} in epoch {}", controller.id, controller.kraft_epoch);
             match mark(facts).unwrap_or_else(|| copy_mark(facts, controller)) {
@@ -319,7 +308,7 @@ fn progress(facts: &Facts<'_>) -> Vec<Symptom> {
         migration.metadata_epoch,
         time(migration.modified_ms)
     );
-    vec![Symptom::of(MIGRATION, evidence)]
+    vec![Symptom::of(MIGRATION, evidence).with_advice("you do not need to do anything")]
 }
 
 fn epochs(facts: &Facts<'_>) -> Vec<Symptom> {

@@ -10,10 +10,12 @@ use kr_kafka::java;
 use kr_kafka::listener::split_name;
 use kr_maps::CollectMap;
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, is_copied};
 use crate::model::{BrokerNode, Read};
 use crate::timeline::Step;
+
+const ADVICE: &str = "delete it with `zookeeper-shell.sh ZOOKEEPER_CONNECT delete {subject}`; a \
+                      running broker registers again when it restarts";
 
 pub(super) const CHECKS: &[Check] = &[Check {
     id: "B27",
@@ -26,10 +28,7 @@ pub(super) const CHECKS: &[Check] = &[Check {
         reference: "KRaftMigrationDriver, WAIT_FOR_BROKERS; KafkaServer, createBrokerInfo",
         judge: registrations,
         problem: "A broker's registration is stale or damaged. It can block the copy or a restart.",
-        phrases: &[Phrase::new("{znode} {evidence}").with_fix(
-            "delete it with `zookeeper-shell.sh ZOOKEEPER_CONNECT delete {subject}`; a running \
-                     broker registers again when it restarts",
-        )],
+        sentence: "{znode} {evidence}",
     },
 }];
 
@@ -64,7 +63,7 @@ fn registrations(facts: &Facts<'_>) -> Vec<Symptom> {
         }
 
         if !problems.is_empty() {
-            found.push(Symptom::of(format!("/brokers/ids/{name}"), problems.join("; ")));
+            found.push(Symptom::of(format!("/brokers/ids/{name}"), problems.join("; ")).with_advice(ADVICE));
         }
     }
     found

@@ -8,7 +8,6 @@ use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 use kr_maps::CollectMap;
 
-use super::phrase::Phrase;
 use super::software::FIRST_LINE;
 use super::{Check, Facts, Input, Rule, some};
 use crate::bugs;
@@ -33,12 +32,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-866",
             judge: old,
             problem: "The migration needs Kafka 3.9, preferably 3.9.2 or a later patch release.",
-            phrases: &[
-                Phrase::for_subject("all nodes", "All nodes {evidence}"),
-                Phrase::for_subject("nodes of *", "The {subject} {evidence}"),
-                Phrase::for_evidence("run *", "According to {subject}, the nodes {evidence}"),
-                Phrase::new("{subject} {evidence}"),
-            ],
+            sentence: "{subject} {evidence}",
         },
     },
     Check {
@@ -52,10 +46,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "Apache Kafka's tracker",
             judge: known_bugs,
             problem: "This release of Kafka has known bugs that can disturb the migration.",
-            phrases: &[Phrase::for_evidence(
-                "*; * has this bug, * does not",
-                "In {2}, {1} ({subject}, fixed in {3})",
-            )],
+            sentence: "In {release}, {harm} ({subject}, fixed in {fixed})",
         },
     },
     Check {
@@ -69,7 +60,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-866",
             judge: mixed,
             problem: "The nodes run different releases. A migration during an upgrade is not safe.",
-            phrases: &[Phrase::new("The releases are {evidence}")],
+            sentence: "The releases are {evidence}",
         },
     },
     Check {
@@ -83,10 +74,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-896",
             judge: deprecated,
             problem: "Some clients use API versions that Kafka 4.0 rejects.",
-            phrases: &[Phrase::for_evidence(
-                "* requests",
-                "The logs show {1} of these requests from {subject}",
-            )],
+            sentence: "The logs show {evidence} of this kind from {subject}",
         },
     },
     Check {
@@ -100,7 +88,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-1013",
             judge: java,
             problem: "Kafka 4.0 needs Java 17. The migration itself does not.",
-            phrases: &[Phrase::new("{subject} shows {evidence}")],
+            sentence: "{subject} shows {evidence}",
         },
     },
 ];
@@ -116,10 +104,7 @@ pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
 /// Like [`exact`], with the numbers of the distribution.
 pub(super) fn named(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     let mut found: BTreeMap<Release, Vec<String>> = BTreeMap::new();
-    let mut logged = facts.logs.iter().flat_map(|logs| &logs.releases);
-    let is_completed_by_logs = facts.is_patch_unknown
-        && logged.any(|(_, release)| facts.release.map(Release::line) == Some(release.line()));
-    if let Some(release) = facts.release.filter(|_| !is_completed_by_logs) {
+    if let Some(release) = specified(facts) {
         found.entry(release).or_default().push("all nodes".to_owned());
     }
     for (file, release) in facts.logs.iter().flat_map(|logs| &logs.releases) {
@@ -131,11 +116,32 @@ pub(super) fn named(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     found
 }
 
+/// Returns the release that was specified for all nodes, unless the logs are more exact.
+fn specified(facts: &Facts<'_>) -> Option<Release> {
+    let mut logged = facts.logs.iter().flat_map(|logs| &logs.releases);
+    let is_completed_by_logs = facts.is_patch_unknown
+        && logged.any(|(_, release)| facts.release.map(Release::line) == Some(release.line()));
+    facts.release.filter(|_| !is_completed_by_logs)
+}
+
+/// Returns the sentence that fits the source of a release: an option, logs or images.
+fn release_sentence(facts: &Facts<'_>, release: Release) -> &'static str {
+    let mut logged = facts.logs.iter().flat_map(|logs| &logs.releases);
+    if specified(facts) == Some(release) {
+        "All nodes {evidence}"
+    } else if logged.any(|(_, other)| *other == release) {
+        "According to {subject}, the nodes {evidence}"
+    } else {
+        "The {subject} {evidence}"
+    }
+}
+
 fn old(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
     for (named, nodes) in named(facts) {
         let release = apache_release(named).unwrap_or(named);
-        let mut symptom = Symptom::of(some(nodes), format!("run {release}"));
+        let mut symptom =
+            Symptom::of(some(nodes), format!("run {release}")).with_sentence(release_sentence(facts, named));
         if release != named {
             symptom.evidence =
                 format!("run Confluent Platform {named}, which is Kafka {}.{}", release.major, release.minor);
@@ -198,10 +204,11 @@ fn known_bugs(facts: &Facts<'_>) -> Vec<Symptom> {
             // Bugs without a fix in any release have their own checks.
             if let Some(fixed) = bug.fixed_in(release) {
                 let evidence = format!("{}; {release} has this bug, {fixed} does not", bug.harm);
-                found.push(Symptom {
-                    fix: fix_for_images(facts, release),
-                    ..Symptom::of(bug.issues, evidence)
-                });
+                let symptom = Symptom::of(bug.issues, evidence)
+                    .with_value("release", release)
+                    .with_value("harm", bug.harm)
+                    .with_value("fixed", fixed);
+                found.push(Symptom { fix: fix_for_images(facts, release), ..symptom });
             }
         }
     }

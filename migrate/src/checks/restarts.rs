@@ -8,7 +8,6 @@ use kr_kafka::properties::Properties;
 use kr_maps::CollectMap;
 
 use super::effective::configured_nodes;
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::config::effective::{DynamicConfig, broker_id};
 use crate::model::Assignment;
@@ -28,13 +27,7 @@ pub(super) const CHECKS: &[Check] = &[Check {
         reference: MIN_ISR,
         judge: stopped_topics,
         problem: "Some topics would be unavailable to producers while a broker restarts.",
-        phrases: &[
-            Phrase::for_evidence("1 replica: *", "Topic {name} has only one replica, and would be offline"),
-            Phrase::for_evidence(
-                "*: rejects *",
-                "Topic {name} has {1}, and would reject writes with acks=all",
-            ),
-        ],
+        sentence: "Topic {name} has only one replica, and would be offline",
     },
 }];
 
@@ -52,13 +45,16 @@ fn stopped_topics(facts: &Facts<'_>) -> Vec<Symptom> {
 
         let partitions = topic.as_ref().ok()?.partitions.values();
         let sizes = partitions.map(|partition| (partition.replicas.len(), min_isr(partition)));
-        let evidence = match sizes.filter(|(replicas, min_isr)| (1..=*min_isr).contains(replicas)).min()? {
-            (1, _) => "1 replica: offline during a restart".to_owned(),
+        let symptom = match sizes.filter(|(replicas, min_isr)| (1..=*min_isr).contains(replicas)).min()? {
+            (1, _) => Symptom::of(name, "1 replica: offline during a restart"),
             (replicas, min_isr) => {
-                format!("{replicas} replicas and {MIN_ISR}={min_isr}: rejects writes with acks=all during a restart")
+                let sizes = format!("{replicas} replicas and {MIN_ISR}={min_isr}");
+                Symptom::of(name, format!("{sizes}: rejects writes with acks=all during a restart"))
+                    .with_sentence("Topic {name} has {sizes}, and would reject writes with acks=all")
+                    .with_value("sizes", sizes)
             }
         };
-        Some(Symptom::of(name, evidence))
+        Some(symptom)
     });
     stopped.collect()
 }

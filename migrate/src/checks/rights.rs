@@ -6,7 +6,6 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 
 use super::effective::{ConfiguredNode, configured_nodes};
-use super::phrase::Phrase;
 use super::properties::{differing, migrating_controllers, resolved};
 use super::{Check, Facts, Input, Rule, is_copied, some};
 use crate::config::principal::{ANONYMOUS, NodeClient, NodeListener, Principal};
@@ -36,15 +35,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "StandardAuthorizer",
             judge: |facts| facts.with_logins(on_controllers),
             problem: "Nodes need rights on the controllers, or they cannot elect a leader or register.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "its principal is unknown: *",
-                    "The principal of {subject} is unknown: {1}",
-                ),
-                Phrase::for_evidence("*: not *", "On {subject}, {1} is not {2}"),
-                Phrase::for_evidence("*: may not *", "On {subject}, {1} may not {2}"),
-                Phrase::new("On {subject}, {evidence}"),
-            ],
+            sentence: "On {subject}, {evidence}",
         },
     },
     Check {
@@ -58,14 +49,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "AclAuthorizer",
             judge: |facts| facts.with_logins(on_brokers),
             problem: "The controllers need rights on the brokers, or the brokers reject their updates.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "its principal is unknown: *",
-                    "The principal of {subject} is unknown: {1}",
-                ),
-                Phrase::for_evidence("*: not *", "On {subject}, {1} is not {2}"),
-                Phrase::new("On {subject}, {evidence}"),
-            ],
+            sentence: "On {subject}, {evidence}",
         },
     },
     Check {
@@ -79,7 +63,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "StandardAuthorizer",
             judge: |facts| facts.with_logins(different_rights),
             problem: "The nodes grant different rights, so a request may pass on one and fail on another.",
-            phrases: &[Phrase::new("{subject} is {evidence}")],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -93,7 +77,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-590",
             judge: anonymous_super_user,
             problem: "Anonymous clients could change topics and ACLs, because the controllers trust them.",
-            phrases: &[Phrase::new("{evidence}")],
+            sentence: "{evidence}",
         },
     },
 ];
@@ -103,15 +87,25 @@ pub(super) const CHECKS: &[Check] = &[
 struct Refusal {
     is_certain: bool,
     /// The reason and its effect, as a predicate of the principals.
-    why: &'static str,
+    why: Reason,
+}
+
+/// Reason for a refusal.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Reason {
+    UnresolvedPlaceholder,
+    /// State of the principal, such as "not in super.users".
+    PrincipalIs(&'static str),
 }
 
 impl Refusal {
     /// Returns a refusal unless the right is known to exist.
-    fn unless(is_allowed: Option<bool>, refused: &'static str, unknown: &'static str) -> Option<Self> {
+    fn unless(is_allowed: Option<bool>, refused: &'static str, unknown: Reason) -> Option<Self> {
         let is_certain = is_allowed.is_some();
-        (is_allowed != Some(true))
-            .then_some(Self { is_certain, why: if is_certain { refused } else { unknown } })
+        (is_allowed != Some(true)).then_some(Self {
+            is_certain,
+            why: if is_certain { Reason::PrincipalIs(refused) } else { unknown },
+        })
     }
 }
 
@@ -158,7 +152,16 @@ fn refusals(
             unmapped.iter().map(|name| symptom(format!("no mapping rule matches {name}")).with_fix(MAP)),
         );
         for (Refusal { is_certain, why }, names) in refused {
-            let symptom = symptom(format!("{}: {why}", some(names)));
+            let (why, sentence) = match why {
+                Reason::UnresolvedPlaceholder => {
+                    ("may not be a super user: a placeholder is not resolved", "On {subject}, {names} {why}")
+                }
+                Reason::PrincipalIs(state) => (state, "On {subject}, {names} is {why}"),
+            };
+            let symptom = symptom(format!("{}: {why}", some(&names)))
+                .with_sentence(sentence)
+                .with_value("names", some(names))
+                .with_value("why", why);
             found.push(if is_certain { symptom } else { symptom.at(Error) });
         }
     }
@@ -183,7 +186,10 @@ fn unknown_principals(by_node: BTreeMap<&str, UnknownPrincipal>, acls: Option<&C
 
     let mut found = Vec::new();
     for (node, UnknownPrincipal { why, is_refused }) in by_node {
-        let symptom = Symptom::of(node, format!("its principal is unknown: {why}{hint}")).with_fix(DECLARE);
+        let symptom = Symptom::of(node, format!("its principal is unknown: {why}{hint}"))
+            .with_sentence("The principal of {subject} is unknown: {why}")
+            .with_value("why", why + &hint)
+            .with_fix(DECLARE);
         found.push(if is_refused { symptom } else { symptom.at(Error) });
     }
     found
@@ -196,7 +202,6 @@ fn cluster_acls(facts: &Facts<'_>) -> Option<ClusterAcls> {
 
 /// Reports the nodes that a controller would refuse: when they vote, before the ACLs are copied, or afterwards.
 fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
-    const PLACEHOLDER: &str = "may not be a super user: a placeholder is not resolved";
     let nodes = configured_nodes(facts);
     let acls = cluster_acls(facts);
     let nodes: Vec<&Properties> = nodes.iter().map(ConfiguredNode::at_start).collect();
@@ -221,13 +226,14 @@ fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
         let needs_votes = client.is_controller() && server.list("controller.quorum.voters").len() != 1;
         if needs_votes {
             let why = "not in super.users, so the controllers reject each other's votes and elect no leader";
-            return Refusal::unless(is_super, why, PLACEHOLDER);
+            return Refusal::unless(is_super, why, Reason::UnresolvedPlaceholder);
         }
 
         // Until the ACLs are copied, only allow.everyone.if.no.acl.found admits others.
         let why = "not in super.users, so the node cannot register before the ACLs are copied";
         if !controllers_have_acls
-            && let Some(refusal) = Refusal::unless(or_super(allows_everyone(server)), why, PLACEHOLDER)
+            && let Some(refusal) =
+                Refusal::unless(or_super(allows_everyone(server)), why, Reason::UnresolvedPlaceholder)
         {
             return Some(refusal);
         }
@@ -235,7 +241,10 @@ fn on_controllers(facts: &Facts<'_>) -> Vec<Symptom> {
         Refusal::unless(
             or_super(acls.as_ref().and_then(|acls| acls.allow(principal, client, server))),
             "not in super.users, and the copied ACLs do not allow ClusterAction",
-            "not in super.users, and it is unknown whether the copied ACLs allow ClusterAction from its address",
+            Reason::PrincipalIs(
+                "not in super.users, and it is unknown whether the copied ACLs allow \
+                 ClusterAction from its address",
+            ),
         )
     })
 }
@@ -251,7 +260,10 @@ fn on_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
         Refusal::unless(
             broker_admits(server, client, principal, acls.as_ref()),
             "not in super.users, and the ACLs do not allow ClusterAction",
-            "not known to be a super user, and it is unknown whether the ACLs allow ClusterAction from its address",
+            Reason::PrincipalIs(
+                "not known to be a super user, and it is unknown whether the ACLs allow \
+                 ClusterAction from its address",
+            ),
         )
     })
 }

@@ -2,7 +2,6 @@
 
 use kr_kafka::finding::{Severity, Symptom};
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, some};
 use crate::timeline::Step;
 use crate::tree::Node;
@@ -23,10 +22,7 @@ pub(super) const CHECKS: &[Check] = &[Check {
         reference: "KAFKA-19480",
         judge: mixed,
         problem: "ZooKeeper is only partly secured.",
-        phrases: &[
-            Phrase::for_evidence("open, *", "Everyone can change {subject}"),
-            Phrase::new("Everyone can read the credentials in {subject}"),
-        ],
+        sentence: "Everyone can read the credentials in {subject}",
     },
 }];
 
@@ -62,7 +58,8 @@ fn mixed(facts: &Facts<'_>) -> Vec<Symptom> {
 
     let mut found = Vec::new();
     if !open.is_empty() {
-        found.push(Symptom::of(some(&open), format!("open, while {secured} nodes are secured")));
+        let symptom = Symptom::of(some(&open), format!("open, while {secured} nodes are secured"));
+        found.push(symptom.with_sentence("Everyone can change {subject}"));
     }
     if !readable.is_empty() {
         found.push(Symptom::of(some(&readable), "credentials that everyone can read"));

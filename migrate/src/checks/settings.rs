@@ -7,7 +7,6 @@ use kr_kafka::properties::{Properties, keys};
 use kr_kafka::release::Release;
 use kr_kafka::secrets::is_password_config;
 
-use super::phrase::Phrase;
 use super::properties::resolved;
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, releases, some};
@@ -54,7 +53,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-18001, KAFKA-18028, KAFKA-19719",
             judge: dynamic_quorum,
             problem: "A dynamic quorum does not work reliably with these versions.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -68,7 +67,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-15450, KAFKA-15922, KAFKA-16606",
             judge: several_directories,
             problem: "Brokers with several log directories cannot migrate with this protocol version.",
-            phrases: &[Phrase::new("{subject} has {evidence}")],
+            sentence: "{subject} has {evidence}",
         },
     },
     Check {
@@ -82,7 +81,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-590",
             judge: principal_builder,
             problem: "A custom principal builder may keep brokers from forwarding admin requests.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -96,7 +95,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-18225",
             judge: quota_callback,
             problem: "Before Kafka 4.0, KRaft does not tell a quota callback about changes of the cluster.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -110,10 +109,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-18281, KAFKA-20380",
             judge: advertised,
             problem: "A controller may not start or be reachable, because of its advertised.listeners.",
-            phrases: &[
-                Phrase::for_evidence("no *", "{subject} has {evidence}"),
-                Phrase::new("In {subject}, {evidence}"),
-            ],
+            sentence: "In {subject}, {evidence}",
         },
     },
     Check {
@@ -127,7 +123,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KafkaConfig",
             judge: unknown,
             problem: "Kafka does not know some settings, and ignores them.",
-            phrases: &[Phrase::new("{subject} sets {evidence}")],
+            sentence: "{subject} sets {evidence}",
         },
     },
     Check {
@@ -141,7 +137,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "SocketServer, KafkaServer",
             judge: same_addresses,
             problem: "Two nodes use the same address, so one of them would not start.",
-            phrases: &[Phrase::new("{evidence}")],
+            sentence: "{evidence}",
         },
     },
     Check {
@@ -155,10 +151,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-421",
             judge: placeholders,
             problem: "Some settings contain placeholders that could not be resolved.",
-            phrases: &[
-                Phrase::for_evidence("not checked: *", "In {subject}, kr could not check {1}"),
-                Phrase::new("In {subject}, {evidence}"),
-            ],
+            sentence: "In {subject}, {evidence}",
         },
     },
     Check {
@@ -172,7 +165,8 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-15019",
             judge: short_session,
             problem: "KRaft would fence a broker after a shorter pause than ZooKeeper allows now.",
-            phrases: &[Phrase::for_evidence("*, *", "{subject} sets {1}, but {2}")],
+            sentence: "{subject} sets zookeeper.session.timeout.ms={before}, but \
+                       broker.session.timeout.ms is {after}",
         },
     },
 ];
@@ -231,7 +225,9 @@ fn advertised(facts: &Facts<'_>) -> Vec<Symptom> {
         ),
         // Container images reject the setting on a controller.
         None if node.variables().is_some() && node.address().is_some() => None,
-        None if !is_old => Some(Symptom::of(&node.name, format!("no {key}"))),
+        None if !is_old => {
+            Some(Symptom::of(&node.name, format!("no {key}")).with_sentence("{subject} has {evidence}"))
+        }
         Some(value) if !node.listeners(key).iter().all(|listener| listener.is_one_address()) => {
             Some(Symptom::of(&node.name, format!("{key}={value} contains no address")))
         }
@@ -289,7 +285,11 @@ fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
         if !unchecked.is_empty() {
             let severity =
                 if unchecked.iter().all(|key| is_password_config(key)) { Information } else { Warning };
-            found.push(Symptom::of(&node.name, format!("not checked: {}", some(unchecked))).at(severity));
+            let keys = some(unchecked);
+            let symptom = Symptom::of(&node.name, format!("not checked: {keys}")).at(severity);
+            found.push(
+                symptom.with_sentence("In {subject}, kr could not check {keys}").with_value("keys", keys),
+            );
         }
     }
     found
@@ -355,7 +355,9 @@ fn short_session(facts: &Facts<'_>) -> Vec<Symptom> {
         let before = number(node, "zookeeper.session.timeout.ms", ZOOKEEPER_SESSION_MS);
         let after = number(node, "broker.session.timeout.ms", BROKER_SESSION_MS);
         let evidence = format!("zookeeper.session.timeout.ms={before}, broker.session.timeout.ms is {after}");
-        (before > ZOOKEEPER_SESSION_MS && after < before).then(|| Symptom::of(&node.name, evidence))
+        (before > ZOOKEEPER_SESSION_MS && after < before).then(|| {
+            Symptom::of(&node.name, evidence).with_value("before", before).with_value("after", after)
+        })
     });
     longer.collect()
 }

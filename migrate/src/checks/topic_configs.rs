@@ -7,7 +7,6 @@ use kr_kafka::configs;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::java;
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule};
 use crate::timeline::Step;
 
@@ -28,8 +27,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ControllerConfigurationValidator",
             judge: unknown_keys,
             problem: "A topic has a config that KRaft does not know. Its next config change would fail.",
-            phrases: &[Phrase::for_evidence("* is unknown", "Topic {name} sets {1}")
-                .with_fix("remove the config with `kr topic config unset -b BROKER {subject} {1}`")],
+            sentence: "Topic {name} sets {key}",
         },
     },
     Check {
@@ -43,8 +41,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-1030",
             judge: segments,
             problem: "Kafka 4.0 rejects segments smaller than 1 MiB.",
-            phrases: &[Phrase::new("Topic {name} sets {evidence}")
-                .with_fix("run `kr topic config set -b BROKER {subject} segment.bytes=1048576`")],
+            sentence: "Topic {name} sets {evidence}",
         },
     },
     Check {
@@ -58,10 +55,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "LogConfig, ThrottledReplicaListValidator",
             judge: bad_values,
             problem: "A topic's config can keep its brokers from starting again.",
-            phrases: &[
-                Phrase::for_evidence("*, which is not *", "Topic {name} sets {evidence}"),
-                Phrase::new("Topic {name} has a config that brokers can reject: {evidence}"),
-            ],
+            sentence: "Topic {name} has a config that brokers can reject: {evidence}",
         },
     },
 ];
@@ -114,7 +108,9 @@ fn entries<'a>(facts: &Facts<'a>) -> impl Iterator<Item = (&'a String, &'a Strin
 
 fn unknown_keys(facts: &Facts<'_>) -> Vec<Symptom> {
     let unknown = entries(facts).filter(|(_, key, value)| matches!(judge(key, value), Verdict::Unknown));
-    unknown.map(|(name, key, _)| Symptom::of(name, format!("{key} is unknown"))).collect()
+    let advice = "remove the config with `kr topic config unset -b BROKER {subject} {key}`";
+    let symptom = |name, key| Symptom::of(name, format!("{key} is unknown")).with_value("key", key);
+    unknown.map(|(name, key, _)| symptom(name, key).with_advice(advice)).collect()
 }
 
 fn bad_values(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -141,5 +137,8 @@ fn segments(facts: &Facts<'_>) -> Vec<Symptom> {
         java::parse_long(value.trim())
             .is_some_and(|bytes| (MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES_4).contains(&bytes))
     });
-    small.map(|(name, _, value)| Symptom::of(name, format!("segment.bytes={value}"))).collect()
+    let advice = "run `kr topic config set -b BROKER {subject} segment.bytes=1048576`";
+    small
+        .map(|(name, _, value)| Symptom::of(name, format!("segment.bytes={value}")).with_advice(advice))
+        .collect()
 }

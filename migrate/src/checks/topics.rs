@@ -7,7 +7,6 @@ use kr_kafka::topic_name;
 use kr_text::count::counted;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, is_copied, registered, some};
 use crate::convert::MAX_STRING_BYTES;
 use crate::model::{Assignment, Model, Topic};
@@ -35,7 +34,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ZkTopicMigrationClient",
             judge: no_id,
             problem: "The migration would never start, because every topic needs a topic id.",
-            phrases: &[Phrase::new("Topic {name} has no id")],
+            sentence: "Topic {name} has no id",
         },
     },
     Check {
@@ -49,7 +48,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ReplicationControlManager",
             judge: same_id,
             problem: "Several topics have the same id, so KRaft would merge them.",
-            phrases: &[Phrase::for_evidence("all have id *", "The topics {subject} have the id {1}")],
+            sentence: "The topics {subject} {evidence}",
         },
     },
     Check {
@@ -64,10 +63,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "Uuid",
             judge: bad_id,
             problem: "KRaft cannot use a topic whose id is malformed or reserved.",
-            phrases: &[
-                Phrase::for_evidence("id * is reserved", "Topic {name} has the reserved id {1}"),
-                Phrase::new("Topic {name} {evidence}"),
-            ],
+            sentence: "Topic {name} {evidence}",
         },
     },
     Check {
@@ -81,8 +77,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KRaftMigrationDriver, WAIT_FOR_BROKERS",
             judge: absent_brokers,
             problem: "A broker with replicas is not running. The migration would wait for it forever.",
-            phrases: &[Phrase::new("{subject} has replicas of {evidence}")
-                .with_fix("start broker {id}, or move its replicas to other brokers if it is gone for good")],
+            sentence: "{subject} has replicas of {evidence}",
         },
     },
     Check {
@@ -96,7 +91,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-15605, KAFKA-15793",
             judge: deletions,
             problem: "Topics that are being deleted are not copied, and their logs would stay on disk.",
-            phrases: &[Phrase::new("Topic {name} is marked for deletion")],
+            sentence: "Topic {name} is marked for deletion",
         },
     },
     Check {
@@ -110,20 +105,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16120, KAFKA-16121",
             judge: reassignments,
             problem: "A reassignment is running. It may not finish during the migration.",
-            phrases: &[
-                Phrase::for_evidence("exists", "A request is waiting in {znode}")
-                    .with_fix(FINISH_REASSIGNMENT),
-                Phrase::for_evidence(
-                    "adds [*], removes []",
-                    "Partition {subject} is adding the replicas [{1}]",
-                )
-                .with_fix(FINISH_REASSIGNMENT),
-                Phrase::for_evidence(
-                    "adds *, removes *",
-                    "Partition {subject} is adding the replicas {1} and removing {2}",
-                )
-                .with_fix(FINISH_REASSIGNMENT),
-            ],
+            sentence: "Partition {subject} is moving to the brokers [{target}]",
         },
     },
     Check {
@@ -137,9 +119,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "/admin/preferred_replica_election",
             judge: elections,
             problem: "An election of preferred leaders is pending. KRaft would not carry it out.",
-            phrases: &[Phrase::new("The request is in {znode}").with_fix(
-                "wait until it finishes, or run `zookeeper-shell.sh ZOOKEEPER_CONNECT delete {subject}`",
-            )],
+            sentence: "The request is in {znode}",
         },
     },
     Check {
@@ -153,15 +133,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-866",
             judge: unhealthy,
             problem: "Some partitions are unhealthy. Restarting the brokers could cause a longer outage.",
-            phrases: &[
-                Phrase::for_evidence("no leader*", "Partition {subject} has no leader").with_fix(RESTORE_ISR),
-                Phrase::for_evidence(
-                    "* in sync, min.insync.replicas is *",
-                    "Partition {subject} has an ISR of {1}, but min.insync.replicas is {2}",
-                )
-                .with_fix(RESTORE_ISR),
-                Phrase::new("Partition {subject} has {evidence}").with_fix(RESTORE_ISR),
-            ],
+            sentence: "Partition {subject} has {evidence}",
         },
     },
     Check {
@@ -176,10 +148,7 @@ pub(super) const CHECKS: &[Check] = &[
             judge: no_state,
             problem: "The migration would have to guess a partition's leader and ISR, which can lose \
                       records.",
-            phrases: &[
-                Phrase::for_evidence("it has no state", "Partition {subject} has no state in ZooKeeper"),
-                Phrase::new("The state of partition {subject} is not JSON"),
-            ],
+            sentence: "Partition {subject} has no state in ZooKeeper",
         },
     },
     Check {
@@ -193,10 +162,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "TopicZNode, TopicPartitionStateZNode",
             judge: unreadable,
             problem: "The metadata of a topic is damaged, and cannot be copied correctly.",
-            phrases: &[
-                Phrase::for_subject("/*", "{znode} {evidence}"),
-                Phrase::new("Partition {subject} {evidence}"),
-            ],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -210,17 +176,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "TopicPartitionStateZNode",
             judge: inconsistent,
             problem: "The metadata of a topic contradicts itself, and would be copied as it is.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "leader * is not in *",
-                    "Partition {subject} has the leader {1}, but the replicas {2}",
-                ),
-                Phrase::for_evidence(
-                    "in-sync * is not in *",
-                    "Partition {subject} has the ISR {1}, but the replicas {2}",
-                ),
-                Phrase::new("Topic {name} has {evidence}"),
-            ],
+            sentence: "Partition {subject} has {found}, but the replicas [{replicas}]",
         },
     },
     Check {
@@ -234,7 +190,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-704",
             judge: recovering,
             problem: "A partition is not stable yet after an unclean election.",
-            phrases: &[Phrase::new("The leader of {subject} is still recovering")],
+            sentence: "The leader of {subject} is still recovering",
         },
     },
     Check {
@@ -248,14 +204,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "Topic",
             judge: names,
             problem: "Some topic names are not allowed in KRaft, or collide in metrics.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "differ only *",
-                    "The names {subject} differ only in dots and underscores",
-                ),
-                Phrase::for_evidence("is the name *", "Topic {name} has the name of the metadata log"),
-                Phrase::new("Topic {name} has an invalid name ({evidence})"),
-            ],
+            sentence: "Topic {name} has an invalid name ({evidence})",
         },
     },
     Check {
@@ -269,10 +218,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-16206",
             judge: orphans,
             problem: "The migration would delete the configs of topics that no longer exist.",
-            phrases: &[Phrase::for_subject(
-                "/config/topics/*",
-                "Topic \"{1}\" is gone, but its config is still in ZooKeeper",
-            )],
+            sentence: "Topic {name} is gone, but its config is still in ZooKeeper",
         },
     },
     Check {
@@ -286,10 +232,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "ConfigEntityZNode, MessageDataGenerator",
             judge: values,
             problem: "The copy would abort at a config that is unreadable or too long.",
-            phrases: &[
-                Phrase::for_evidence("* has * bytes", "In {znode}, {evidence}"),
-                Phrase::new("{znode} {evidence}"),
-            ],
+            sentence: "{znode} {evidence}",
         },
     },
     Check {
@@ -303,10 +246,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KRaftMigrationZkWriter",
             judge: outside,
             problem: "Partitions that have a state but no replicas would not be copied.",
-            phrases: &[Phrase::for_evidence(
-                "partitions *",
-                "Topic {name} has such a state for the partition numbers [{1}]",
-            )],
+            sentence: "Topic {name} has such a state for the partition numbers [{numbers}]",
         },
     },
     Check {
@@ -320,7 +260,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KRaftMigrationDriver",
             judge: numbers,
             problem: "The time for the copy depends on the amount of metadata.",
-            phrases: &[Phrase::new("ZooKeeper holds {evidence}").with_fix("you do not need to do anything")],
+            sentence: "ZooKeeper holds {evidence}",
         },
     },
 ];
@@ -360,7 +300,8 @@ fn bad_id(facts: &Facts<'_>) -> Vec<Symptom> {
             Some(Symptom::of(name, &unreadable.why))
         }
         Ok(Topic { id: Some(id), .. }) if id.0.as_u128() <= 1 => {
-            Some(Symptom::of(name, format!("id {id} is reserved")))
+            let symptom = Symptom::of(name, format!("id {id} is reserved"));
+            Some(symptom.with_sentence("Topic {name} has the reserved id {id}").with_value("id", id))
         }
         _ => None,
     });
@@ -380,7 +321,12 @@ fn absent_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
             absent.entry(*id).or_default().insert(format!("{name}-{number}"));
         }
     }
-    let symptom = |(id, names)| Symptom::of(format!("broker {id}"), some::<String>(names)).at(severity);
+    let symptom = |(id, names)| {
+        Symptom::of(format!("broker {id}"), some::<String>(names))
+            .at(severity)
+            .with_advice("start broker {id}, or move its replicas to other brokers if it is gone for good")
+            .with_value("id", id)
+    };
     absent.into_iter().map(symptom).collect()
 }
 
@@ -395,17 +341,22 @@ fn reassignments(facts: &Facts<'_>) -> Vec<Symptom> {
         .map(|(name, number, a)| {
             let evidence = format!("adds [{}], removes [{}]", some(&a.adding), some(&a.removing));
             Symptom::of(format!("{name}-{number}"), evidence)
+                .with_value("target", some(a.replicas.iter().filter(|id| !a.removing.contains(id))))
+                .with_advice(FINISH_REASSIGNMENT)
         })
         .collect();
     if model.has_reassignment {
-        found.push(Symptom::of("/admin/reassign_partitions", "exists"));
+        let symptom = Symptom::of("/admin/reassign_partitions", "exists");
+        found.push(symptom.with_sentence("A request is waiting in {znode}").with_advice(FINISH_REASSIGNMENT));
     }
     found
 }
 
 fn elections(facts: &Facts<'_>) -> Vec<Symptom> {
     let asked = facts.model().has_preferred_election;
-    asked.then(|| Symptom::of("/admin/preferred_replica_election", "exists")).into_iter().collect()
+    let advice = "wait until it finishes, or run `zookeeper-shell.sh ZOOKEEPER_CONNECT delete {subject}`";
+    let symptom = Symptom::of("/admin/preferred_replica_election", "exists").with_advice(advice);
+    asked.then_some(symptom).into_iter().collect()
 }
 
 fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -420,15 +371,22 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
         let Some(Ok(state)) = &assignment.state else { continue };
         let isr = state.isr.len();
         let replicas = assignment.replicas.len();
-        let evidence = match state.leader {
-            None => format!("no leader, in-sync are [{}]", some(&state.isr)),
+        let with_evidence = |evidence| Symptom::of(format!("{name}-{number}"), evidence);
+        let symptom = match state.leader {
+            None => with_evidence(format!("no leader, in-sync are [{}]", some(&state.isr)))
+                .with_sentence("Partition {subject} has no leader"),
             Some(_) if isr < min_isr(name) => {
-                format!("{isr} in sync, min.insync.replicas is {}", min_isr(name))
+                with_evidence(format!("{isr} in sync, min.insync.replicas is {}", min_isr(name)))
+                    .with_sentence(
+                        "Partition {subject} has an ISR of {isr}, but min.insync.replicas is {min}",
+                    )
+                    .with_value("isr", isr)
+                    .with_value("min", min_isr(name))
             }
-            Some(_) if isr < replicas => format!("{isr} of {replicas} replicas in sync"),
+            Some(_) if isr < replicas => with_evidence(format!("{isr} of {replicas} replicas in sync")),
             Some(_) => continue,
         };
-        found.push(Symptom::of(format!("{name}-{number}"), evidence));
+        found.push(symptom.with_advice(RESTORE_ISR));
     }
     found
 }
@@ -437,11 +395,12 @@ fn no_state(facts: &Facts<'_>) -> Vec<Symptom> {
     let without = partitions(facts.model()).filter(|(_, _, assignment)| assignment.state.is_none());
     let symptom = |(name, number, _): (&String, PartitionId, _)| {
         let path = format!("/brokers/topics/{name}/partitions/{number}/state");
-        let evidence = match facts.tree().get(&path) {
-            Some(_) => "its state is not JSON",
-            None => "it has no state",
-        };
-        Symptom::of(format!("{name}-{number}"), evidence)
+        let partition = format!("{name}-{number}");
+        match facts.tree().get(&path) {
+            Some(_) => Symptom::of(partition, "its state is not JSON")
+                .with_sentence("The state of partition {subject} is not JSON"),
+            None => Symptom::of(partition, "it has no state"),
+        }
     };
     without.map(symptom).collect()
 }
@@ -475,7 +434,8 @@ fn unreadable(facts: &Facts<'_>) -> Vec<Symptom> {
             continue;
         };
 
-        let symptom = Symptom::of(format!("{name}-{number}"), format!("{what}: [{}]", some(replicas)));
+        let symptom = Symptom::of(format!("{name}-{number}"), format!("{what}: [{}]", some(replicas)))
+            .with_sentence("Partition {subject} {evidence}");
         // Only a partition with neither replicas nor a state stops the copy; the others stay as unusable as they are.
         let stops_copy = replicas.is_empty() && assignment.state.is_none();
         found.push(symptom.at(if stops_copy { Blocker } else { Error }));
@@ -489,23 +449,24 @@ fn inconsistent(facts: &Facts<'_>) -> Vec<Symptom> {
     for (name, number, assignment) in partitions(model) {
         let Some(Ok(state)) = &assignment.state else { continue };
         let replicas = &assignment.replicas;
-        let at = format!("{name}-{number}");
+        let symptom = |evidence| {
+            Symptom::of(format!("{name}-{number}"), evidence).with_value("replicas", some(replicas))
+        };
         if let Some(leader) = state.leader.filter(|leader| !replicas.contains(leader)) {
-            found.push(Symptom::of(&at, format!("leader {leader} is not in [{}]", some(replicas))));
+            let evidence = format!("leader {leader} is not in [{}]", some(replicas));
+            found.push(symptom(evidence).with_value("found", format!("the leader {leader}")));
         }
         if state.isr.iter().any(|id| !replicas.contains(id)) {
             let evidence = format!("in-sync [{}] is not in [{}]", some(&state.isr), some(replicas));
-            found.push(Symptom::of(&at, evidence));
+            found.push(symptom(evidence).with_value("found", format!("the ISR [{}]", some(&state.isr))));
         }
     }
     for (name, topic) in topics(model) {
         let last = topic.partitions.keys().next_back().map_or(0, |last| i64::from(last.0) + 1);
         let count = i64::try_from(topic.partitions.len()).unwrap_or(i64::MAX);
         if last > count {
-            found.push(Symptom::of(
-                name,
-                format!("{}, but the last has number {}", counted(count, "partition"), last - 1),
-            ));
+            let evidence = format!("{}, but the last has number {}", counted(count, "partition"), last - 1);
+            found.push(Symptom::of(name, evidence).with_sentence("Topic {name} has {evidence}"));
         }
     }
     found
@@ -526,21 +487,28 @@ fn names(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut alike: BTreeMap<String, Vec<&String>> = BTreeMap::new();
     for name in facts.model().topics.keys() {
         if name == topic_name::CLUSTER_METADATA {
-            found.push(Symptom::of(name, "is the name of the metadata log"));
+            let symptom = Symptom::of(name, "is the name of the metadata log");
+            found.push(symptom.with_sentence("Topic {name} has the name of the metadata log"));
         } else if let Err(bad) = topic_name::check(name) {
             found.push(Symptom::of(name, bad.to_string()).at(Warning));
         }
         alike.entry(name.replace('.', "_")).or_default().push(name);
     }
     let alike = alike.into_values().filter(|names| names.len() > 1);
-    found.extend(alike.map(|names| Symptom::of(some(names), "differ only in . and _").at(Warning)));
+    found.extend(alike.map(|names| {
+        Symptom::of(some(names), "differ only in . and _")
+            .at(Warning)
+            .with_sentence("The names {subject} differ only in dots and underscores")
+    }));
     found
 }
 
 fn orphans(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let orphans = model.configs.topics.keys().filter(|name| !model.topics.contains_key(*name));
-    orphans.map(|name| Symptom::of(format!("/config/topics/{name}"), "no such topic")).collect()
+    orphans
+        .map(|name| Symptom::of(format!("/config/topics/{name}"), "no such topic").with_value("name", name))
+        .collect()
 }
 
 fn values(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -561,10 +529,9 @@ fn values(facts: &Facts<'_>) -> Vec<Symptom> {
                 Ok(config) => {
                     let long = config.iter().filter(|(_, value)| value.len() > MAX_STRING_BYTES);
                     found.extend(long.map(|(key, value)| {
-                        Symptom::of(
-                            format!("/config/{kind}/{name}"),
-                            format!("{key} has {} bytes", value.len()),
-                        )
+                        let evidence = format!("{key} has {} bytes", value.len());
+                        Symptom::of(format!("/config/{kind}/{name}"), evidence)
+                            .with_sentence("In {znode}, {evidence}")
                     }));
                 }
             }
@@ -575,7 +542,9 @@ fn values(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn outside(facts: &Facts<'_>) -> Vec<Symptom> {
     let outside = topics(facts.model()).filter(|(_, topic)| !topic.outside.is_empty());
-    outside.map(|(name, topic)| Symptom::of(name, format!("partitions {}", some(&topic.outside)))).collect()
+    let symptom =
+        |name, numbers| Symptom::of(name, format!("partitions {numbers}")).with_value("numbers", numbers);
+    outside.map(|(name, topic)| symptom(name, some(&topic.outside))).collect()
 }
 
 fn numbers(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -594,5 +563,5 @@ fn numbers(facts: &Facts<'_>) -> Vec<Symptom> {
         counted(model.acls.len(), "resource"),
         counted(tree.len(), "node")
     );
-    vec![Symptom::of("/", evidence)]
+    vec![Symptom::of("/", evidence).with_advice("you do not need to do anything")]
 }

@@ -7,7 +7,6 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
-use super::phrase::Phrase;
 use super::{Check, Facts, Input, Rule, releases, some};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::LogFacts;
@@ -33,16 +32,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-14448, KAFKA-17457",
             judge: protocol,
             problem: "All brokers need the same protocol version, and one that allows the migration.",
-            phrases: &[
-                Phrase::for_evidence(
-                    "inter.broker.protocol.version=*: *",
-                    "inter.broker.protocol.version is {1} on {subject}: {2}",
-                ),
-                Phrase::for_subject("/brokers/ids/*", "Broker {1} uses a protocol version below 2.7"),
-                Phrase::for_subject("/feature", "The controller uses a protocol version below 3.3"),
-                Phrase::for_subject("--metadata-version", "Version {evidence}"),
-                Phrase::new("{subject} is {evidence}"),
-            ],
+            sentence: "{subject} is {evidence}",
         },
     },
     Check {
@@ -56,7 +46,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-20117",
             judge: level,
             problem: "The controllers were formatted for another version than the migration needs.",
-            phrases: &[Phrase::new("Their metadata.version is {evidence}")],
+            sentence: "Their metadata.version is {evidence}",
         },
     },
     Check {
@@ -70,7 +60,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KAFKA-17457",
             judge: transactions,
             problem: "The controllers could not undo a copy of the metadata that is interrupted.",
-            phrases: &[Phrase::new("Their metadata.version is {evidence}, which has no transactions")],
+            sentence: "Their metadata.version is {evidence}, which has no transactions",
         },
     },
     Check {
@@ -84,12 +74,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-724",
             judge: message_format,
             problem: "An old message format setting has no effect, and Kafka 4.0 no longer has it.",
-            phrases: &[
-                Phrase::for_evidence("log.*", "{subject} sets {evidence}"),
-                Phrase::new("Topic {name} sets {evidence}").with_fix(
-                    "remove it with `kr topic config unset -b BROKER {subject} message.format.version`",
-                ),
-            ],
+            sentence: "{subject} sets {evidence}",
         },
     },
 ];
@@ -102,7 +87,8 @@ fn protocol(facts: &Facts<'_>) -> Vec<Symptom> {
             && broker.version < 5
         {
             let evidence = format!("registration of version {}: below 2.7", broker.version);
-            found.push(Symptom::of(format!("/brokers/ids/{id}"), evidence));
+            let symptom = Symptom::of(format!("/brokers/ids/{id}"), evidence).with_value("id", id);
+            found.push(symptom.with_sentence("Broker {id} uses a protocol version below 2.7"));
         }
     }
     let feature = tree.get("/feature").and_then(|node| node.data.as_deref());
@@ -110,7 +96,8 @@ fn protocol(facts: &Facts<'_>) -> Vec<Symptom> {
     if let Some(feature) = feature
         && feature["version"] == 1
     {
-        found.push(Symptom::of("/feature", "version 1: the controller is below 3.3"));
+        let symptom = Symptom::of("/feature", "version 1: the controller is below 3.3");
+        found.push(symptom.with_sentence("The controller uses a protocol version below 3.3"));
     }
     found
 }
@@ -141,7 +128,8 @@ fn protocol_of_files(facts: &Facts<'_>) -> Vec<Symptom> {
     found.extend(protocol_of(nodes, oldest));
     let planned = facts.settings.metadata_version;
     if found.is_empty() && planned < TRANSACTIONS {
-        found.push(Symptom::of("--metadata-version", format!("{} is planned: {TOO_LOW}", name(planned))));
+        let symptom = Symptom::of("--metadata-version", format!("{} is planned: {TOO_LOW}", name(planned)));
+        found.push(symptom.with_sentence("Version {evidence}"));
     }
     found
 }
@@ -171,7 +159,9 @@ fn protocol_of<'a>(
     for (version, names) in &versions {
         let Some(version) = version else { continue };
         if let Some(why) = refusal(version, release) {
-            found.push(Symptom::of(some(names), format!("{PROTOCOL}={version}: {why}")));
+            let symptom = Symptom::of(some(names), format!("{PROTOCOL}={version}: {why}"))
+                .with_sentence("inter.broker.protocol.version is {version} on {subject}: {why}");
+            found.push(symptom.with_value("version", version).with_value("why", why));
         }
     }
     if versions.len() > 1 {
@@ -213,7 +203,9 @@ fn message_format(facts: &Facts<'_>) -> Vec<Symptom> {
     let topics = facts.zookeeper.iter().flat_map(|(_, model)| &model.configs.topics);
     let topics = topics.filter_map(|(topic, config)| {
         let version = config.as_ref().ok()?.get("message.format.version")?;
-        Some(Symptom::of(topic, format!("message.format.version={version}")))
+        let symptom = Symptom::of(topic, format!("message.format.version={version}"));
+        let advice = "remove it with `kr topic config unset -b BROKER {subject} message.format.version`";
+        Some(symptom.with_sentence("Topic {name} sets {evidence}").with_advice(advice))
     });
     let key = "log.message.format.version";
     let nodes = facts

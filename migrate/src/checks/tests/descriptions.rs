@@ -6,10 +6,6 @@ fn finding(id: &str, symptom: Symptom) -> Finding {
     Finding { check: all().find(|check| check.id == id).expect("the check exists"), symptom, waived: None }
 }
 
-fn description(id: &str, subject: &str, evidence: &str) -> Description {
-    describe([&finding(id, Symptom::of(subject, evidence))]).remove(0)
-}
-
 #[test]
 fn every_case_is_described_in_full_sentences() {
     for (id, _, world) in failing_cases() {
@@ -17,10 +13,6 @@ fn every_case_is_described_in_full_sentences() {
             let finding = finding(id, symptom);
             let Description { problem, observations, fix, .. } = describe([&finding]).remove(0);
 
-            assert!(
-                finding.check.rule.phrases.iter().any(|phrase| phrase.matches(&finding.symptom)),
-                "{finding}"
-            );
             assert!(problem.len() <= 90, "{problem}");
             for text in [&problem, &observations[0], &fix] {
                 let words: Vec<&str> = text.split(' ').collect();
@@ -28,8 +20,12 @@ fn every_case_is_described_in_full_sentences() {
                     words[0] != "kr" && words[0].bytes().all(|byte| byte.is_ascii_lowercase());
                 assert!(!is_lower_case && words.len() > 1 && text.ends_with('.'), "{id}: {text}");
 
-                let placeholders = ["{1}", "{2}", "{3}", "{id}", "{name}", "{znode}", "{evidence}"];
-                assert!(!placeholders.iter().any(|placeholder| text.contains(placeholder)), "{id}: {text}");
+                let has_placeholder = text
+                    .split('{')
+                    .skip(1)
+                    .filter_map(|rest| rest.split_once('}'))
+                    .any(|(word, _)| word.bytes().all(|byte| byte.is_ascii_lowercase()));
+                assert!(!has_placeholder, "{id}: {text}");
             }
         }
     }
@@ -47,18 +43,33 @@ fn equal_evidence_is_merged_and_blockers_come_first() {
 }
 
 #[test]
+fn generated_file_in_a_value_is_replaced_by_its_compose_service() {
+    let symptom =
+        Symptom::of("/config/brokers/1", "").with_value("source", "out/1.env").with_value("keys", "k");
+    let verdict = Verdict { findings: vec![finding("B13", symptom)], ..Verdict::default() };
+    let origins = [("out/1.env".to_owned(), Some("compose.yml#kafka".to_owned()))].into();
+
+    let text = &describe(&verdict.with_origins(&origins, &[]).findings)[0].observations[0];
+
+    assert!(text.starts_with(r#"The secret from the service "kafka" cannot decrypt k"#), "{text}");
+}
+
+#[test]
 fn compose_service_is_named_without_its_file_and_variables() {
-    let evidence = "advertises localhost:9092 between brokers, and needs A=b";
+    let (id, _, world) = failing_cases().find(|(id, ..)| *id == "F10").expect("the case exists");
+    let symptom = Symptom { subject: "my project/compose.yml#kafka".to_owned(), ..world.ask(id).remove(0) };
     assert_eq!(
-        description("F10", "my project/compose.yml#kafka", evidence).observations,
+        describe([&finding(id, symptom)])[0].observations,
         [r#"The service "kafka" advertises localhost:9092 between brokers."#]
     );
 }
 
 #[test]
 fn acl_with_a_slash_is_explained_and_its_path_is_quoted() {
-    let described = description("C16", "/kafka-acl/Group/a b/{1}", "");
+    let world = World::with(|world| world.tree = tree(&[("/kafka-acl/Group/a b/{kind}", "")]));
 
-    assert_eq!(described.observations, [r#"An ACL names the group "a b/{1}", with a slash."#]);
-    assert!(described.fix.contains("deleteall '/kafka-acl/Group/a b/{1}'`"), "{}", described.fix);
+    let described = describe([&finding("C16", world.ask("C16").remove(0))]).remove(0);
+
+    assert_eq!(described.observations, [r#"An ACL names the group "a b/{kind}", with a slash."#]);
+    assert!(described.fix.contains("deleteall '/kafka-acl/Group/a b/{kind}'`"), "{}", described.fix);
 }
