@@ -8,7 +8,7 @@ use kr_maps::CollectMap;
 
 use crate::checks::Verdict;
 use crate::model::{Controller, MigrationNode, Model, Read};
-use crate::source::kafka::KafkaNode;
+use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::LogFacts;
 use crate::tree::Tree;
 
@@ -91,7 +91,7 @@ impl ZooKeeper {
     }
 
     /// Returns the broker that advertises this `HOST:PORT`, and the name of that listener.
-    pub(super) fn broker_at(&self, address: &str) -> Option<(i32, &str)> {
+    pub(crate) fn broker_at(&self, address: &str) -> Option<(i32, &str)> {
         self.listeners().find(|(_, (_, own))| *own == address).map(|(id, (name, _))| (id, name))
     }
 
@@ -161,6 +161,11 @@ impl Node {
     /// Returns true if it answers, but lists no broker.
     pub fn lacks_metadata(&self) -> bool {
         self.seen.as_ref().is_ok_and(|seen| seen.lacks_metadata)
+    }
+
+    /// Returns true if it answers in ZooKeeper mode, without the migration flag.
+    pub fn has_old_settings(&self) -> bool {
+        self.seen.as_ref().is_ok_and(|seen| seen.mode() == Mode::ZooKeeper && !seen.is_migration_ready)
     }
 
     /// Its id, or its address.

@@ -301,6 +301,13 @@ fn health(now: &Situation<'_>) -> Vec<Condition> {
     if *goal == Goal::Final && subject.is_some() && now.assessment.phase == Some(Phase::Final) {
         return vec![now.brokers_answer(), now.quorum()];
     }
+    // Such a broker serves nobody, and the others may be in the same state.
+    if *goal == Goal::DualWrite
+        && matches!(subject, Some(Subject::Broker(id)) if super::outage::reverted(now.facts).contains(id))
+    {
+        return vec![now.quorum()];
+    }
+
     let mut all = vec![now.findings()];
     all.extend(now.settings_are_compared());
     if *goal == Goal::Final {

@@ -75,7 +75,7 @@ pub fn is_all_clear(facts: &Facts, assessment: &Assessment) -> bool {
     let is_harmless = |trouble: &Trouble| {
         let is_about_brokers = is_away(trouble) || trouble.check == progress_checks::SILENT_BROKERS.id;
         let stops_cluster = trouble.check == progress_checks::NO_QUORUM.id || is_about_brokers && !has_broker;
-        trouble.urgency == Urgency::Notice && !stops_cluster
+        trouble.urgency == Urgency::Notice && !stops_cluster && !trouble::is_ending_handover(facts)
     };
     assessment.troubles.iter().all(is_harmless)
 }
@@ -112,7 +112,10 @@ fn way_out(facts: &Facts, assessment: &Assessment) -> Option<(Goal, String)> {
     let out = outage::out_of_service(facts);
     let is_other_problem =
         |trouble: &Trouble| !trouble.is_outage() && (trouble.urgency != Urgency::Notice || is_away(trouble));
-    if out.is_empty() || outage::is_leaderless(facts) || assessment.troubles.iter().any(is_other_problem) {
+    if out.is_empty()
+        || outage::is_leaderless(facts)
+        || outage::reverted(facts).is_empty() && assessment.troubles.iter().any(is_other_problem)
+    {
         return None;
     }
 
@@ -159,6 +162,7 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
     Some(match assessment.phase {
         _ if has(Urgency::Alarm) => "solve the alarm first",
         Some(Phase::Final) => return None,
+        _ if trouble::is_ending_handover(facts) => "finish step 2 of the rollback, which deletes /migration",
         _ if facts.outage.is_some() => "wait until ZooKeeper answers",
         _ if is_silent(false) || assessment.troubles.iter().any(|one| is_away(one) || one.is_outage()) => {
             "wait until all brokers are back in service"

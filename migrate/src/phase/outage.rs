@@ -22,7 +22,20 @@ fn without_metadata(facts: &Facts) -> BTreeSet<i32> {
 
 /// Returns the brokers that still have no metadata after the time of a normal start. They serve no client.
 pub(super) fn out_of_service(facts: &Facts) -> BTreeSet<i32> {
-    without_metadata(facts).into_iter().filter(|id| has_had_time_to_start(facts, *id)).collect()
+    without_metadata(facts)
+        .into_iter()
+        .filter(|id| has_had_time_to_start(facts, *id))
+        .chain(reverted(facts))
+        .collect()
+}
+
+/// Returns the brokers that run with their settings from before the migration, although KRaft has taken over.
+pub(super) fn reverted(facts: &Facts) -> BTreeSet<i32> {
+    // In a rollback, the controllers stop before any broker gets these settings.
+    let is_taken_over =
+        facts.zookeeper.as_ref().is_some_and(|zookeeper| zookeeper.is_taken_over() && !zookeeper.is_copy);
+    let old = facts.nodes.iter().filter(|node| is_taken_over && node.has_old_settings());
+    old.filter_map(|node| node.id).collect()
 }
 
 /// Returns the brokers that stay registered, although they have not answered for longer than a session lasts.

@@ -134,7 +134,10 @@ pub(super) fn all(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
     // The checks know neither planned restarts nor a second controller, and would give the wrong remedy.
     let is_live = facts.zookeeper.as_ref().is_some_and(|zookeeper| !zookeeper.is_copy);
     let is_restart = is_live && absent_brokers(facts, assessment).is_some();
-    let is_explained = |check| check == "T04" && is_restart || check == "Q10" && has_two_controllers(facts);
+    let is_explained = |check| {
+        check == "T04" && is_restart
+            || check == "Q10" && (has_two_controllers(facts) || is_ending_handover(facts))
+    };
     for trouble in of_findings(facts, assessment).into_iter().filter(|trouble| !is_explained(trouble.check)) {
         // A rule's result is more specific than the finding of the same check and wins, unless it is only a notice.
         found.retain(|other| other.check != trouble.check || other.urgency < Urgency::Notice);
@@ -193,7 +196,7 @@ fn stale_migration(facts: &Facts, _: &Assessment) -> Option<Trouble> {
             "{seen}: it is left over from an earlier attempt, and would make the next one delete all metadata"
         );
         return Some(Trouble::new(
-            Urgency::Stuck,
+            if is_ending_handover(facts) { Urgency::Notice } else { Urgency::Stuck },
             "Q10",
             what,
             "delete /migration before you start any controller",
@@ -205,6 +208,25 @@ fn stale_migration(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     );
     let remedy = "stop all controllers NOW; then delete /migration, format the controllers again, start them";
     Some(Trouble::new(Urgency::Alarm, "Q10", what, remedy))
+}
+
+/// Returns true if a controller has just created or written `/migration`.
+fn is_migration_node_fresh(facts: &Facts) -> bool {
+    let live = facts.zookeeper.as_ref().filter(|zookeeper| !zookeeper.is_copy);
+    live.and_then(ZooKeeper::migration).is_some_and(|node| facts.now_ms - node.modified_ms < STUCK_AFTER_MS)
+}
+
+/// Returns true between the two deletions of a rollback: a broker has just taken over, and `/migration` is next.
+pub(super) fn is_ending_handover(facts: &Facts) -> bool {
+    let is_handed_over = |zookeeper: &ZooKeeper| {
+        zookeeper.is_led_by_broker() && zookeeper.migration().is_some_and(|node| node.metadata_offset > 0)
+    };
+    let mut running = facts.nodes.iter().filter(|node| node.is_running()).peekable();
+    let has_only_migrating_brokers =
+        running.peek().is_some() && running.all(|node| !node.is_controller && !node.has_old_settings());
+    facts.zookeeper.as_ref().is_some_and(is_handed_over)
+        && has_only_migrating_brokers
+        && is_migration_node_fresh(facts)
 }
 
 /// Controllers wait for every node in `/brokers/ids`.
@@ -287,7 +309,14 @@ fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
             "start a majority of the controllers before you restart anything else",
         ),
     };
-    let urgency = if may_controller_be_restarting(facts, assessment) { Urgency::Notice } else { urgency };
+    // The scripts start and stop the controllers one after the other.
+    let is_first_start =
+        !is_silent && facts.zookeeper.as_ref().is_some_and(|zookeeper| zookeeper.migration.is_none());
+    let is_long = facts.silent_ms.values().any(|silent_ms| *silent_ms > STUCK_AFTER_MS);
+    let is_in_step =
+        urgency == Urgency::Stuck && !is_long && (is_first_start || is_migration_node_fresh(facts));
+    let urgency =
+        if is_in_step || may_controller_be_restarting(facts, assessment) { Urgency::Notice } else { urgency };
     Some(Trouble::new(urgency, NO_QUORUM.id, what, remedy))
 }
 

@@ -2,10 +2,13 @@
 //! no metadata.
 
 use super::detect::{has_two_controllers, in_kraft_mode, silent_brokers};
-use super::outage::{SESSION_MS, is_leaderless, likely_cause, out_of_service, unresponsive};
+use super::outage::{SESSION_MS, is_leaderless, likely_cause, out_of_service, reverted, unresponsive};
 use super::progress_checks::{DUAL_WRITE_BEHIND, NO_METADATA, REFUSED, SILENT_BROKERS, TWO_CONTROLLERS};
 use super::{Assessment, Facts, Trouble, Urgency, list};
 use crate::timeline::Phase;
+
+const AFTER_FINAL: &str = "restart every broker that is in ZooKeeper mode in KRaft mode now: there is no way back; after a plain \
+    `docker compose up -d`, `plan.sh final-file` does that";
 
 /// A broker in ZooKeeper mode elects itself as soon as `/controller` is missing, whatever the KRaft controllers do.
 pub(super) fn two_controllers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
@@ -19,9 +22,7 @@ pub(super) fn two_controllers(facts: &Facts, assessment: &Assessment) -> Option<
         controllers; clients see different metadata on different brokers"
     );
     let remedy = match assessment.phase {
-        Some(Phase::Final) => {
-            "restart every broker that is in ZooKeeper mode in KRaft mode now: there is no way back"
-        }
+        Some(Phase::Final) => AFTER_FINAL,
         _ => TWO_CONTROLLERS.fix,
     };
     Some(Trouble::new(Urgency::Alarm, TWO_CONTROLLERS.id, what, remedy))
@@ -60,6 +61,19 @@ pub(super) fn silent(facts: &Facts, _: &Assessment) -> Option<Trouble> {
 
 /// Reports the brokers that answer without metadata.
 pub(super) fn no_metadata(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
+    let reverted = list(reverted(facts));
+    if !reverted.is_empty() {
+        let what = format!(
+            "brokers {reverted} run with their settings from before the migration, so they serve no client; a plain \
+            `docker compose up -d` does that, and so does a tool that restores their files"
+        );
+        let remedy = match assessment.phase {
+            Some(Phase::Final) => AFTER_FINAL,
+            _ => "restart them in KRaft mode now: `plan.sh dual-write`",
+        };
+        return Some(Trouble::new(Urgency::Alarm, NO_METADATA.id, what, remedy));
+    }
+
     let out = out_of_service(facts);
     if out.is_empty() {
         let starting = list(facts.nodes.iter().filter(|node| node.lacks_metadata()).map(super::Node::name));

@@ -48,6 +48,9 @@ pub(super) async fn query_brokers(
         false => cluster.brokers.into_iter().map(|broker| (Some(broker.id), broker.address)).collect(),
     };
     let mut nodes = nodes::versions(client, listed).await;
+    if let Some(zookeeper) = zookeeper.filter(|zookeeper| zookeeper.is_taken_over()) {
+        nodes.extend(find_reverted(client, zookeeper, &nodes).await);
+    }
     nodes::mark_missing_metadata(client, &mut nodes).await;
 
     let mut answered: Vec<&mut KafkaNode> =
@@ -66,6 +69,15 @@ pub(super) async fn query_brokers(
         health = partitions(client, &nodes).await?;
     }
     Ok(BrokerResponses { cluster: cluster.cluster_id, nodes, health })
+}
+
+/// Finds the bootstrap servers that have returned to ZooKeeper mode. The other brokers no longer list them.
+async fn find_reverted(client: &Client, zookeeper: &ZooKeeper, listed: &[Node]) -> Vec<Node> {
+    let unlisted = client.options().bootstrap.iter().filter_map(|address| {
+        let (id, _) = zookeeper.broker_at(&address.to_string())?;
+        listed.iter().all(|node| node.id != Some(id)).then(|| (Some(NodeId(id)), address.clone()))
+    });
+    nodes::versions(client, unlisted.collect()).await.into_iter().filter(Node::has_old_settings).collect()
 }
 
 /// Finds the brokers after one of them has listed none: from another bootstrap server, or else from ZooKeeper.

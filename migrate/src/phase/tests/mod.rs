@@ -247,7 +247,7 @@ fn brokers_in_zookeeper_mode_after_finalizing_are_an_alarm() {
 #[test]
 fn missing_quorum_leader_takes_priority_over_the_next_step() {
     for (phase, urgency) in [
-        (Phase::Controllers, Urgency::Stuck),
+        (Phase::Controllers, Urgency::Notice),
         (Phase::Hybrid, Urgency::Alarm),
         (Phase::DualWrite, Urgency::Alarm),
     ] {
@@ -269,7 +269,7 @@ fn stopped_controllers_during_a_rollback_are_not_an_alarm() {
     let stopped =
         |id| Node { seen: Err("connection refused".to_owned()), ..node(id, Mode::Controller, true) };
     back.nodes.extend([3001, 3002, 3003].map(stopped));
-    assert_eq!(causes(&back), [(Urgency::Stuck, "M06")]);
+    assert_eq!(causes(&back), [(Urgency::Notice, "M06")]);
     assert!(assess(&back).troubles[0].remedy.contains("in a rollback, delete /controller now"));
     // A KRaft broker cannot work without the controllers.
     back.nodes[2] = node(3, Mode::Broker, false);

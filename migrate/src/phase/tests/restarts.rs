@@ -138,3 +138,19 @@ fn only_broker_gets_time_to_become_the_controller() {
         assert_eq!(worst(&facts), expected);
     }
 }
+
+#[test]
+fn first_election_and_handover_are_stuck_only_if_they_last() {
+    let electing = Facts { quorum: Some(Quorum::default()), ..healthy(Phase::Controllers) };
+    let handing_over =
+        facts(zookeeper(by_broker(1), Some(98), &[1]), None, vec![node(1, Mode::ZooKeeper, true)]);
+
+    for (mut facts, check) in [(electing, "M06"), (handing_over, "Q10")] {
+        let assessment = assess(&facts);
+        assert_eq!((causes(&facts), assessment.next_goal), (vec![(Urgency::Notice, check)], None));
+        assert!(!is_all_clear(&facts, &assessment));
+
+        facts.now_ms += 100_000;
+        assert_eq!(worst(&facts), Some((Urgency::Stuck, check)));
+    }
+}

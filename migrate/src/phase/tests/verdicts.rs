@@ -61,8 +61,7 @@ pub(super) fn assert_meaning(number: &str, text: &str) {
 
 pub(super) fn finding(id: &str, subject: &str) -> Finding {
     let check = checks::all().find(|check| check.id == id).expect("the check exists");
-    let symptom =
-        Symptom { subject: subject.to_owned(), evidence: "seen".to_owned(), severity: None, fix: None };
+    let symptom = Symptom::of(subject, "seen");
     Finding { check, symptom, waived: None }
 }
 

@@ -206,3 +206,19 @@ fn only_broker_without_metadata_can_go_forward_or_back() {
     facts.comparison = Some((false, "topic new".to_owned()));
     assert!(!is_possible(&state, &facts, Goal::Handover));
 }
+
+#[test]
+fn brokers_with_their_old_settings_raise_the_alarm_at_once_and_may_all_restart() {
+    for (setup, is_accident) in [(Setup::ZooKeeper, true), (Setup::Migration, false)] {
+        let mut facts =
+            State { phase: Phase::DualWrite, brokers: vec![(setup, Service::WithoutMetadata); 3] }.facts();
+        facts.zookeeper.as_mut().unwrap().brokers.values_mut().for_each(|since_ms| *since_ms = NOW);
+
+        let assessment = assess(&facts);
+        assert_eq!(assessment.alarms().any(|alarm| alarm.what.contains("docker compose up -d")), is_accident);
+        assert_eq!(assessment.next_goal, is_accident.then_some(Goal::DualWrite));
+        for id in 1..=3 {
+            assert_eq!(answer(&facts, Goal::DualWrite, Some(Subject::Broker(id))) == Answer::Go, is_accident);
+        }
+    }
+}
