@@ -39,6 +39,8 @@ pub enum Obstacle {
     UnknownRelease,
     /// No input shows hosts for the controllers.
     UnknownHosts,
+    /// The credentials of a folder may not describe all topics, so its gates would stay closed.
+    HiddenTopics,
 }
 
 impl Obstacle {
@@ -57,6 +59,8 @@ impl Obstacle {
             Some(Self::UnknownRelease)
         } else if files.is_some_and(|files| files.has_invented_hosts) || inputs.folder_has_invented_hosts() {
             Some(Self::UnknownHosts)
+        } else if inputs.folder.is_some() && inputs.nodes.iter().any(|node| node.hides_topics) {
+            Some(Self::HiddenTopics)
         } else {
             None
         }
@@ -82,6 +86,9 @@ impl Obstacle {
             Self::UnreadFiles => "UNKNOWN: the files of the brokers were not read; specify --properties",
             Self::UnknownRelease => {
                 "UNKNOWN: only Kafka 3.9 can migrate; specify the release of the brokers with --release"
+            }
+            Self::HiddenTopics => {
+                "UNKNOWN: the steps need Describe on all topics; grant it to this user, or specify another with -c"
             }
             Self::UnknownHosts => {
                 "UNKNOWN: the hosts of the controllers are invented; specify them with --voters ID@HOST:PORT,..."

@@ -54,6 +54,8 @@ pub struct KafkaNode {
     pub is_migration_ready: bool,
     /// True if it lists no broker, not even itself, so that its clients can do nothing (Metadata).
     pub lacks_metadata: bool,
+    /// True if it may omit topics, because the user lacks Describe on them.
+    pub hides_topics: bool,
     /// Levels of the finalised features (ApiVersions).
     pub features: BTreeMap<String, i16>,
     /// Log directories (DescribeLogDirs). `None` if they were not requested.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kr_client::admin::Listing;
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, ConfigTarget, LogDir};
 use kr_client::cluster_view::{Broker, ClusterView};
 use kr_client::versions::NodeVersions;
@@ -27,10 +28,13 @@ pub const NODE_WAIT: Duration = Duration::from_secs(3);
 pub async fn describe_nodes(client: &Client, warnings: &mut Vec<String>) -> Result<Vec<KafkaNode>, Error> {
     let cluster = client.describe_cluster().await?;
     let listed = cluster.brokers.into_iter().map(|broker| (Some(broker.id), broker.address)).collect();
+    let hides_topics = client.hidden(Listing::Topics).await.is_some_and(|hidden| hidden.needs.is_some());
     let mut nodes = Vec::new();
     for Node { address, seen, .. } in versions(client, listed).await {
         match seen {
-            Ok(node) => nodes.push(KafkaNode { cluster_id: cluster.cluster_id.clone(), ..node }),
+            Ok(node) => {
+                nodes.push(KafkaNode { cluster_id: cluster.cluster_id.clone(), hides_topics, ..node })
+            }
             Err(why) => warnings.push(format!("node at {address} does not answer: {why}")),
         }
     }
