@@ -15,6 +15,8 @@ use crate::yaml::tree::{self, Node};
 
 /// Maximum length of a chain of `extends`.
 const MAX_EXTENDS: usize = 16;
+/// Names of the files that Compose reads without `-f`. Each goes with the override file of either.
+const DEFAULT_STEMS: [&str; 2] = ["compose", "docker-compose"];
 
 /// Returns true if a file is YAML or JSON by its name, or has services.
 pub(crate) fn is_compose_file(path: &Path, text: &str) -> bool {
@@ -48,6 +50,17 @@ impl ComposeDocument {
         reader.services(&ComposeFile::parse(&self.path, text.to_owned())?)
     }
 
+    /// Returns true if Compose finds the file without `-f`.
+    pub fn has_default_name(&self) -> bool {
+        self.path.file_stem().is_some_and(|own| DEFAULT_STEMS.iter().any(|stem| own == *stem))
+    }
+
+    /// Returns another text for the file with its line ends. Reading it has replaced those of Windows.
+    pub fn with_own_line_ends(&self, text: &str) -> String {
+        let is_of_windows = crate::file::read_bytes(&self.path).is_ok_and(|bytes| bytes.contains(&b'\r'));
+        if is_of_windows { text.replace('\n', "\r\n") } else { text.to_owned() }
+    }
+
     /// Returns the first variable that a value refers to, and that is not set.
     pub fn unset_variable_in(&self, value: &str) -> Option<&str> {
         self.unset.iter().map(String::as_str).find(|name| value.contains(&format!("${{{name}}}")))
@@ -71,7 +84,7 @@ pub struct Service {
     pub written: Value,
     /// The same fields, with their `${NAME}` references replaced. All scalars are strings.
     pub fields: Value,
-    /// File that `fields` do not fully reflect: an override file, or one in another directory that the service extends.
+    /// File that was not fully read: another file of the project, or one in another directory that the service extends.
     pub unmerged_file: Option<PathBuf>,
     /// File that contains the service.
     pub document: Arc<ComposeDocument>,
@@ -143,6 +156,30 @@ impl ComposeFile {
         self.root.get("services")?.get(name)
     }
 
+    /// Returns another file that Compose merges into the project of this one.
+    fn merged_with(&self, outer: &Variables) -> Option<PathBuf> {
+        let included = self.root.get("include").map(Node::to_value).unwrap_or_default();
+        let spellings = [&included[0], &included[0]["path"], &included[0]["path"][0]];
+        if let Some(name) = spellings.into_iter().find_map(Value::as_str) {
+            return Some(self.beside(name));
+        }
+
+        // This list replaces the default files.
+        let listed: Vec<PathBuf> = match (outer.get("COMPOSE_FILE"), outer.get("COMPOSE_PATH_SEPARATOR")) {
+            (Some(list), Some(separator)) => list.split(separator).map(PathBuf::from).collect(),
+            (list, _) => list.into_iter().flat_map(std::env::split_paths).collect(),
+        };
+        if let Some(own) = listed.iter().find(|path| path.file_name() == self.path.file_name()) {
+            return listed.iter().find(|path| *path != own).map(|path| self.beside("").join(path));
+        }
+
+        let own = [self.path.file_stem()?.to_str()?];
+        let stems = if DEFAULT_STEMS.contains(&own[0]) { &DEFAULT_STEMS[..] } else { &own };
+        let names =
+            stems.iter().flat_map(|stem| ["yml", "yaml"].map(|ending| format!("{stem}.override.{ending}")));
+        names.map(|name| self.beside(&name)).find(|path| path.is_file())
+    }
+
     fn beside(&self, name: &str) -> PathBuf {
         self.path.parent().unwrap_or(Path::new("")).join(name)
     }
@@ -166,24 +203,12 @@ struct ProjectReader {
 
 impl ProjectReader {
     fn services(self, file: &ComposeFile) -> Result<Vec<Service>, ReadError> {
-        // Compose merges this file by default. If it is unreadable, it may change any service.
-        let override_paths = ["override.yml", "override.yaml"].map(|ending| file.path.with_extension(ending));
-        let override_path = override_paths.into_iter().find(|path| path.is_file());
-        let override_file =
-            override_path.as_deref().map(|path| text_of(path).ok().and_then(|text| tree::parse(&text).ok()));
-        let is_overridden = |name: &str| match &override_file {
-            Some(Some(roots)) => {
-                roots.iter().any(|root| root.get("services").and_then(|all| all.get(name)).is_some())
-            }
-            _ => true,
-        };
-
+        let other_file = file.merged_with(&self.outer);
         let mut services = Vec::new();
         let written = file.root.get("services").map(Node::to_value).unwrap_or_default();
         for name in written.as_object().into_iter().flat_map(Map::keys) {
             let mut service = self.service(file, name)?;
-            service.unmerged_file =
-                override_path.clone().filter(|_| is_overridden(name)).or(service.unmerged_file);
+            service.unmerged_file = other_file.clone().or(service.unmerged_file);
             services.push(service);
         }
 

@@ -234,10 +234,19 @@ fn parts_that_only_compose_can_merge_are_refused() {
 }
 
 #[test]
-fn override_file_with_a_tag_is_noticed() {
-    for (service, is_noticed) in [("kafka", true), ("zk", false)] {
-        let other = format!("services:\n  {service}:\n    ports: !override []\n");
-        let (_, nodes) = read(&format!("{HEAD}{ENVIRONMENT}"), &[("compose.override.yml", &other)]).unwrap();
-        assert_eq!(nodes[0].service().unwrap().unmerged_file.is_some(), is_noticed);
+fn every_file_that_compose_would_merge_is_noticed() {
+    for (ending, other, is_noticed) in [
+        ("", ("compose.override.yml", "services: {search: {}}"), true),
+        ("", ("docker-compose.override.yaml", "services: {kafka: {}}"), true),
+        ("", ("compose.prod.yml", "services: {kafka: {}}"), false),
+        ("", (".env", "COMPOSE_PATH_SEPARATOR=,\nCOMPOSE_FILE=./compose.yml,more.yml"), true),
+        ("", (".env", "COMPOSE_FILE=compose.yml"), false),
+        ("", (".env", "COMPOSE_FILE=other.yml"), false),
+        ("include: [more.yml]", ("more.yml", ""), true),
+        ("include: [{path: [more.yml]}]", ("more.yml", ""), true),
+        ("include: []", ("more.yml", ""), false),
+    ] {
+        let (_, nodes) = read(&format!("{HEAD}{ENVIRONMENT}{ending}"), &[other]).unwrap();
+        assert_eq!(nodes[0].service().unwrap().unmerged_file.is_some(), is_noticed, "{ending} {other:?}");
     }
 }

@@ -9,7 +9,7 @@ pub(crate) mod zookeeper_users;
 
 use std::path::Path;
 
-use kr_kafka::finding::Symptom;
+use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::image::Vendor;
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
@@ -111,7 +111,8 @@ pub(crate) fn unmanageable(node: &Properties) -> Option<Symptom> {
     };
 
     if let Some(file) = &service.unmerged_file {
-        return reason(format!("it also depends on {}", file.display()), MERGE_FILES);
+        return reason(format!("it also depends on {}", file.display()), MERGE_FILES)
+            .map(|symptom| symptom.at(Severity::Error));
     }
     // Compose makes such a reference empty. A broker that restarts with an empty setting may fail, or change.
     if let Some(name) = unset_variable(node) {
