@@ -51,8 +51,13 @@ fn checklist(step: &Step) -> String {
 /// are kept, because messages mark commands with them.
 pub fn plain(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
+    // Markdown shows code as it is. A name with backticks may upset the pairs, and then everything is escaped.
+    let has_pairs = text.matches('`').count().is_multiple_of(2) && !text.contains("``");
+    let mut is_code = false;
     for c in escape(&text.replace(['\n', '\r'], " ")).chars() {
+        is_code ^= has_pairs && c == '`';
         match c {
+            '*' | '\\' if is_code => out.push(c),
             '<' => out.push_str("&lt;"),
             '*' | '|' | '\\' => out.extend(['\\', c]),
             '(' if out.ends_with(']') => out.extend(['\\', c]),
@@ -134,6 +139,7 @@ mod tests {
     #[test]
     fn names_add_no_markup() {
         assert_eq!(plain("![a](b) <c> \\|\nd"), r"![a]\(b) &lt;c> \\\| d");
+        assert_eq!(plain(r"* `kr 'a'\''s' 'b/*'` \"), r"\* `kr 'a'\''s' 'b/*'` \\");
         assert_eq!(code("start 'a`b\n'"), r"`` start 'a`b\x0a' ``");
     }
 }

@@ -222,7 +222,10 @@ impl Verification {
             Verdict::Incomplete => Answer::new(TextStyle::Warning, sentence(&self.result())),
         };
 
-        let compared: Vec<_> = self.compared.iter().map(|(kind, count)| counted(*count, kind)).collect();
+        let described = |(kind, count): (&&str, &usize)| {
+            if kind.ends_with('s') { format!("{count} {kind}") } else { counted(*count, kind) }
+        };
+        let compared: Vec<_> = self.compared.iter().map(described).collect();
         if !compared.is_empty() {
             answer.facts.push(("Compared", compared.join(", ")));
         }
