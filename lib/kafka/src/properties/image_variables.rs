@@ -271,6 +271,7 @@ impl Translation {
         let port = match self.vendor {
             Some(Vendor::Bitnami) => DEFAULT_PORT,
             Some(Vendor::Debezium) => first_of(variables, &["KAFKA_PORT", "PORT"]).unwrap_or(DEFAULT_PORT),
+            Some(Vendor::Wurstmeister) => return None,
             _ => return Some(on_all_addresses(&advertised?.value)),
         };
         (advertised.is_some() || port != DEFAULT_PORT).then(|| format!("PLAINTEXT://0.0.0.0:{port}"))
