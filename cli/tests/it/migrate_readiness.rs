@@ -291,11 +291,68 @@ fn dry_run_of_a_compose_file_answers_with_its_route_and_leads_to_prepare() {
 
     let ran = kr(&["migrate", "dry-run", &file]);
 
-    for part in ["127.0.0.1:2181:2181", "image confluentinc/cp-kafka:7.9.2", "up -d --no-deps -t 300 north"] {
+    let next = format!("prepare migration --properties {file}`");
+    for part in [
+        "compose down",
+        "[script] Let the host reach ZooKeeper: zk",
+        "[script] Upgrade to Kafka 3.9: north",
+        &next,
+    ] {
         assert!(ran.stdout.contains(part), "{part}: {}", ran.page());
     }
-    let next = format!("prepare migration --properties {file} --zookeeper 127.0.0.1:2181`");
-    assert!(ran.stdout.contains(&next), "{}", ran.page());
+}
+
+#[test]
+fn upgrade_is_prepared_without_zookeeper_and_without_ids() {
+    let cluster = Offline::with_image("confluentinc/cp-kafka:7.5.0");
+    let text =
+        cluster.read("compose.yml").replace("KAFKA_BROKER_ID: 1, ", "") + "  zk: {image: zookeeper} # ours\n";
+    fs::write(cluster.path("compose.yml"), &text).unwrap();
+
+    let ran = kr(&[
+        "migrate",
+        "prepare",
+        &cluster.path("m"),
+        "--release=7.5.0",
+        "--properties",
+        &cluster.path("compose.yml"),
+    ]);
+
+    for part in ["+ port 127.0.0.1:2181:2181", "+ image confluentinc/cp-kafka:7.9.2", "upgrade.sh services`"]
+    {
+        assert!(ran.code == 3 && ran.stdout.contains(part), "{part}: {}", ran.page());
+    }
+    assert_eq!(cluster.read("compose.yml"), text);
+    assert!(cluster.read("m/upgrade/3.yml").contains("# ours"));
+
+    fs::copy(cluster.path("m/upgrade/3.yml"), cluster.path("compose.yml")).unwrap();
+    assert_eq!(cluster.prepare(&[])["verdict"], "ready");
+    assert!(!fs::exists(cluster.path("m/upgrade.sh")).unwrap());
+}
+
+#[test]
+fn project_that_was_read_in_part_is_not_ready() {
+    for (other, verdict) in [("compose.override.yml", "not_ready"), ("compose.test.yml", "ready")] {
+        let cluster = Offline::with_image("confluentinc/cp-kafka:7.9.2");
+        fs::write(cluster.path(other), "services: {search: {image: solr}}").unwrap();
+        assert_eq!(cluster.prepare(&[VOTERS])["verdict"], verdict);
+    }
+}
+
+#[test]
+fn only_proposed_controllers_move_when_more_brokers_become_known() {
+    for (options, is_moved) in
+        [(&[][..], true), (&["--voters=3001@north:9093,3002@north:9094,3003@north:9095"], false)]
+    {
+        let cluster = Offline::with("server.properties", BROKER);
+        cluster.prepare(&[]);
+        cluster.prepare(options);
+        let other = cluster.path("south.properties");
+        fs::write(&other, format!("{BROKER}\nbroker.id=2\nlisteners=PLAINTEXT://south:9092\n")).unwrap();
+
+        let voters = cluster.prepare(&["--properties", &other])["voters"].to_string();
+        assert_eq!(voters.contains("south"), is_moved, "{voters}");
+    }
 }
 
 #[test]

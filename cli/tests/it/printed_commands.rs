@@ -91,7 +91,7 @@ impl Transcript {
             ("kr", _) => parse_fault(command),
             ("sh", [script, step]) => {
                 let script = fs::read_to_string(self.home.path().join(script)).unwrap_or_default();
-                let branches = script.lines().filter_map(|line| line.trim().split_once(") step_"));
+                let branches = script.lines().filter_map(|line| line.trim().split_once(") step"));
                 let mut steps = branches.flat_map(|(names, _)| names.split('|'));
                 (!steps.any(|name| name == step)).then(|| "no such script or step".to_owned())
             }
@@ -185,7 +185,7 @@ fn commands_for_a_compose_file_are_valid() {
     transcript.migrate("dry-run old.yml --zk-dump zk.json");
     let plan = transcript.prepare("--properties compose.yml --zk-dump zk.json", "");
 
-    for part in ["while the only broker restarts", "Compose only as", "Remove ZooKeeper: `docker compose"] {
+    for part in ["while the only broker restarts", "Compose only as", "plan.sh final-file"] {
         assert!(plan.contains(part), "{part} in {plan}");
     }
     transcript.assert_valid(20);

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use kr_kafka::finding::{Severity, Symptom};
-use kr_kafka::image::{Image, Vendor};
+use kr_kafka::image::{Image, Vendor, split_reference};
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::Service;
 
@@ -26,7 +26,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "F08",
         severity: Severity::Blocker,
         title: "the data of a container is not in a lasting volume",
-        fix: "move it into a named volume before any container is replaced; the route of `kr migrate dry-run` has the commands",
+        fix: "move it into a named volume before any container is replaced; the route of `kr migrate dry-run` has the steps",
         rule: Rule {
             step: Step::Prepare,
             needs: &[Input::Properties],
@@ -54,7 +54,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "F10",
         severity: Severity::Blocker,
         title: "the new controller cannot reach a broker from its own container",
-        fix: "set these variables, which keep the address of the clients; the route of `kr migrate dry-run` has the commands",
+        fix: "set these variables, which keep the address of the clients; the route of `kr migrate dry-run` has the steps",
         rule: Rule {
             step: Step::Prepare,
             needs: &[Input::Properties],
@@ -131,7 +131,7 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
         (Storage::Lasting, _) => None,
         (_, Some(volume)) => {
             let fix = "if the data is in that volume, point the variable for log.dirs at it; otherwise move it with the \
-                commands in the route of `kr migrate dry-run`";
+                steps in the route of `kr migrate dry-run`";
             Some(symptom(&format!("is outside the volume at {}", volume.display())).with_fix(fix))
         }
         (Storage::Temporary, None) => Some(symptom("is lost when the migration replaces the container")),
@@ -209,6 +209,12 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
                 .with_fix("rename that variable to KAFKA_INTER_BROKER_LISTENER_NAME"),
         );
     }
+    if let Some((_, _, "latest")) =
+        node.image().filter(|image| !image.contains('@')).and_then(split_reference)
+    {
+        let fix = "put the release that runs into the tag: the newest image cannot migrate";
+        found.push(Symptom::of(&node.name, "has the tag latest, which any pull moves").with_fix(fix));
+    }
     if published_listeners(node).is_empty() {
         let fix = "advertise a listener with a host name, and publish its port: the script stops unless it reaches the brokers";
         found.push(Symptom::of(&node.name, "publishes no advertised listener on the host").with_fix(fix));
@@ -234,8 +240,7 @@ fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom>
     let subject = format!("service {}", first.name);
     let mut found = Vec::new();
     if let Some(MissingPort { entry, .. }) = missing_zookeeper_port(broker) {
-        let fix =
-            "add that line once its data is in a volume; or give the address of its container to --zookeeper";
+        let fix = "follow the route of `kr migrate dry-run`, which keeps its data; or give the address of its container to --zookeeper";
         let evidence = format!("publishes no client port on the host, which needs ports: [\"{entry}\"]");
         found.push(Symptom::of(&subject, evidence).with_fix(fix));
     }

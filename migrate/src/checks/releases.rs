@@ -178,7 +178,7 @@ fn old(facts: &Facts<'_>) -> Vec<Symptom> {
 fn fix_for_images(facts: &Facts<'_>, release: Release) -> Option<&'static str> {
     let image = facts.sources.iter().chain(facts.properties).find_map(Properties::known_image)?;
     if release.line() < BRIDGE.line() {
-        return Some("change the image; the route of `kr migrate dry-run` has the lines and the commands");
+        return Some("change the image; the route of `kr migrate dry-run` has the steps");
     }
     matches!(image.vendor, Vendor::Bitnami | Vendor::Debezium).then_some(
         "this vendor has no newer image of Kafka 3.9; it can migrate, so keep it, and rehearse first",

@@ -83,6 +83,33 @@ impl<'a> FileEditor<'a> {
         self.apply(text)
     }
 
+    /// Gives a field of a service a scalar value.
+    pub(super) fn set_field(&mut self, service: &str, field: &str, value: &Value) -> Option<()> {
+        let node = self.node(service)?;
+        self.apply(match own_entry(node, field) {
+            Some(own) => yaml_edit::set(&self.text, &own.value, &on_one_line(value)),
+            None => yaml_edit::append(&self.text, node, Some(field), value)?,
+        })
+    }
+
+    /// Sets or removes a variable. The other services in `group` may lose it too.
+    pub(super) fn change_variable(
+        &mut self,
+        service: &str,
+        name: &str,
+        value: Option<&Value>,
+        group: &[&str],
+    ) {
+        if value.is_none() {
+            self.delete_variable(service, name, group);
+        }
+        if value.is_some()
+            || self.service(service).is_some_and(|service| service.variables.contains_key(name))
+        {
+            self.set_variable(service, name, value.unwrap_or(&Value::Null));
+        }
+    }
+
     /// Gives a variable of a service a value. Null hides the values from other sources.
     pub(super) fn set_variable(&mut self, service: &str, name: &str, value: &Value) -> Option<()> {
         self.own_field(service, ENVIRONMENT, &json!({name: value}))?;

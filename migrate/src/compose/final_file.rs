@@ -21,6 +21,8 @@ use crate::deployment::zookeeper_users::ZooKeeperUsers;
 
 /// Name of the file in the folder.
 pub const FINAL_FILE: &str = "compose.final.yml";
+/// Name of the copy of the operator's file, by which the scripts notice later edits.
+pub const READ_FILE: &str = "compose.read.yml";
 /// Ending of the env files with the secrets that stay out of the final file.
 pub const SECRETS_ENDING: &str = ".secrets.env";
 
@@ -84,7 +86,7 @@ impl ComposeProject {
         manual_edits.extend(self.remove_zookeeper(&mut editor));
         for tool in self.zookeeper_users().kafka_tools {
             manual_edits.push(format!(
-                "remove {} from service {}, or the service if it needs ZooKeeper",
+                "remove {} from service {}; if it cannot work without ZooKeeper, remove the service",
                 tool.zookeeper_settings(),
                 tool.name
             ));
@@ -105,11 +107,7 @@ impl ComposeProject {
             let list: String = manual_edits.iter().map(|edit| format!("# - {edit}\n")).collect();
             text.insert_str(0, &format!("# Make these edits before you use this file:\n{list}"));
         }
-        // Reading the file has replaced the line ends of Windows.
-        if kr_text::file::read_bytes(&self.document.path).is_ok_and(|bytes| bytes.contains(&b'\r')) {
-            text = text.replace('\n', "\r\n");
-        }
-        Ok(FinalFile { text, manual_edits })
+        Ok(FinalFile { text: self.document.with_own_line_ends(&text), manual_edits })
     }
 
     fn final_nodes(&self, folder: &Path) -> io::Result<Vec<FinalNode<'_>>> {
@@ -194,7 +192,8 @@ impl ComposeProject {
 
     /// Returns true if a service other than Kafka and its tools may need ZooKeeper.
     pub(crate) fn keeps_zookeeper(&self) -> bool {
-        !self.zookeeper_users().others.is_empty()
+        let is_read_in_part = self.nodes.iter().any(|node| node.service_in_file().unmerged_file.is_some());
+        is_read_in_part || !self.zookeeper_users().others.is_empty()
     }
 
     fn zookeeper_users(&self) -> ZooKeeperUsers<'_> {
@@ -279,35 +278,16 @@ fn change_variables(editor: &mut FileEditor<'_>, nodes: &[FinalNode<'_>]) {
             // New entries come first, so that a removal does not leave `environment` empty.
             let (new, unwanted): (Vec<_>, Vec<_>) = changes.iter().partition(|(_, value)| value.is_some());
             for (name, value) in new.into_iter().chain(unwanted) {
-                change_variable(editor, last, name, value.as_ref(), &group);
+                if last.secrets.contains_key(name) {
+                    // The entry hides the value in the env file with the secrets.
+                    editor.delete_variable(&last.node.service, name, &group);
+                } else {
+                    editor.change_variable(&last.node.service, name, value.as_ref(), &group);
+                }
             }
         }
         if editor.text == before {
             return;
-        }
-    }
-}
-
-/// Sets or removes a variable. [`wrong_variables`] reports a failure.
-fn change_variable(
-    editor: &mut FileEditor<'_>,
-    last: &FinalNode<'_>,
-    name: &str,
-    value: Option<&Value>,
-    group: &[&str],
-) {
-    let service = &last.node.service;
-    match value {
-        // The entry hides the value in the env file with the secrets.
-        Some(_) if last.secrets.contains_key(name) => editor.delete_variable(service, name, group),
-        Some(value) => {
-            editor.set_variable(service, name, value);
-        }
-        None => {
-            editor.delete_variable(service, name, group);
-            if editor.service(service).is_some_and(|service| service.variables.contains_key(name)) {
-                editor.set_variable(service, name, &Value::Null);
-            }
         }
     }
 }

@@ -7,9 +7,10 @@ mod file_editor;
 mod final_file;
 mod overrides;
 mod project;
+pub(crate) mod service_change;
 mod yaml_edit;
 
-pub use final_file::{FINAL_FILE, FinalFile, SECRETS_ENDING};
+pub use final_file::{FINAL_FILE, FinalFile, READ_FILE, SECRETS_ENDING};
 pub use overrides::override_path;
 pub use project::{ComposeNode, ComposeProject};
 

@@ -3,14 +3,12 @@
 //! The controller of ZooKeeper mode is a broker, so a single broker can advertise `localhost`. The new controller has a
 //! container of its own. Other addresses cannot be judged from a file, so the script tries them.
 
-use std::net::IpAddr;
-
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties, listener_prefix};
 use kr_text::settings_file::Service;
 
 use super::kafka2;
-use crate::deployment::service::service_at;
+use crate::deployment::service::{is_loopback, service_at};
 
 const LISTENER_NAME: &str = "inter.broker.listener.name";
 /// Setting that Kafka rejects together with [`LISTENER_NAME`].
@@ -26,6 +24,12 @@ pub(crate) struct InnerListener {
     pub settings: Vec<(&'static str, String)>,
     /// Instructions for changes that are no setting, or whose values are secret.
     pub other_changes: Vec<String>,
+    /// Those of the instructions that no edit of the broker's variables carries out.
+    pub cautions: Vec<String>,
+    /// Variables of the new listener, each with the one of the old listener whose value it needs.
+    pub copied_variables: Vec<(String, String)>,
+    /// Variable that Kafka rejects beside the new settings.
+    pub removed_variable: Option<String>,
 }
 
 impl InnerListener {
@@ -57,6 +61,9 @@ impl InnerListener {
             loopback: format!("{}:{}", old.host, old.port),
             settings: Vec::new(),
             other_changes: Vec::new(),
+            cautions: Vec::new(),
+            copied_variables: Vec::new(),
+            removed_variable: node.get(SECURITY_PROTOCOL).map(|_| node.spelling(SECURITY_PROTOCOL)),
         };
         let is_equivalent = |other: &&Listener<'_>| {
             node.protocol(other.name) == node.protocol(old.name) && is_inner(other, &node, service)
@@ -66,11 +73,12 @@ impl InnerListener {
             None => repair.add_listener(&node, &service.name, old.name),
         }
 
-        if node.get(SECURITY_PROTOCOL).is_some() {
-            repair.other_changes.push(format!("remove {}", node.spelling(SECURITY_PROTOCOL)));
-        }
+        repair.other_changes.extend(repair.removed_variable.iter().map(|name| format!("remove {name}")));
         if network_mode.is_some() {
             repair.other_changes.push("remove network_mode from the services of the project".to_owned());
+            repair.cautions.extend(
+                repair.other_changes.last().map(|edit| format!("only after the other steps, {edit}")),
+            );
         }
         Some(repair)
     }
@@ -108,21 +116,12 @@ impl InnerListener {
             if let Some(setting) = key.strip_prefix(&listener_prefix(old_name)) {
                 let copy = node.spelling(&format!("{}{setting}", listener_prefix(&name)));
                 self.other_changes.push(format!("copy {} to {copy}", node.spelling(key)));
+                self.copied_variables.push((copy, node.spelling(key)));
             }
         }
         if protocol.ends_with("SSL") {
             self.other_changes.push(format!("make sure that the broker's certificate names the host {host}"));
-        }
-    }
-}
-
-fn is_loopback(host: &str) -> bool {
-    let host = host.trim_matches(['[', ']', '.']).to_lowercase();
-    match host.parse::<IpAddr>() {
-        Ok(address) => address.to_canonical().is_loopback(),
-        Err(_) => {
-            ["localhost", "localhost.localdomain", "ip6-localhost"].contains(&host.as_str())
-                || host.ends_with(".localhost")
+            self.cautions.extend(self.other_changes.last().cloned());
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Reads the volumes, ports and networks of a Compose service, each in its short and its long syntax.
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::path::Path;
 
 use kr_kafka::image::IMAGES;
@@ -180,14 +181,30 @@ pub(crate) fn address_on_host(service: &Value, port: u16) -> Option<String> {
     Some(format!("{}:{}", found.host, found.published))
 }
 
+/// Returns the port of a listener, unless only its own container can connect to it.
+pub(crate) fn open_port(broker: &Properties, listener: &str) -> Option<u16> {
+    let bound = broker.bound_listeners().into_iter().find(|bound| bound.is_named(listener))?;
+    (!is_loopback(bound.host) || uses_host_network(&broker.service()?.fields)).then_some(bound.port)
+}
+
 /// Returns the advertised listeners of a broker that the host reaches, each with its address there.
 pub(crate) fn published_listeners(broker: &Properties) -> Vec<(Listener<'_>, String)> {
     let advertised = broker.advertised_listeners().into_iter().filter(Listener::is_one_address);
     let published = advertised.filter_map(|listener| {
-        let bound = broker.bound_listeners().into_iter().find(|bound| bound.is_named(listener.name))?;
-        Some((listener, address_on_host(&broker.service()?.fields, bound.port)?))
+        Some((listener, address_on_host(&broker.service()?.fields, open_port(broker, listener.name)?)?))
     });
     published.collect()
+}
+
+pub(crate) fn is_loopback(host: &str) -> bool {
+    let host = host.trim_matches(['[', ']', '.']).to_lowercase();
+    match host.parse::<IpAddr>() {
+        Ok(address) => address.to_canonical().is_loopback(),
+        Err(_) => {
+            ["localhost", "localhost.localdomain", "ip6-localhost"].contains(&host.as_str())
+                || host.ends_with(".localhost")
+        }
+    }
 }
 
 /// Returns true for a host name that can belong to a container.

@@ -31,6 +31,7 @@ mod route;
 mod service;
 mod shell;
 pub mod text;
+mod upgrade;
 
 pub use access::{Access, BrokerAccess, Variables, ZooKeeperAccess};
 pub use guide::GuideLine;
@@ -42,9 +43,11 @@ pub use playbook::playbook;
 pub use post::{CleanupStep, left, without_image_settings};
 pub use rollback::{Impossible, needed_epoch, reached, rollback};
 pub use route::{
-    Route, RoutePosition, StepText, UpgradeStep, unreachable_zookeeper_advice, zookeeper_on_host,
+    Route, RoutePosition, UpgradeStep, is_zookeeper_unpublished, unreachable_zookeeper_advice,
+    zookeeper_on_host,
 };
 pub use service::controller_services;
+pub use upgrade::Upgrade;
 
 /// Minutes that a node needs to stop and to start again, without its logs.
 const RESTART_MINUTES: usize = 3;

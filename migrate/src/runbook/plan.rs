@@ -2,17 +2,20 @@
 
 use kr_text::shell::{operand, option, quoted};
 
+use super::compose::apply_final_file;
 use super::guide::{Guide, Role, WayBack};
 use super::{
     COPIED_PER_MINUTE, Cluster, Instruction, REQUIRE_ZOOKEEPER_SHELL, RESTART_MINUTES, Runbook, Step,
     TRY_ZOOKEEPER_SHELL, VERIFY, WAIT_IN_SYNC, caution, delete_znodes, do_after, do_before,
     estimated_roll_minutes, phase, remark, run, storage,
 };
+use crate::compose::FINAL_FILE;
 use crate::config::Stage;
 use crate::model::Model;
 use crate::phase::Goal;
 use crate::timeline::{self, Phase};
 
+const FINAL_FILE_STEP: &str = "final-file";
 const UNNOTICED: &str = "notice nothing";
 
 /// The runbook of a whole migration: a step for each phase that the operator starts.
@@ -47,6 +50,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         finalize(cluster),
         clean_up(cluster),
     ];
+    steps.extend(final_file(cluster));
     for (before, blocker) in cluster.blockers {
         let index = match before {
             timeline::Step::Prepare => 0,
@@ -286,26 +290,26 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
 
 fn clean_up(cluster: &Cluster<'_>) -> Step {
     const NAME: &str = "clean-up";
-    let folder: String = cluster.access.folder.iter().map(|folder| format!(" {}", operand(folder))).collect();
     let mut actions = vec![run(REQUIRE_ZOOKEEPER_SHELL)];
     actions.extend(delete_znodes(Goal::CleanUp));
-    match cluster.final_compose_file() {
-        Some(tasks) => actions.extend(tasks),
-        None => actions.extend([
+    let position = if cluster.access.compose.is_some() {
+        let script = operand(&format!("{}/plan.sh", cluster.directory));
+        actions.push(remark(format!(
+            "your Compose file has the old settings until you run `sh {script} {FINAL_FILE_STEP}`"
+        )));
+        "Then"
+    } else {
+        actions.extend([
             do_after("remove dependencies of the nodes on ZooKeeper, such as Requires=zookeeper.service"),
             do_after("stop ZooKeeper if no one else uses it"),
-        ]),
-    }
-    actions.push(do_after(format!(
-        "list the remaining cleanup and the steps to Kafka 4: `kr migrate post{folder}`"
-    )));
-
-    let clients = match cluster.access.compose {
-        Some(_) => "are interrupted when you apply the final file to the brokers",
-        None => "notice nothing, unless they still use ZooKeeper",
+            list_remaining_work(cluster),
+        ]);
+        "Last"
     };
+
+    let clients = "notice nothing, unless they still use ZooKeeper";
     Step {
-        guide: guide("Last", "deletes /controller and /migration", clients, WayBack::Impossible),
+        guide: guide(position, "deletes /controller and /migration", clients, WayBack::Impossible),
         name: NAME.to_owned(),
         letter: None,
         label: NAME.to_owned(),
@@ -313,4 +317,32 @@ fn clean_up(cluster: &Cluster<'_>) -> Step {
         way_back: "none".to_owned(),
         ..step(Phase::Final, "6", "Delete what the migration left in ZooKeeper", None, actions)
     }
+}
+
+fn final_file(cluster: &Cluster<'_>) -> Option<Step> {
+    let project = cluster.access.compose.as_ref()?;
+    let mut actions = apply_final_file(project);
+    actions.push(list_remaining_work(cluster));
+
+    let zookeeper = if project.keeps_zookeeper() {
+        "ZooKeeper stays for other services"
+    } else {
+        "Then it removes the containers of ZooKeeper"
+    };
+    let work = format!(
+        "replaces your file by {FINAL_FILE}, and restarts the nodes that this changes, one at a time. {zookeeper}"
+    );
+    Some(Step {
+        guide: guide("Last", work, cluster.effect_of_restarts(), WayBack::Impossible),
+        name: FINAL_FILE_STEP.to_owned(),
+        letter: None,
+        label: FINAL_FILE_STEP.to_owned(),
+        way_back: "none".to_owned(),
+        ..step(Phase::Final, "7", "Put the final Compose file in use", None, actions)
+    })
+}
+
+fn list_remaining_work(cluster: &Cluster<'_>) -> Instruction {
+    let folder: String = cluster.access.folder.iter().map(|folder| format!(" {}", operand(folder))).collect();
+    do_after(format!("list the remaining cleanup and the steps to Kafka 4: `kr migrate post{folder}`"))
 }

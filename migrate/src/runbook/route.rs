@@ -1,7 +1,7 @@
 //! The way of a cluster from its release to Kafka 4: the upgrades before the migration, and those after it.
 //!
-//! Installing Kafka is the operator's job, so these steps are text and no script runs them. Services of a Compose file
-//! get their own lines and commands ([`containers`]).
+//! On machines, installing Kafka is the operator's job, so these steps are text. For the services of a Compose file
+//! ([`containers`]), a script takes the steps before the migration.
 
 mod change;
 mod containers;
@@ -16,6 +16,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use self::containers::ComposeRoute;
+use super::Upgrade;
 use crate::checks::{Facts, Software, locked_out_clients};
 use crate::config::{FLAG, PROTOCOL_VERSION, kafka2};
 use crate::deployment::service::{missing_zookeeper_port, zookeeper_services};
@@ -71,36 +72,24 @@ pub struct UpgradeStep {
     pub settings: Vec<String>,
     /// Lines to merge into a Compose file. They include the settings.
     pub compose_lines: Vec<String>,
-    /// Shell commands to run after the edits, in this order.
+    /// Shell commands to run after the edits, in this order. Empty if the route moves data, which only the script does.
     pub commands: Vec<String>,
-    /// Aim of a step that changes a service.
-    #[serde(skip)]
-    pub purpose: Option<String>,
+    /// Step of `upgrade.sh` that makes the edits and the restarts; null if they are left to the operator.
+    pub script_step: Option<&'static str>,
     /// True for the last step, which only says to check again.
     #[serde(skip)]
     pub is_repetition: bool,
-    /// Wording for a change that is too simple to need an excerpt of the file.
+    /// Edits of a Compose file, as people read them.
     #[serde(skip)]
-    short_form: Option<StepText>,
-}
-
-/// Step as people read it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StepText {
-    /// Instruction, with its commands in backticks.
-    pub advice: String,
-    /// Lines for a file, and then commands after a prompt.
-    pub lines: Vec<String>,
+    difference: Vec<String>,
 }
 
 impl UpgradeStep {
-    /// Returns the step as people read it.
-    pub fn text(&self) -> StepText {
-        self.short_form.clone().unwrap_or_else(|| {
-            let edits = if self.compose_lines.is_empty() { &self.settings } else { &self.compose_lines };
-            let commands = self.commands.iter().map(|command| format!("$ {command}"));
-            StepText { advice: self.advice.clone(), lines: edits.iter().cloned().chain(commands).collect() }
-        })
+    /// Returns the edits, and then the commands that are left to the operator, after a prompt.
+    pub fn details(&self) -> Vec<String> {
+        let edits = if self.difference.is_empty() { &self.settings } else { &self.difference };
+        let commands = if self.script_step.is_some() { &[] } else { &self.commands[..] };
+        edits.iter().cloned().chain(commands.iter().map(|command| format!("$ {command}"))).collect()
     }
 }
 
@@ -110,6 +99,9 @@ pub struct Route {
     pub position: RoutePosition,
     /// Steps of the upgrade that is due now, or of the changes that a Compose file needs; empty if there are none.
     pub steps: Vec<UpgradeStep>,
+    /// The part of the steps that a script takes.
+    #[serde(skip)]
+    pub upgrade: Option<Upgrade>,
 }
 
 impl Route {
@@ -129,15 +121,19 @@ impl Route {
         } else if is_kafka_4 || log.is_some_and(|log| log.migration == Some(Migration::Post)) {
             (RoutePosition::UpgradeToKafka4, to_kafka_4(facts, &software))
         } else if !has_begun && needs_kafka_3(facts, &software) {
-            let steps =
-                compose.map_or_else(|| to_kafka_3(facts, &software), |route| route.before_migration(true));
-            (RoutePosition::UpgradeToKafka3, steps)
-        } else if has_begun || folder::has_begun(facts.properties, facts.zookeeper.map(|(_, model)| model)) {
-            (RoutePosition::Migration, Vec::new())
+            match compose {
+                Some(project) => return project.before_migration(RoutePosition::UpgradeToKafka3),
+                None => (RoutePosition::UpgradeToKafka3, to_kafka_3(facts, &software)),
+            }
         } else {
-            (RoutePosition::Migration, compose.map(|route| route.before_migration(false)).unwrap_or_default())
+            let has_begun =
+                has_begun || folder::has_begun(facts.properties, facts.zookeeper.map(|(_, model)| model));
+            match compose {
+                Some(project) if !has_begun => return project.before_migration(RoutePosition::Migration),
+                _ => (RoutePosition::Migration, Vec::new()),
+            }
         };
-        Self { position, steps }
+        Self { position, steps, upgrade: None }
     }
 
     /// Returns a heading and the numbered steps, or nothing if no upgrade is due.
@@ -151,9 +147,8 @@ impl Route {
             position => format!("Route, {}", position.describe()),
         }];
         for (step, number) in self.steps.iter().zip(1..) {
-            let text = step.text();
-            lines.push(format!("{number}. {}", escape(&text.advice)));
-            lines.extend(text.lines.iter().map(|line| format!("     {}", escape(line))));
+            lines.push(format!("{number}. {}", escape(&step.advice)));
+            lines.extend(step.details().iter().map(|line| format!("     {}", escape(line))));
         }
         lines
     }
@@ -172,6 +167,11 @@ pub fn zookeeper_on_host(nodes: &[Properties]) -> Option<String> {
     Some(format!("{servers}{chroot}"))
 }
 
+/// Returns true if ZooKeeper is a service of the nodes' Compose file, and has no port on the host.
+pub fn is_zookeeper_unpublished(nodes: &[Properties]) -> bool {
+    nodes.iter().any(|node| missing_zookeeper_port(node).is_some())
+}
+
 /// Returns the advice for a host that cannot connect to the ZooKeeper of a Compose file.
 pub fn unreachable_zookeeper_advice(nodes: &[Properties]) -> Option<String> {
     let broker = nodes.iter().find(|node| node.is_broker())?;
@@ -179,8 +179,8 @@ pub fn unreachable_zookeeper_advice(nodes: &[Properties]) -> Option<String> {
     let address = zookeeper_on_host(nodes)?;
     Some(match missing_zookeeper_port(broker) {
         Some(port) => format!(
-            "the service {} publishes no port, and needs ports: [\"{}\"]; that replaces its container, so take the steps of \
-            `kr migrate dry-run {file}`, which keep its data",
+            "the service {} publishes no port, and needs ports: [\"{}\"]; that replaces its container, so follow \
+            `kr migrate dry-run {file}`, which keeps its data",
             port.service, port.entry
         ),
         None => format!(

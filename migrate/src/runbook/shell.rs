@@ -5,10 +5,11 @@
 use std::fmt::Write as _;
 
 use kr_kafka::image::Image;
+use kr_text::settings_file::ComposeDocument;
 use kr_text::shell::quoted;
 
 use super::machines::{ControllerPaths, Layout};
-use super::{Access, Variables};
+use super::{Access, BrokerAccess, Variables};
 use crate::config::Stage;
 
 const MACHINES: &str = include_str!("shell/machines.sh");
@@ -19,6 +20,8 @@ const STEPS: &str = include_str!("shell/steps.sh");
 const CHANGES: &str = include_str!("shell/changes.sh");
 const COMPATIBILITY: &str = include_str!("shell/compatibility.sh");
 const ENGINE: &str = include_str!("shell/engine.sh");
+const PROJECT: &str = include_str!("shell/project.sh");
+const UPGRADE: &str = include_str!("shell/upgrade.sh");
 const COMPOSE: &str = include_str!("shell/compose.sh");
 
 const OWN_FUNCTIONS: &str = "\
@@ -34,7 +37,7 @@ pub(super) fn definitions(variables: &Variables) -> String {
         without_lint_directives(UNITS),
         without_lint_directives(PROBES),
         cluster(variables),
-        credentials(&variables.access),
+        credentials(&variables.access, variables.access.compose.is_some()),
         without_lint_directives(CONNECTIONS),
         without_lint_directives(STEPS),
         without_lint_directives(CHANGES),
@@ -42,6 +45,37 @@ pub(super) fn definitions(variables: &Variables) -> String {
         compose(variables) + OWN_FUNCTIONS,
     ];
     parts.join("\n")
+}
+
+/// Returns the start of the script that changes a Compose project before the migration.
+pub(super) fn upgrade_definitions(
+    document: &ComposeDocument,
+    variables: &[(&str, String)],
+    brokers: &BrokerAccess,
+) -> String {
+    let parts = [
+        "#!/bin/sh\n# Edits your Compose file, and restarts one service at a time: sh FILE services, later sh FILE protocol\n\
+        set -eu\ntrap 'exit 130' INT\n".to_owned(),
+        variables.iter().map(|(name, value)| format!("{name}={}\n", quoted(value))).collect(),
+        credentials(&Access { brokers: brokers.clone(), ..Access::default() }, true),
+        without_lint_directives(CONNECTIONS),
+        without_lint_directives(STEPS),
+        project_file(document),
+        without_lint_directives(UPGRADE),
+        OWN_FUNCTIONS.to_owned(),
+    ];
+    parts.join("\n")
+}
+
+/// Returns the variables and functions for the operator's Compose file.
+fn project_file(document: &ComposeDocument) -> String {
+    let command = overridable("COMPOSE", Some("docker compose"));
+    let path = quoted(&document.path.display().to_string());
+    let is_default = u8::from(document.has_default_name());
+    format!(
+        "{command}PROJECT_FILE={path}\nIS_DEFAULT_FILE={is_default}\n{}",
+        without_lint_directives(PROJECT)
+    )
 }
 
 /// Returns a variable that the environment can override.
@@ -88,9 +122,9 @@ fn table(function: &str, layout: &Layout, select: fn(&ControllerPaths) -> &[Stri
 fn compose(variables: &Variables) -> String {
     let Some(project) = &variables.access.compose else { return String::new() };
     let mut text = String::from("# The Compose project, and the published ports of its containers.\n");
-    text.push_str(&overridable("COMPOSE", Some("docker compose")));
     text.push_str(&overridable("ADDRESS_MAP", Some(&project.address_rules())));
-    let _ = writeln!(text, "PROJECT_FILE={}", quoted(&project.document.path.display().to_string()));
+    let brokers = project.nodes.iter().filter(|node| !node.is_controller).map(|node| node.service.as_str());
+    let _ = writeln!(text, "BROKER_SERVICES={}", quoted(&Vec::from_iter(brokers).join(" ")));
     let _ = writeln!(text, "PROJECT_ZOOKEEPER={}", quoted(&variables.zookeeper_of_brokers));
     let _ = writeln!(text, "ROLLBACK_FILES=${{CONTROLLER_FILES%/*}}/{}", Stage::Rollback.directory());
     let lasting =
@@ -107,7 +141,9 @@ fn compose(variables: &Variables) -> String {
             node.name
         );
     }
-    format!("{text}  esac\n}}\n{}\n{}\n", without_lint_directives(ENGINE), without_lint_directives(COMPOSE))
+    let functions =
+        [project_file(&project.document), without_lint_directives(ENGINE), without_lint_directives(COMPOSE)];
+    format!("{text}  esac\n}}\n{}\n", functions.join("\n"))
 }
 
 fn without_lint_directives(text: &str) -> String {
@@ -134,7 +170,7 @@ fn cluster(variables: &Variables) -> String {
     text
 }
 
-fn credentials(access: &Access) -> String {
+fn credentials(access: &Access, has_address_map: bool) -> String {
     let Access { brokers, zookeeper, .. } = access;
     let mut text = String::from(
         "# Credentials and inputs, named after the options of kr. The environment takes precedence. They are names, paths \
@@ -159,7 +195,7 @@ fn credentials(access: &Access) -> String {
         text.push_str(&overridable(name, value.as_deref()));
     }
     let words = |words: &[String]| words.iter().map(|word| format!(" {}", quoted(word))).collect::<String>();
-    let map = if access.compose.is_some() { r#" ${ADDRESS_MAP:+--address-map "$ADDRESS_MAP"}"# } else { "" };
+    let map = if has_address_map { r#" ${ADDRESS_MAP:+--address-map "$ADDRESS_MAP"}"# } else { "" };
     let _ = writeln!(text, "with_client_options() {{ kr \"$@\"{}{map}; }}", words(&brokers.options));
     let _ = writeln!(text, "with_check_options() {{ \"$@\"{}; }}", words(&access.check_options));
     text

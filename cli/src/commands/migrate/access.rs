@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use kr_kafka::properties::Properties;
 use kr_migrate::config::Files;
 use kr_migrate::runbook::{Access, BrokerAccess};
 
@@ -27,7 +28,7 @@ impl AccessArgs<'_> {
             context.warn("warning: a script uses only the first --zk-auth of the form SCHEME:REFERENCE");
         }
         Access {
-            brokers: broker_access(files, context),
+            brokers: broker_access(files.files.iter().map(|file| &file.properties), context),
             controller_config: lasting_path(self.metadata.controller_config.as_deref(), context),
             zookeeper,
             encoder_secret: self
@@ -40,7 +41,11 @@ impl AccessArgs<'_> {
     }
 }
 
-fn broker_access(files: &Files, context: &mut Context) -> BrokerAccess {
+/// Returns the credentials for the cluster of these nodes.
+pub(super) fn broker_access<'a>(
+    nodes: impl Iterator<Item = &'a Properties>,
+    context: &mut Context,
+) -> BrokerAccess {
     if context.global.sasl_password_stdin {
         context
             .warn("warning: a script cannot use --sasl-password-stdin; set KR_SASL_PASSWORD when you run it");
@@ -53,7 +58,7 @@ fn broker_access(files: &Files, context: &mut Context) -> BrokerAccess {
     let is_typed = global.context.is_some()
         || matches!(config.bootstrap.source, ValueSource::Flag(_) | ValueSource::File(_));
     let is_this_cluster =
-        is_typed || !config.bootstrap.source.is_default() && has_any(files, &config.bootstrap.value);
+        is_typed || !config.bootstrap.source.is_default() && has_any(nodes, &config.bootstrap.value);
     let protocols = config.properties().filter(|(key, value)| {
         *key == "security.protocol"
             && (is_this_cluster || !matches!(value.source, ValueSource::Context { .. }))
@@ -71,10 +76,10 @@ fn broker_access(files: &Files, context: &mut Context) -> BrokerAccess {
     }
 }
 
-/// Returns true if a node of the files has one of these addresses.
-fn has_any(files: &Files, addresses: &[String]) -> bool {
-    let listeners = files.files.iter().flat_map(|file| {
-        ["advertised.listeners", "listeners"].into_iter().flat_map(|key| file.properties.listeners(key))
+/// Returns true if a node has one of these addresses.
+fn has_any<'a>(nodes: impl Iterator<Item = &'a Properties>, addresses: &[String]) -> bool {
+    let listeners = nodes.flat_map(|node| {
+        ["advertised.listeners", "listeners"].into_iter().flat_map(|key| node.listeners(key))
     });
     listeners
         .map(|listener| format!("{}:{}", listener.host, listener.port))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Description, Input, Verdict, describe};
-use kr_migrate::runbook::{Route, StepText};
+use kr_migrate::runbook::{Route, UpgradeStep};
 use kr_migrate::timeline::Step;
 
 use crate::output::TextStyle;
@@ -48,15 +48,20 @@ pub(super) fn block_without_fix(description: &Description, is_detailed: bool) ->
 
 /// Returns the numbered steps of a route as one block, or nothing if no change is due.
 pub(super) fn route_blocks(route: &Route) -> Vec<Block> {
+    step_blocks(route, UpgradeStep::details)
+}
+
+/// Like [`route_blocks`], with a choice of the lines below each step.
+pub(super) fn step_blocks(route: &Route, details: impl Fn(&UpgradeStep) -> Vec<String>) -> Vec<Block> {
     let mut blocks: Vec<Block> = Vec::new();
     for (step, number) in route.steps.iter().filter(|step| !step.is_repetition).zip(1..) {
-        let StepText { advice, lines } = step.text();
-        let instruction = format!("{number}. {}", sentence(&advice));
+        let actor = if step.script_step.is_some() { "[script] " } else { "" };
+        let instruction = format!("{number}. {actor}{}", sentence(&step.advice));
         match blocks.first_mut() {
             Some(block) => block.push_text(instruction),
             None => blocks.push(Block::new("To do", TextStyle::Heading, &instruction, None)),
         }
-        lines.iter().for_each(|line| blocks[0].push_verbatim(format!("   {line}")));
+        details(step).iter().for_each(|line| blocks[0].push_verbatim(format!("   {line}")));
     }
     blocks
 }

@@ -252,8 +252,8 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     let mut answer = answer(&question, &run, conversion.as_ref(), &inputs);
     if context.wants_details() {
         add_details(&run, &mut answer);
-    } else if answer.line_count() > SCREEN_LINES {
-        question.shorten_route(&mut answer);
+    } else {
+        question.shorten_route(&mut answer, SCREEN_LINES);
     }
 
     let end = run.end;

@@ -4,19 +4,21 @@
 use std::path::Path;
 
 use kr_kafka::finding::Severity;
+use kr_kafka::image_release::image_release;
 use kr_migrate::checks::Verdict;
-use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, override_path};
+use kr_migrate::compose::{ComposeProject, FINAL_FILE, READ_FILE, SECRETS_ENDING, override_path};
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::deployment::Deployment;
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
 use kr_migrate::inputs::{Inputs, Obstacle, Readiness, ZooKeeperData};
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{Route, Runbook, Variables, controller_services, rollback, text};
+use kr_migrate::runbook::{Route, Runbook, Upgrade, Variables, controller_services, rollback, text};
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 use kr_os::lock::UpdateLock;
 use kr_text::list::comma_separated;
 
+use super::access::broker_access;
 use super::brief::Brief;
 use super::config::{ControllerLayoutArgs, contents, create_files};
 use super::finding::Finding;
@@ -24,9 +26,9 @@ use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, R
 use super::inputs::{InputArgs, note_assumptions};
 use super::machines::MachineArgs;
 use super::plan::Planner;
-use super::properties::open_node;
+use super::properties::{open_node, read_nodes};
 use super::readiness::Question;
-use super::runbook::{RunbookArgs, without_controllers};
+use super::runbook::{RunbookArgs, upgrade_step, without_controllers};
 use super::sample;
 use super::source::HEADING;
 use crate::commands::prelude::*;
@@ -38,6 +40,7 @@ const HELP: &str = "The folder contains:
   migration.toml    the inputs, with absolute paths and with secrets only as references
   B-controllers, C-brokers, F-dual-write, G-final    the files with which the nodes reach each phase
   A-zookeeper       the files of the brokers for a rollback
+  upgrade.sh        for a Compose file that needs changes first: makes them, one service at a time
   plan.sh           the migration, one step at a time
   rollback.sh       the way back to ZooKeeper
   services          example systemd services for the controllers
@@ -106,7 +109,29 @@ struct PreparedFolder {
 }
 
 impl PreparedFolder {
+    fn new(folder: &Folder, inputs: &Inputs, verdict: &Verdict, obstacle: Option<Obstacle>) -> Self {
+        Self {
+            folder: folder.path.display().to_string(),
+            voters: String::new(),
+            files: folder.stored.files.keys().cloned().collect(),
+            has_begun: false,
+            verdict: Obstacle::readiness(obstacle),
+            deployment: inputs.deployment(),
+            findings: Finding::worst_first(verdict.at_least(Severity::Warning, Step::Later)),
+            compared_brokers: compared_brokers(inputs),
+            route: inputs.route(),
+            is_sample: inputs.is_sample,
+            obstacle,
+        }
+    }
+
     fn facts(&self) -> Vec<(&'static str, String)> {
+        if self.route.upgrade.is_some() && self.obstacle.is_some() {
+            let files =
+                format!("{}, and in {} your file after each restart", Upgrade::SCRIPT, Upgrade::VERSIONS);
+            return vec![("Folder", format!("{} has {files}", self.folder))];
+        }
+
         let for_deployment = if self.deployment == Deployment::Compose { FINAL_FILE } else { SERVICES };
         let nodes = if self.has_begun {
             "; the files of the nodes are unchanged, because the migration has begun"
@@ -189,7 +214,8 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
 async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
     let command_line = args.inputs.folder.typed.lasting(&context.environment)?;
     let mut folder = open_folder(path, args, context)?;
-    let values = with_stored_options(&folder, command_line);
+    forget_upgraded_release(&mut folder, context);
+    let values = with_stored_options(&mut folder, command_line);
     let options = values.parse()?;
     select_brokers(&options.global, context)?;
 
@@ -197,10 +223,10 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     let model = zookeeper.as_ref().map(|(_, model)| model);
     require_same_cluster(&mut folder, model)?;
 
-    let (mut files, has_begun) = node_files(&mut folder, &values, &options, model, context)?;
-    if files.is_proposed {
-        context.note("note: the controllers are a proposal; use others with --voters");
-    }
+    let (mut files, has_begun) = match node_files(&mut folder, &values, &options, model, context) {
+        Ok(files) => files,
+        Err(error) => return prepare_only_upgrade(folder, values, zookeeper, error, context).await,
+    };
     store_options(&mut folder, values, &files, context)?;
 
     // The scripts use the options as they were just stored.
@@ -231,23 +257,56 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     if !has_begun {
         folder.write(BRIEF, Brief::of(&inputs, &verdict, Some(plan), obstacle).text().as_bytes())?;
     }
-    folder.save(context)?;
+    write_upgrade(&mut folder, &inputs, context)?;
     folder.warn_of_unmerged_files(context);
 
-    let prepared = PreparedFolder {
-        folder: folder.path.display().to_string(),
-        voters: config::list(&planner.files.voters),
-        files: folder.stored.files.keys().cloned().collect(),
-        has_begun,
-        verdict: Obstacle::readiness(obstacle),
-        deployment: inputs.deployment(),
-        findings: Finding::worst_first(verdict.at_least(Severity::Warning, Step::Later)),
-        compared_brokers: compared_brokers(&inputs),
-        route: inputs.route(),
-        is_sample: inputs.is_sample,
-        obstacle,
-    };
+    let voters = config::list(&planner.files.voters);
+    let prepared =
+        PreparedFolder { voters, has_begun, ..PreparedFolder::new(&folder, &inputs, &verdict, obstacle) };
     show(prepared, &inputs, &verdict, context)
+}
+
+/// Prepares a Compose project whose nodes cannot get their files yet: before its upgrade, their ids may be unknown, and during
+/// it, their versions differ. Returns the `error` of those files if there is nothing to upgrade.
+async fn prepare_only_upgrade(
+    mut folder: Folder,
+    values: OptionValues,
+    zookeeper: Option<ZooKeeperData>,
+    error: CliError,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let inputs = values.parse()?.inputs.read_rest(Vec::new(), zookeeper, context).await;
+    let Some(inputs) = inputs.ok().filter(|inputs| inputs.route().upgrade.is_some()) else {
+        return Err(error);
+    };
+    let verdict = inputs.verdict();
+    let obstacle = Obstacle::of(&inputs, &verdict, None).ok_or(error)?;
+
+    folder.stored.options = values;
+    write_upgrade(&mut folder, &inputs, context)?;
+    show(PreparedFolder::new(&folder, &inputs, &verdict, Some(obstacle)), &inputs, &verdict, context)
+}
+
+/// Writes the copy of a Compose file and the files of its upgrade, removes those of an earlier one, and saves the folder.
+fn write_upgrade(folder: &mut Folder, inputs: &Inputs, context: &mut Context) -> Result<(), CliError> {
+    let nodes = inputs.given_files();
+    if let Some(service) = nodes.first().and_then(|node| node.service()) {
+        let path = &service.document.path;
+        let failed = |error| CliError::failed(format!("cannot read {}", path.display())).caused_by(error);
+        folder.write(READ_FILE, &kr_text::file::read_bytes(path).map_err(failed)?)?;
+    }
+
+    let mut unused: Vec<String> = folder.stored.files.keys().cloned().collect();
+    unused.retain(|name| name == Upgrade::SCRIPT || name.starts_with(Upgrade::VERSIONS));
+    if let Some(upgrade) = inputs.route().upgrade {
+        let directory = folder.absolute(context).display().to_string();
+        for (name, text) in upgrade.files(&directory, &broker_access(nodes.iter(), context)) {
+            unused.retain(|other| *other != name);
+            folder.write(&name, text.as_bytes())?;
+        }
+    }
+    unused.iter().try_for_each(|name| folder.retire(name))?;
+    folder.save(context)
 }
 
 /// Stores the options in the folder, with the changes that later runs need.
@@ -255,12 +314,18 @@ fn store_options(
     folder: &mut Folder,
     values: OptionValues,
     files: &Files,
-    context: &Context,
+    context: &mut Context,
 ) -> Result<(), CliError> {
     folder.stored.options = values;
-    // Later runs must not propose other controllers, nor take invented hosts for given ones.
+    if files.is_proposed {
+        context.note("note: the controllers are a proposal; use others with --voters");
+        folder.stored.options.remove("voters");
+    }
+
+    // Later runs must not propose other controllers for the same brokers, nor take invented hosts for given ones.
     if files.is_proposed && !files.has_invented_hosts {
         folder.stored.options.set("voters", Some(&config::list(&files.voters)));
+        folder.stored.voters_proposed_from = Some(folder.stored.sources.len());
     }
     use_copy_of_zk_config(folder, files, context);
     folder.save(context)
@@ -288,6 +353,9 @@ fn show(
     question.obstacle = prepared.obstacle;
     let mut answer = question.answer();
     answer.facts.extend(prepared.facts());
+    if let Some(upgrade) = &prepared.route.upgrade {
+        answer.next = Some(upgrade_step(Path::new(&prepared.folder), upgrade));
+    }
     let is_ready = prepared.verdict == Readiness::Ready;
     if is_ready {
         answer.remarks.push(sentence(prepared.deployment.coverage()));
@@ -311,8 +379,24 @@ fn open_folder(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result
     Ok(folder)
 }
 
+/// Drops the stored release, once the script has given the nodes images that name their own.
+fn forget_upgraded_release(folder: &mut Folder, context: &Context) {
+    let stored = &mut folder.stored;
+    if stored.files.contains_key(Upgrade::SCRIPT)
+        && let Ok(nodes) = read_nodes(stored.options.get("properties"), context)
+        && fingerprints(&nodes) != stored.sources
+        && nodes.iter().all(|node| node.image().and_then(image_release).is_some())
+    {
+        stored.options.remove("release");
+    }
+}
+
 /// Returns the typed options, completed by the stored ones.
-fn with_stored_options(folder: &Folder, mut typed: OptionValues) -> OptionValues {
+fn with_stored_options(folder: &mut Folder, mut typed: OptionValues) -> OptionValues {
+    if !typed.get("voters").is_empty() {
+        folder.stored.voters_proposed_from = None;
+    }
+
     let is_migrated =
         |path: &String| open_node(Path::new(path)).is_ok_and(|node| node.is_kraft() && node.is_broker());
     if typed.get("zk-config").iter().any(is_migrated) && !folder.stored.options.get("zk-config").is_empty() {
@@ -427,7 +511,7 @@ fn node_files(
     let InputArgs { source, target, properties, .. } = &options.inputs;
     let settings = target.settings(source, context)?;
     let jaas = properties.jaas_files(source.zookeeper.zk_jaas.as_deref())?;
-    let config = options.layout.options(target, &settings, options.layout.voters.clone(), model, jaas);
+    let mut config = options.layout.options(target, &settings, options.layout.voters.clone(), model, jaas);
     // An error here matters only if the migration has not begun.
     let sources = properties.read(context);
 
@@ -447,6 +531,9 @@ fn node_files(
     }
 
     let sources = sources?;
+    if folder.stored.voters_proposed_from.is_some_and(|count| count != sources.len()) {
+        config.controllers.clear();
+    }
     let files = create_files(&sources, &config, &Mask::default())?;
     write_node_files(folder, &files)?;
     let is_compose = Deployment::from_nodes(&sources) == Deployment::Compose;

@@ -3,18 +3,23 @@
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{Description, ReleaseEvidence, Verdict, describe};
 use kr_migrate::inputs::{Inputs, Obstacle};
-use kr_migrate::runbook::{Route, RoutePosition, zookeeper_on_host};
+use kr_migrate::runbook::{
+    Route, RoutePosition, Upgrade, UpgradeStep, is_zookeeper_unpublished, zookeeper_on_host,
+};
 use kr_migrate::timeline::Step;
 use kr_text::shell::operand;
 
-use super::answer::{block_without_fix, not_checked, route_blocks};
+use super::answer::{block_without_fix, not_checked, route_blocks, step_blocks};
 use super::folder::OptionValues;
+use super::runbook::upgrade_step;
 use super::sample;
 use crate::commands::prelude::*;
-use crate::output::answer::{Answer, Block};
+use crate::output::answer::Answer;
 
 /// Checks whose blockers the steps of a route solve.
 const SOLVED_BY_ROUTE: [&str; 4] = ["V01", "V02", "F08", "F10"];
+/// Check for settings of Kafka 2, which the script of an upgrade replaces.
+const OLD_SETTINGS: &str = "V11";
 
 /// Result of the checks, with the choices that shape its answer.
 pub(super) struct Question<'a> {
@@ -40,7 +45,7 @@ impl<'a> Question<'a> {
         let obstacle = Obstacle::of(inputs, verdict, None);
         let mut route = inputs.route();
         // A cluster can migrate with an older protocol version.
-        if obstacle.is_none() && route.position != RoutePosition::UpgradeToKafka4 {
+        if obstacle.is_none() && route.upgrade.is_none() && route.position != RoutePosition::UpgradeToKafka4 {
             route.steps.clear();
         }
 
@@ -108,27 +113,26 @@ impl<'a> Question<'a> {
         answer
     }
 
-    /// Replaces the last block of an answer, which is the route, by its outline.
-    pub(super) fn shorten_route(&self, answer: &mut Answer) {
-        let steps = self.route.steps.iter().filter(|step| !step.is_repetition);
-        let count = steps.clone().count();
-        if count == 0 {
+    /// Shortens the last block of an answer, which is the route. A step that the script takes gets one line, and so does
+    /// every other step unless the answer fits on a screen.
+    pub(super) fn shorten_route(&self, answer: &mut Answer, screen_lines: usize) {
+        if self.route.steps.is_empty() {
             return;
         }
-
-        let title =
-            format!("The changes take {}. Read them before you change anything.", counted(count, "step"));
-        let mut outline = Block::new("To do", TextStyle::Heading, &title, None);
-        let mut purposes: Vec<&str> = steps.filter_map(|step| step.purpose.as_deref()).collect();
-        purposes.dedup();
-        purposes.iter().for_each(|purpose| outline.push_text(format!("- {purpose}")));
-
+        let manual =
+            |step: &UpgradeStep| if step.script_step.is_some() { Vec::new() } else { step.details() };
         answer.blocks.pop();
-        answer.blocks.push(outline);
-        let options = if self.inputs.folder.is_some() { String::new() } else { self.options.words() };
-        answer.next = Some(format!(
-            "`kr migrate dry-run{options} -v` shows each step with its commands, up to `prepare`."
-        ));
+        answer.blocks.extend(step_blocks(&self.route, manual));
+
+        if answer.line_count() > screen_lines && self.route.steps.iter().any(|step| !manual(step).is_empty())
+        {
+            answer.blocks.pop();
+            answer.blocks.extend(step_blocks(&self.route, |_| Vec::new()));
+            let options = if self.inputs.folder.is_some() { String::new() } else { self.options.words() };
+            answer.next = Some(format!(
+                "`kr migrate dry-run{options} -v` shows each step with its edits, up to `prepare`."
+            ));
+        }
     }
 
     /// Returns true if something must change before the migration.
@@ -194,8 +198,9 @@ impl<'a> Question<'a> {
         let shown_from = if self.is_detailed { Severity::Information } else { self.shown_from };
         for problem in self.problems.iter().filter(|problem| problem.severity >= shown_from) {
             let mut block = block_without_fix(problem, self.is_detailed);
-            let is_in_route =
-                problem.severity == Severity::Blocker && SOLVED_BY_ROUTE.contains(&problem.check);
+            let is_in_route = problem.severity == Severity::Blocker
+                && SOLVED_BY_ROUTE.contains(&problem.check)
+                || problem.check == OLD_SETTINGS && self.route.upgrade.is_some();
             if !is_in_route || self.route.steps.is_empty() {
                 block.push_text(&problem.fix);
             }
@@ -242,11 +247,18 @@ impl<'a> Question<'a> {
                 "`kr migrate status{options}` shows the phase of the migration, which has begun."
             );
         }
-        if folder.is_some() && self.obstacle.is_none() {
+        if folder.is_some() && self.obstacle.is_none() && self.route.upgrade.is_none() {
             return "`kr migrate plan` shows the steps.".to_owned();
         }
 
+        if let Some((upgrade, folder)) = self.route.upgrade.as_ref().zip(self.inputs.folder.as_ref())
+            && folder.file_fingerprints.contains_key(Upgrade::SCRIPT)
+        {
+            return upgrade_step(&folder.path, upgrade);
+        }
+
         let first = match (needs_changes, self.lacks_files()) {
+            _ if self.route.upgrade.is_some() => "get the script with ",
             (true, true) => "take these steps, copy each broker's server.properties into brokers/, and run ",
             (false, true) => "copy each broker's server.properties into brokers/, and run ",
             (true, false) => "take these steps, and run ",
@@ -268,14 +280,18 @@ impl<'a> Question<'a> {
         if self.lacks_files() {
             options.set("properties", Some("brokers/*"));
         }
-        if inputs.zookeeper.is_none() {
+        // The script comes first, and names these options at its end.
+        let has_script = self.route.steps.iter().any(|step| step.script_step.is_some());
+        let is_unreachable = has_script && is_zookeeper_unpublished(inputs.given_files());
+        if inputs.zookeeper.is_none() && !is_unreachable {
             let configured = inputs.given_files().iter().find_map(|node| node.get("zookeeper.connect"));
             let on_host = zookeeper_on_host(inputs.given_files());
             options.set("zookeeper", on_host.as_deref().or(configured).or(Some("HOST:PORT")));
         }
 
         let facts = inputs.facts();
-        let is_release_outdated = facts.release.is_some() && self.obstacle == Some(Obstacle::Upgrade);
+        let is_release_outdated =
+            facts.release.is_some() && self.obstacle == Some(Obstacle::Upgrade) && !has_script;
         if is_release_outdated || facts.release_evidence() == ReleaseEvidence::None {
             options.set("release", Some("VERSION"));
         }

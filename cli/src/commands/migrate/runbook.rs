@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use kr_kafka::properties::Properties;
 use kr_migrate::config::{Files, Stage, Voter};
 use kr_migrate::phase::Goal;
-use kr_migrate::runbook::{GuideLine, Runbook, Step, has_only_old_folders, playbook, text};
+use kr_migrate::runbook::{GuideLine, Runbook, Step, Upgrade, has_only_old_folders, playbook, text};
 use kr_migrate::state::NODE_WAIT;
 use kr_text::settings_file::SettingsFile;
 use kr_text::shell::operand;
@@ -247,4 +247,10 @@ pub(super) fn script_step(folder: &Path, goal: Goal) -> String {
         Goal::Handover => format!("run `sh {rollback} 2`"),
         Goal::BackToZooKeeper => format!("finish the rollback: run `sh {rollback} 3`"),
     }
+}
+
+/// Returns the advice to run the script that comes before the migration.
+pub(super) fn upgrade_step(folder: &Path, upgrade: &Upgrade) -> String {
+    let script = operand(&folder.join(Upgrade::SCRIPT).to_string_lossy());
+    format!("`sh {script} {}` edits your file, and restarts one service at a time.", upgrade.first_step())
 }

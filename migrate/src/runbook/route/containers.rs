@@ -3,29 +3,35 @@
 //! Each change replaces a container. So the first change of a service also moves its data into a volume where needed.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use kr_kafka::image::{CONFLUENT, Image, Vendor};
+use kr_kafka::image_release::image_release;
 use kr_kafka::properties::Properties;
-use kr_text::settings_file::Service;
+use kr_text::settings_file::{ComposeDocument, Service};
 use kr_text::shell::{option, word};
 
-use super::change::{ComposeFile, DataMove, ServiceChange};
-use super::{BRIDGE, UpgradeStep, WITH_ZOOKEEPER_3_5, current_protocol, default_quotas, repetition, step};
-use crate::checks::{Facts, ReleaseEvidence, Software, registered};
+use super::change::Round;
+use super::{
+    BRIDGE, Route, RoutePosition, UpgradeStep, WITH_ZOOKEEPER_3_5, current_protocol, default_quotas,
+    repetition, step, zookeeper_on_host,
+};
+use crate::checks::{Facts, ReleaseEvidence, Software};
+use crate::compose::service_change::{DataMove, ServiceChange, texts_after};
 use crate::config::inner_listener::InnerListener;
 use crate::config::{PROTOCOL_VERSION, kafka2};
 use crate::deployment::images::{Target, ZOOKEEPER_IMAGE, ZooKeeperImage, library_directory, next_image};
 use crate::deployment::service::{
     Storage, host_port, host_ports, is_in_memory, log_directories, misplaced_volume, missing_zookeeper_port,
-    mounts, published_listeners, storage, variable, zookeeper_services,
+    mounts, storage, variable, zookeeper_services,
 };
 use crate::deployment::{has_image_of, unmanageable, unset_variable};
+use crate::runbook::upgrade::{Endpoint, PROTOCOL, Restart, SERVICES, Upgrade};
 
 /// First line of Kafka whose image from Confluent does not run as root (Confluent Platform 6.0).
 const WITHOUT_ROOT: (u16, u16) = (2, 6);
-/// A broker that stops before it has reconnected to ZooKeeper leaves its registration behind, and does not start again
-/// until its session has expired. That takes 18 seconds by default.
-const WAIT_FOR_SESSIONS: &str = "sleep 30";
+const SIMPLIFY_FILE: &str = "kr cannot make the next edits in your file: give each of these services its own variables, and its own \
+    volumes in the short syntax, without restarting it";
 const DEFAULT_PORT: u16 = 9092;
 const DOCKER_SOCKET: &str = "/var/run/docker.sock";
 /// Variables that only wurstmeister's image understands, or that Confluent's rejects.
@@ -56,7 +62,7 @@ pub(super) struct ComposeRoute<'a> {
     facts: &'a Facts<'a>,
     software: &'a Software,
     brokers: Vec<Broker<'a>>,
-    file: ComposeFile<'a>,
+    document: &'a Arc<ComposeDocument>,
 }
 
 impl<'a> ComposeRoute<'a> {
@@ -64,64 +70,159 @@ impl<'a> ComposeRoute<'a> {
     pub(super) fn new(facts: &'a Facts<'a>, software: &'a Software) -> Option<Self> {
         let brokers: Vec<Broker<'a>> =
             facts.broker_files().map(|node| Some((node, node.service()?))).collect::<Option<_>>()?;
-        let file = ComposeFile(&brokers.first()?.1.document);
-        let is_shared = brokers.iter().all(|(_, service)| service.document.path == file.0.path);
-        is_shared.then_some(Self { facts, software, brokers, file })
+        let document = &brokers.first()?.1.document;
+        let is_shared = brokers.iter().all(|(_, service)| service.document.path == document.path);
+        is_shared.then_some(Self { facts, software, brokers, document })
     }
 
     /// Returns everything that the project needs before the migration.
-    pub(super) fn before_migration(&self, needs_upgrade: bool) -> Vec<UpgradeStep> {
+    pub(super) fn before_migration(&self, position: RoutePosition) -> Route {
+        let first_of_all = |advice: &str| Route {
+            position,
+            steps: vec![step(advice), repetition("repeat this command")],
+            upgrade: None,
+        };
         // Every later step would rest on an empty value.
         if let Some(name) = self.unset_variable() {
-            let advice = format!("set {name} and the other variables of the file, in your shell or in .env");
-            return vec![step(advice), repetition("repeat this command")];
+            return first_of_all(&format!(
+                "set {name} and the other variables of the file, in your shell or in .env"
+            ));
         }
 
         let mut steps = Vec::from_iter(self.find_release());
-        let mut changes = self.changes(needs_upgrade);
+        let rounds = self.rounds(position == RoutePosition::UpgradeToKafka3);
+        if rounds.is_empty() {
+            return Route { position, steps, upgrade: None };
+        }
 
         // Without the other file, the volumes are unknown, and a command with -f would drop its settings.
         let unmerged = self.brokers.iter().find(|(_, service)| service.unmerged_file.is_some());
-        if let Some(fix) =
-            unmerged.and_then(|(node, _)| unmanageable(node)?.fix).filter(|_| !changes.is_empty())
-        {
-            return vec![step(fix), step("repeat this command with that file")];
+        if let Some(fix) = unmerged.and_then(|(node, _)| unmanageable(node)?.fix) {
+            return first_of_all(fix);
         }
 
-        if !changes.is_empty() {
-            steps.extend(self.cautions());
-            steps.extend(self.brokers.iter().filter_map(|broker| self.find_id(*broker)));
-            steps.append(&mut changes);
-            steps.push(self.repeat());
+        steps.extend(self.cautions());
+        let restarts = self.add_steps(&rounds, &mut steps);
+        steps.push(repetition(format!("repeat this command{}", self.next_release(" with"))));
+        let has_script = !restarts.is_empty() && self.find_release().is_none();
+        Route { position, steps, upgrade: has_script.then(|| self.upgrade(restarts)) }
+    }
+
+    /// Describes the rounds. Returns the restarts of those before the first one that needs the operator.
+    fn add_steps(&self, rounds: &[Round], steps: &mut Vec<UpgradeStep>) -> Vec<Restart> {
+        // A plain restart would leave the data behind.
+        let mut all = rounds.iter().flat_map(|round| &round.changes);
+        let has_commands =
+            all.all(|change| change.moves.is_empty() && (change.lasting.is_empty() || !change.is_reowned));
+
+        let mut restarts: Vec<Restart> = Vec::new();
+        let mut is_scripted = true;
+        for round in rounds {
+            let text = restarts.last().map_or(&self.document.text, |restart| &restart.text);
+            let texts = texts_after(self.document, text, &round.changes);
+            let mut manual_work =
+                Vec::from_iter(round.changes.iter().flat_map(|change| &change.manual_work).map(step));
+            manual_work.extend(texts.is_none().then(|| step(SIMPLIFY_FILE)));
+            is_scripted &= manual_work.is_empty();
+            manual_work.retain(|work| !steps.contains(work));
+            steps.extend(manual_work);
+
+            steps.push(UpgradeStep {
+                script_step: is_scripted.then_some(round.script_step),
+                commands: if has_commands { self.restart_commands(round) } else { Vec::new() },
+                ..round.step(self.document)
+            });
+            for (change, text) in round.changes.iter().zip(texts.filter(|_| is_scripted).unwrap_or_default())
+            {
+                restarts.push(Restart {
+                    step: round.script_step,
+                    purpose: round.purpose,
+                    change: change.clone(),
+                    text,
+                });
+            }
         }
-        steps
+        restarts
+    }
+
+    fn upgrade(&self, restarts: Vec<Restart>) -> Upgrade {
+        let brokers = self.brokers.iter().map(|broker| {
+            let node = kafka2::upgraded(&self.with_host_port(*broker, &mut ServiceChange::default()));
+            (broker.1.name.clone(), Endpoint::all_of(&node))
+        });
+
+        let mut next_options = self.next_release("");
+        if self.facts.zookeeper.is_none()
+            && let Some(address) = zookeeper_on_host(self.facts.properties)
+        {
+            next_options += &format!(" {}", option("--zookeeper", &address));
+        }
+        Upgrade { document: Arc::clone(self.document), restarts, brokers: brokers.collect(), next_options }
+    }
+
+    /// Returns the commands for an operator who restarts the services without the script.
+    fn restart_commands(&self, round: &Round) -> Vec<String> {
+        let published = self.brokers.iter().filter_map(|(node, _)| {
+            let endpoint = Endpoint::all_of(&kafka2::upgraded(node)).into_iter().next()?;
+            Some((format!("{}={}", endpoint.advertised, endpoint.address_on_host?), endpoint.advertised))
+        });
+        let (rules, addresses): (Vec<_>, Vec<_>) = published.unzip();
+        let cluster = if rules.is_empty() {
+            "-b HOST:PORT".to_owned()
+        } else {
+            format!("{} {}", option("-b", &addresses.join(",")), option("--address-map", &rules.join(",")))
+        };
+
+        let mut commands = Vec::new();
+        for ServiceChange { service, .. } in &round.changes {
+            commands.push(self.command(&format!("up -d --no-deps -t 300 {}", word(service))));
+            commands.push(
+                match self
+                    .facts
+                    .properties
+                    .iter()
+                    .find(|node| node.service().is_some_and(|own| own.name == *service))
+                {
+                    Some(node) if node.is_broker() => {
+                        format!("kr wait --for isr-full --timeout 30m {cluster}")
+                    }
+                    Some(_) => format!("kr wait --for quorum --timeout 10m {cluster}"),
+                    // The brokers renew their sessions with ZooKeeper.
+                    None => "sleep 30".to_owned(),
+                },
+            );
+        }
+        commands
+    }
+
+    fn command(&self, words: &str) -> String {
+        format!("docker compose {} {words}", option("-f", &self.document.path.display().to_string()))
     }
 
     /// Returns the steps that change the images to Kafka 4.
     pub(super) fn upgrade_to_kafka_4(&self) -> Option<Vec<UpgradeStep>> {
         let change = |node: &Properties| {
             let image = Some(next_image(node, Target::Kafka4)?.reference);
-            Some(ServiceChange { image, wait: self.wait(node), ..ServiceChange::new(&node.service()?.name) })
+            Some(ServiceChange { image, ..ServiceChange::new(&node.service()?.name) })
         };
         let controllers = self.facts.properties.iter().filter(|node| !node.is_broker());
-        let controllers: Vec<_> = controllers.map(change).collect::<Option<_>>()?;
-        let brokers: Vec<_> = self.brokers.iter().map(|(node, _)| change(node)).collect::<Option<_>>()?;
-        if controllers.is_empty() && self.brokers.iter().all(|(node, _)| !node.is_kraft()) {
+        let changes = controllers
+            .chain(self.brokers.iter().map(|(node, _)| *node))
+            .map(change)
+            .collect::<Option<_>>()?;
+        if !self.facts.properties.iter().any(Properties::is_kraft) {
             return Some(vec![step(
-                "put the final Compose file in use, as the last step of plan.sh says, and repeat this command",
+                "put the final Compose file in use with `plan.sh final-file`, and repeat this command",
             )]);
         }
 
-        let purpose =
-            "upgrade the controllers, and run `kr wait --for quorum --timeout 10m` after each restart";
-        Some(
-            [self.file.steps(purpose, controllers), self.file.steps("upgrade the brokers", brokers)].concat(),
-        )
+        let round = Round { purpose: "upgrade to Kafka 4", script_step: SERVICES, changes };
+        Some(vec![UpgradeStep { commands: self.restart_commands(&round), ..round.step(self.document) }])
     }
 
     /// Returns a variable without a value in the settings of a broker, or in the ports of ZooKeeper.
     fn unset_variable(&self) -> Option<String> {
-        let document = self.file.0;
+        let document = self.document;
         let in_ports = zookeeper_services(self.brokers[0].0).iter().find_map(|server| {
             document.unset_variable_in(&document.services[server.name]["ports"].to_string())
         });
@@ -132,75 +233,58 @@ impl<'a> ComposeRoute<'a> {
         self.software.line.is_some_and(|own| own < line)
     }
 
-    fn changes(&self, needs_upgrade: bool) -> Vec<UpgradeStep> {
-        let target = if self.is_older_than(WITH_ZOOKEEPER_3_5) {
-            Some(Target::Kafka2)
-        } else {
-            self.is_older_than(BRIDGE).then_some(Target::Bridge)
-        };
-        let first = self.brokers.iter().map(|broker| self.first_change(*broker, target)).collect();
+    fn rounds(&self, needs_upgrade: bool) -> Vec<Round> {
+        let round = |purpose, changes| Round { purpose, script_step: SERVICES, changes };
+        let first = |target| self.brokers.iter().map(|broker| self.first_change(*broker, target)).collect();
 
-        let mut steps = if target.is_some() { default_quotas(self.facts, self.software) } else { Vec::new() };
-        match target {
-            Some(Target::Kafka2) => {
-                steps.extend(
-                    self.file
-                        .steps("upgrade to Kafka 2.8, which works with the old and the new ZooKeeper", first),
-                );
-                steps.extend(self.zookeeper_steps());
-                let second =
-                    self.for_each_broker(|node, change| Self::change_image(node, Target::Bridge, change));
-                steps.extend(self.file.steps("upgrade to Kafka 3.9", second));
-            }
-            _ => {
-                steps.extend(self.zookeeper_steps());
-                let purpose =
-                    if target.is_some() { "upgrade to Kafka 3.9" } else { "prepare for the migration" };
-                steps.extend(self.file.steps(purpose, first));
-            }
+        let mut rounds = vec![self.zookeeper_round()];
+        if self.is_older_than(WITH_ZOOKEEPER_3_5) {
+            // This release works with the old and the new ZooKeeper.
+            rounds.insert(0, round("upgrade to Kafka 2.8", first(Some(Target::Kafka2))));
+            rounds.push(round(
+                "upgrade to Kafka 3.9",
+                self.for_each_broker(|node, change| change_image(node, Target::Bridge, change)),
+            ));
+        } else if self.is_older_than(BRIDGE) {
+            rounds.push(round("upgrade to Kafka 3.9", first(Some(Target::Bridge))));
+        } else {
+            rounds.push(round("prepare for the migration", first(None)));
         }
 
         // A broker of an unknown release may not start with the new version.
         if needs_upgrade && self.facts.release_evidence() != ReleaseEvidence::None {
-            let raised =
-                self.for_each_broker(|node, change| change.set(node.spelling(PROTOCOL_VERSION), "3.9"));
-            let purpose =
-                "when the cluster works well, raise the protocol version, which rules out a downgrade";
-            steps.extend(self.file.steps(purpose, raised));
+            let changes = self.for_each_broker(|node, change| {
+                if node.get(PROTOCOL_VERSION) != Some("3.9") {
+                    change.set(node.spelling(PROTOCOL_VERSION), "3.9");
+                }
+            });
+            rounds.push(Round {
+                purpose: "raise the protocol version, which rules out a downgrade",
+                script_step: PROTOCOL,
+                changes,
+            });
         }
-        steps
+
+        rounds.iter_mut().for_each(|round| round.changes.retain(|change| !change.is_empty()));
+        rounds.retain(|round| !round.changes.is_empty());
+        rounds
     }
 
     fn for_each_broker(&self, edit: impl Fn(&Properties, &mut ServiceChange)) -> Vec<ServiceChange> {
         let changes = self.brokers.iter().map(|(node, service)| {
-            let mut change = ServiceChange { wait: self.wait(node), ..ServiceChange::new(&service.name) };
+            let mut change = ServiceChange::new(&service.name);
+            change.manual_work.extend(doubt_about_data(node, service));
             edit(node, &mut change);
             change
         });
         changes.collect()
     }
 
-    /// Returns the command that waits for the replicas of a broker, if others restart after it.
-    fn wait(&self, node: &Properties) -> Option<String> {
-        if self.brokers.len() == 1 || !node.is_broker() {
-            return None;
-        }
-        let address = published_listeners(node)
-            .into_iter()
-            .next()
-            .map_or("HOST:PORT".to_owned(), |(_, address)| address);
-        Some(format!("kr wait --for isr-full --timeout 30m {}", option("-b", &address)))
-    }
-
-    fn change_image(node: &Properties, target: Target, change: &mut ServiceChange) {
-        let placeholder =
-            if target == Target::Kafka2 { "IMAGE-WITH-KAFKA-2.8" } else { "IMAGE-WITH-KAFKA-3.9" };
-        change.image = Some(next_image(node, target).map_or(placeholder.to_owned(), |image| image.reference));
-
-        if let Some(service) = node.service().filter(|service| !service.fields["build"].is_null()) {
-            let build = ComposeFile(&service.document).command(&format!("build {}", word(&service.name)));
-            change.other_changes.push(format!("put that release into its Dockerfile, and run `{build}`"));
-        }
+    /// Returns a port of the host from `first` on, which neither the file nor the change of another broker uses.
+    fn free_port(&self, service: &Service, first: u16) -> u16 {
+        let used = host_ports(self.document);
+        let earlier = self.brokers.iter().take_while(|(_, other)| other.name != service.name).count();
+        (first..u16::MAX).filter(|port| !used.contains(port)).nth(earlier).unwrap_or(first)
     }
 
     /// Returns the settings of a broker with the port that wurstmeister's image finds by asking Docker. A random port
@@ -216,9 +300,7 @@ impl<'a> ComposeRoute<'a> {
 
         let inner = node.get("port").and_then(|port| port.parse().ok()).unwrap_or(DEFAULT_PORT);
         let published = host_port(&service.fields, inner).unwrap_or_else(|| {
-            let used = host_ports(self.file.0);
-            let earlier = self.brokers.iter().take_while(|(_, other)| other.name != service.name).count();
-            let free = (inner..u16::MAX).filter(|port| !used.contains(port)).nth(earlier).unwrap_or(inner);
+            let free = self.free_port(service, DEFAULT_PORT);
             change.port = Some(format!("{free}:{inner}"));
             free
         });
@@ -228,12 +310,14 @@ impl<'a> ComposeRoute<'a> {
         node
     }
 
-    /// Returns the change with which a broker keeps its data, id, addresses and protocol version, and can be reached.
+    /// Returns the change with which a broker keeps its data, addresses and protocol version, and can be reached. A generated
+    /// id is part of the data.
     fn first_change(&self, (node, service): Broker<'_>, target: Option<Target>) -> ServiceChange {
-        let mut change = ServiceChange { wait: self.wait(node), ..ServiceChange::new(&service.name) };
+        let mut change = ServiceChange::new(&service.name);
+        change.manual_work.extend(doubt_about_data(node, service));
         let node = &self.with_host_port((node, service), &mut change);
         if let Some(target) = target {
-            Self::change_image(node, target, &mut change);
+            change_image(node, target, &mut change);
             if node.get(PROTOCOL_VERSION).is_none() {
                 change.set(node.spelling(PROTOCOL_VERSION), current_protocol(self.software));
             }
@@ -247,21 +331,29 @@ impl<'a> ComposeRoute<'a> {
             }
         }
 
-        if let Some(repair) = InnerListener::missing_from(node) {
+        if let Some(repair) =
+            InnerListener::missing_from(node).filter(|_| service.fields["network_mode"].is_null())
+        {
             for (key, value) in repair.settings {
                 change.set(node.spelling(key), value);
             }
-            change.other_changes.extend(repair.other_changes);
-        }
-        if let Some(image) = node.known_image() {
-            self.keep_data((node, service), image, &mut change);
+            change.copied_variables = repair.copied_variables;
+            change.removed_variables.extend(repair.removed_variable);
         }
 
-        // ZooKeeper alone can tell the checks a generated id, so it is no reason for a restart.
-        if node.node_id().is_none() && !change.is_empty() {
-            change
-                .set(node.spelling("broker.id"), self.only_id().map_or("ID".to_owned(), |id| id.to_string()));
-            change.set(node.spelling("broker.id.generation.enable"), "false");
+        // The gates run on the host.
+        let endpoints = Endpoint::all_of(&kafka2::upgraded(node));
+        let unpublished = endpoints.first().filter(|endpoint| endpoint.address_on_host.is_none());
+        if let Some(endpoint) = unpublished.filter(|_| change.port.is_none() && self.facts.nodes.is_empty()) {
+            change.port = Some(format!(
+                "127.0.0.1:{}:{}",
+                self.free_port(service, DEFAULT_PORT),
+                endpoint.container_port
+            ));
+        }
+
+        if let Some(image) = node.known_image() {
+            self.keep_data((node, service), image, &mut change);
         }
         change
     }
@@ -273,55 +365,53 @@ impl<'a> ComposeRoute<'a> {
         }
         let is_wurstmeister = image.vendor == Vendor::Wurstmeister;
         let next = if is_wurstmeister { &CONFLUENT } else { image };
-        let leaves_root =
-            is_wurstmeister || image.vendor == Vendor::Confluent && self.is_older_than(WITHOUT_ROOT);
+        let leaves_root = is_wurstmeister
+            || image.vendor == Vendor::Confluent
+                && change.image.is_some()
+                && self.is_older_than(WITHOUT_ROOT);
+        change.is_reowned = leaves_root;
         change.owner = service.fields["user"].as_str().map_or(next.user.to_string(), str::to_owned);
 
         if is_wurstmeister && node.get("log.dirs").is_none() {
             let directory = next.log_directory.to_owned();
             change.set(node.spelling("log.dirs"), &directory);
-            change.moves.push(DataMove { from: None, to: directory.clone(), mount: directory });
+            change.moves.push(DataMove {
+                from: image.log_directory.to_owned(),
+                to: directory.clone(),
+                mount: directory,
+            });
             return;
         }
 
         for directory in log_directories(node) {
             match storage(&service.fields, image.declared_volumes, &directory) {
-                Storage::Lasting if leaves_root => change.reowned.push(directory),
-                Storage::Lasting => {}
+                Storage::Lasting => change.lasting.push(directory),
                 Storage::Anonymous if !leaves_root && misplaced_volume(&service.fields).is_none() => {}
                 Storage::Anonymous | Storage::Temporary => {
                     let is_usual =
                         change.moves.is_empty() && Path::new(&directory).starts_with(next.data_volume);
                     let mount = if is_usual { next.data_volume.to_owned() } else { directory.clone() };
-                    change.moves.push(DataMove { from: Some(directory.clone()), to: directory, mount });
+                    change.moves.push(DataMove { from: directory.clone(), to: directory, mount });
                 }
             }
         }
     }
 
-    /// Returns the steps that upgrade ZooKeeper, and that let the host reach it.
-    fn zookeeper_steps(&self) -> Vec<UpgradeStep> {
+    /// Returns the changes that upgrade ZooKeeper, and that let the host reach it.
+    fn zookeeper_round(&self) -> Round {
         let (broker, _) = self.brokers[0];
         let port = missing_zookeeper_port(broker).filter(|_| self.facts.zookeeper.is_none());
-        let servers = zookeeper_services(broker);
 
-        let mut steps = Vec::new();
-        let mut is_known = !servers.is_empty();
-        for server in &servers {
-            let fields = &self.file.0.services[server.name];
+        let mut changes = Vec::new();
+        for server in zookeeper_services(broker) {
+            let fields = &self.document.services[server.name];
             let mut change = ServiceChange::new(server.name);
-            change.wait = Some(WAIT_FOR_SESSIONS.to_owned());
             change.port =
                 port.as_ref().filter(|port| port.service == server.name).map(|port| port.entry.clone());
 
             match ZooKeeperImage::from_service(fields) {
                 Some(image) => self.keep_zookeeper_data(&image, &mut change),
-                None => {
-                    is_known = false;
-                    change
-                        .other_changes
-                        .push("make sure that its data is in a volume, or the restart deletes it".to_owned());
-                }
+                None => change.manual_work.push(check_volume(server.name)),
             }
             if change.image.as_deref() == Some(ZOOKEEPER_IMAGE)
                 && let Some(list) = variable(fields, "ZOO_SERVERS").filter(|list| !list.contains(';'))
@@ -332,26 +422,17 @@ impl<'a> ComposeRoute<'a> {
                     list.split_whitespace().map(|entry| format!("{entry};{port}")).collect();
                 change.set("ZOO_SERVERS", with_port.join(" "));
             }
-
-            let purpose = if change.image.is_some() {
-                "upgrade ZooKeeper, as Kafka 3.9 needs 3.5 or newer"
-            } else {
-                "let the host reach ZooKeeper"
-            };
-            steps.extend(self.file.steps(purpose, vec![change]));
+            changes.push(change);
         }
 
-        if !is_known && self.is_older_than(WITH_ZOOKEEPER_3_5) {
-            steps.push(step(
-                "upgrade ZooKeeper to 3.5 or newer, one server at a time; each needs a snapshot first",
-            ));
-        }
-        steps
+        let is_upgrade = changes.iter().any(|change| change.image.is_some());
+        let purpose = if is_upgrade { "upgrade ZooKeeper" } else { "let the host reach ZooKeeper" };
+        Round { purpose, script_step: SERVICES, changes }
     }
 
     /// Adds the successor of an old image. If the container is replaced, also adds the moves that keep its data.
     fn keep_zookeeper_data(&self, image: &ZooKeeperImage, change: &mut ServiceChange) {
-        let fields = &self.file.0.services[&change.service];
+        let fields = &self.document.services[&change.service];
         change.image = image.successor.filter(|_| self.is_older_than(BRIDGE)).map(str::to_owned);
         if change.is_empty() {
             return;
@@ -359,6 +440,7 @@ impl<'a> ComposeRoute<'a> {
         change.owner = fields["user"].as_str().map_or(image.user.to_string(), str::to_owned);
 
         let is_upgrade = change.image.is_some();
+        change.is_reowned = is_upgrade;
         if is_upgrade {
             // ZooKeeper 3.4 writes its first snapshot late, and its successors do not start without one (ZOOKEEPER-3056).
             change.set("JAVA_TOOL_OPTIONS", "-Dzookeeper.snapshot.trust.empty=true");
@@ -370,13 +452,11 @@ impl<'a> ComposeRoute<'a> {
                 change.set("ZOO_DATA_LOG_DIR", new_directory);
             }
             match image.storage(fields, directory) {
-                Storage::Lasting if new_directory.is_none() && is_upgrade => {
-                    change.reowned.push(directory.clone())
-                }
-                Storage::Lasting | Storage::Anonymous if !is_upgrade => {}
+                Storage::Lasting if new_directory.is_none() => change.lasting.push(directory.clone()),
+                Storage::Anonymous if !is_upgrade => {}
                 _ => {
                     let to = new_directory.unwrap_or(directory).to_owned();
-                    change.moves.push(DataMove { from: Some(directory.clone()), mount: to.clone(), to });
+                    change.moves.push(DataMove { from: directory.clone(), mount: to.clone(), to });
                 }
             }
         }
@@ -391,91 +471,114 @@ impl<'a> ComposeRoute<'a> {
 
         let list = format!("sh -c 'ls {}/kafka-clients-*'", library_directory(node.known_image()?.vendor));
         let advice = format!(
-            "the image {} does not name a release of Kafka, so pull no newer one; read the release in the name of this file, and \
+            "the image {} does not name a release of Kafka, so pull no newer one; read the release in the name of the jar below, and \
             repeat this command with it in --release",
             node.image()?
         );
         Some(UpgradeStep {
-            commands: vec![self.file.command(&format!("exec {} {list}", word(&service.name)))],
+            commands: vec![self.command(&format!("exec {} {list}", word(&service.name)))],
             ..step(advice)
         })
     }
 
-    /// Returns the id of the only broker, as it is registered in ZooKeeper.
-    fn only_id(&self) -> Option<i32> {
-        let ids = registered(self.facts.zookeeper?.1);
-        ids.first().copied().filter(|_| ids.len() == 1 && self.brokers.len() == 1)
-    }
-
-    /// Returns the step that shows a generated id, if a later step sets it.
-    fn find_id(&self, (node, service): Broker<'_>) -> Option<UpgradeStep> {
-        let is_changed = self.is_older_than(BRIDGE) || !self.first_change((node, service), None).is_empty();
-        if node.node_id().is_some() || self.only_id().is_some() || !is_changed {
-            return None;
-        }
-
-        let script = word(&match log_directories(node).first().filter(|_| node.known_image().is_some()) {
-            Some(directory) => {
-                format!(
-                    "grep broker.id {}/meta.properties",
-                    directory.replace("-HOSTNAME", "-$(cat /etc/hostname)")
-                )
-            }
-            None => "find / -name meta.properties -exec grep -H broker.id {} + 2>/dev/null".to_owned(),
-        });
-        let command = self.file.command(&format!("exec {} sh -c {script}", word(&service.name)));
-        let advice = format!("show the generated id of {}, and use it in place of ID below", service.name);
-        Some(UpgradeStep { commands: vec![command], ..step(advice) })
-    }
-
-    /// Returns the warnings about data that no step moves, or that a careless command would lose.
+    /// Returns what the operator must know or do beside the restarts.
     fn cautions(&self) -> Vec<UpgradeStep> {
+        let mut steps =
+            if self.is_older_than(BRIDGE) { default_quotas(self.facts, self.software) } else { Vec::new() };
         let mut exposed = Vec::new();
-        let mut steps = Vec::new();
         for (node, service) in &self.brokers {
-            let name = &service.name;
-            let directories = log_directories(node);
-            let is_lasting = |directory: &String| {
-                let declared = node.known_image().map_or(&[][..], |image| image.declared_volumes);
-                storage(&service.fields, declared, directory) == Storage::Lasting
-            };
-            if !directories.is_empty() && directories.iter().all(is_lasting) {
-                continue;
-            }
-
-            exposed.push(name.as_str());
-            if directories.iter().any(|directory| is_in_memory(&service.fields, directory)) {
-                steps.push(step(format!("{name} has its data in a tmpfs, which every restart empties: save the topics with `kr copy`")));
-            } else if node.known_image().is_none() || !service.fields["volumes_from"].is_null() {
-                steps.push(step(format!(
-                    "make sure that the data of {name} is in a volume, or the next steps delete it"
-                )));
-            }
+            exposed.extend((!has_lasting_data(node, service)).then_some(service.name.as_str()));
+            let advice = InnerListener::missing_from(node).map(|repair| repair.cautions).unwrap_or_default();
+            steps.extend(advice.into_iter().map(step));
         }
 
+        let mut is_known = false;
         for server in zookeeper_services(self.brokers[0].0) {
-            let fields = &self.file.0.services[server.name];
+            let fields = &self.document.services[server.name];
             let Some(image) = ZooKeeperImage::from_service(fields) else { continue };
+            is_known = true;
             if image.directories.iter().any(|directory| image.storage(fields, directory) != Storage::Lasting)
             {
                 exposed.push(server.name);
             }
         }
+
+        let creates_topics = |(node, service): &Broker<'_>| {
+            has_image_of(node, Vendor::Wurstmeister) && service.variables.contains_key("KAFKA_CREATE_TOPICS")
+        };
+        if self.brokers.iter().any(creates_topics) {
+            steps.push(step("the next image lacks KAFKA_CREATE_TOPICS: your topics stay, but a new cluster needs `kr apply`"));
+        }
+        if !is_known && self.is_older_than(WITH_ZOOKEEPER_3_5) {
+            steps.push(step(
+                "upgrade ZooKeeper to 3.5 or newer, one server at a time; each needs a snapshot first",
+            ));
+        }
         if !exposed.is_empty() {
-            let names = exposed.join(", ");
-            steps.push(step(format!("do not run `docker compose down`: it abandons the data of {names}, which is in no named volume")));
+            steps.push(step(format!(
+                "do not run `docker compose down`: it abandons the data of {}",
+                exposed.join(", ")
+            )));
         }
         steps
     }
 
-    fn repeat(&self) -> UpgradeStep {
-        let is_option_outdated = self.facts.release.is_some() && self.is_older_than(BRIDGE);
-        if !is_option_outdated {
-            return repetition("repeat this command");
+    /// Returns the option that replaces an outdated `--release`, after some words.
+    fn next_release(&self, introduction: &str) -> String {
+        if self.facts.release.is_none() || !self.is_older_than(BRIDGE) {
+            return String::new();
         }
         let release = next_image(self.brokers[0].0, Target::Bridge).map_or("3.9", |image| image.release);
-        repetition(format!("repeat this command with --release {release}"))
+        format!("{introduction} --release {release}")
     }
+}
+
+fn change_image(node: &Properties, target: Target, change: &mut ServiceChange) {
+    let release = if target == Target::Kafka2 { "2.8" } else { "3.9" };
+    let is_built = node.service().is_some_and(|service| !service.fields["build"].is_null());
+    let Some(next) = next_image(node, target).filter(|_| !is_built) else {
+        change.image = Some(format!("IMAGE-WITH-KAFKA-{release}"));
+        change.manual_work.push(format!(
+            "find or build an image with Kafka {release} for {}; or, if its Dockerfile only builds the image of Confluent, Bitnami, \
+            Debezium or wurstmeister, name that in place of build, and a script takes the steps",
+            change.service
+        ));
+        return;
+    };
+
+    // An interrupted upgrade or an outdated --release must not lead to a downgrade.
+    let line = |image: &str| image_release(image).map(|release| release.line());
+    let own = node.image().unwrap_or_default();
+    let is_last = next_image(node, Target::Bridge).is_some_and(|last| last.reference == own);
+    let is_reached = own == next.reference || line(own).is_some() && line(own) >= line(&next.reference);
+    change.image = (!is_last && !is_reached).then_some(next.reference);
+}
+
+fn has_lasting_data(node: &Properties, service: &Service) -> bool {
+    let declared = node.known_image().map_or(&[][..], |image| image.declared_volumes);
+    let directories = log_directories(node);
+    !directories.is_empty()
+        && directories
+            .iter()
+            .all(|directory| storage(&service.fields, declared, directory) == Storage::Lasting)
+}
+
+/// Returns the advice for a broker whose data the script might lose.
+fn doubt_about_data(node: &Properties, service: &Service) -> Option<String> {
+    let name = &service.name;
+    if log_directories(node).iter().any(|directory| is_in_memory(&service.fields, directory)) {
+        return Some(format!(
+            "{name} has its data in a tmpfs, which every restart empties: save the topics with `kr copy`"
+        ));
+    }
+    let is_known = node.known_image().is_some()
+        && service.fields["volumes_from"].is_null()
+        && !node.is_unresolved("log.dirs");
+    (!is_known).then(|| check_volume(name))
+}
+
+fn check_volume(service: &str) -> String {
+    format!("make sure that the data of {service} is in a volume, or the next steps delete it")
 }
 
 /// Adds the variables with which Confluent's image runs a broker as wurstmeister's does.
@@ -501,22 +604,32 @@ fn leave_wurstmeister(node: &Properties, service: &Service, change: &mut Service
         change.set(node.spelling("listeners"), format!("PLAINTEXT://:{DEFAULT_PORT}"));
     }
 
-    let removed: Vec<&str> =
-        OF_WURSTMEISTER.into_iter().filter(|name| service.variables.contains_key(*name)).collect();
-    for command in
-        removed.iter().filter(|name| ["HOSTNAME_COMMAND", "PORT_COMMAND", "RACK_COMMAND"].contains(name))
-    {
-        change
-            .other_changes
-            .push(format!("write the result of {command} into the variables that depend on it"));
-    }
-    if !removed.is_empty() {
-        change.other_changes.push(format!("remove {}", removed.join(", ")));
-    }
-
+    let removed = OF_WURSTMEISTER.into_iter().filter(|name| service.variables.contains_key(*name));
+    change.removed_variables.extend(removed.map(str::to_owned));
     // Only wurstmeister's start script needs the socket, which gives a container control of the host.
-    if has_docker_socket(service) {
-        change.other_changes.push(format!("remove the mount of {DOCKER_SOCKET}"));
+    change.removed_mount = Some(DOCKER_SOCKET);
+
+    let has = |name: &str| service.variables.contains_key(name);
+    let is_advertised = |scheme| upgraded.get(ADVERTISED).is_some_and(|list| list.contains(scheme));
+    for (is_needed, edit) in [
+        (
+            has("HOSTNAME_COMMAND"),
+            "replace HOSTNAME_COMMAND by its result, in the listeners or in KAFKA_ADVERTISED_HOST_NAME",
+        ),
+        (has("PORT_COMMAND"), "replace PORT_COMMAND by its result in the listeners"),
+        (has("RACK_COMMAND"), "replace RACK_COMMAND by its result in KAFKA_BROKER_RACK"),
+        (
+            !service.fields["command"].is_null() || !service.fields["entrypoint"].is_null(),
+            "remove the command or entrypoint, which is for the old image",
+        ),
+        (
+            is_advertised("SSL://") && !has("KAFKA_SSL_KEYSTORE_FILENAME"),
+            "add KAFKA_SSL_KEYSTORE_FILENAME and the other TLS variables of Confluent's image",
+        ),
+    ] {
+        change
+            .manual_work
+            .extend(is_needed.then(|| format!("edit {} without restarting it: {edit}", service.name)));
     }
 }
 

@@ -1,4 +1,4 @@
-//! Routes of properties files and of Compose files. A user who merges the printed lines ends without a blocker.
+//! Routes of properties files and of Compose files. The last file of the script has no blocker.
 
 use kr_kafka::finding::Severity;
 use kr_text::document::yaml_values;
@@ -35,32 +35,14 @@ fn text(project: &Value) -> String {
     with_facts(project, "", Route::of).lines().join("\n")
 }
 
-fn merge(file: &mut Value, lines: &Value) {
-    match (file, lines) {
-        (Value::Object(file), Value::Object(lines)) => {
-            lines.iter().for_each(|(key, value)| merge(file.entry(key).or_insert(Value::Null), value));
-        }
-        (Value::Array(file), Value::Array(lines)) => file.extend(lines.iter().cloned()),
-        (file, lines) => *file = lines.clone(),
-    }
-}
-
-/// Makes the edits of a route.
-fn follow(project: &mut Value, release: &str) {
-    for step in
-        with_facts(project, release, Route::of).steps.iter().filter(|step| !step.compose_lines.is_empty())
-    {
-        let lines = step.compose_lines.join("\n").replace("\"ID\"", "\"1001\"");
-        merge(project, &yaml_values(&lines).unwrap()[0]);
-        let removed = step
-            .advice
-            .split("; ")
-            .filter_map(|part| part.strip_prefix("remove "))
-            .flat_map(|names| names.split(", "));
-        for name in removed.filter(|name| !name.starts_with("the mount")) {
-            project["services"]["kafka"]["environment"].as_object_mut().unwrap().remove(name).unwrap();
-        }
-    }
+/// Replaces a project by the last file of its script. Returns the calls of that script.
+fn follow(project: &mut Value, release: &str) -> String {
+    let route = with_facts(project, release, Route::of);
+    let mut files =
+        route.upgrade.as_ref().unwrap_or_else(|| panic!("{route:?}")).files("/m", &Default::default());
+    let (_, script) = files.pop().unwrap();
+    *project = yaml_values(&files.pop().unwrap().1).unwrap().remove(0);
+    script.rsplit_once("begin_step").unwrap().1.to_owned()
 }
 
 fn blockers(project: &Value) -> Vec<String> {
@@ -102,31 +84,24 @@ fn following_the_route_once_solves_all_blockers() {
 }
 
 #[test]
-fn wurstmeister_keeps_its_data_its_id_and_its_defaults() {
+fn wurstmeister_keeps_its_data_and_its_defaults() {
     let variables = "KAFKA_ADVERTISED_HOST_NAME=localhost KAFKA_CREATE_TOPICS=a:1:1";
     let mut project = project("wurstmeister/zookeeper", "wurstmeister/kafka", variables);
-    let text = text(&project);
 
-    follow(&mut project, "");
+    let text = follow(&mut project, "");
 
     let in_order = [
-        "meta.properties",
-        "stop -t 300 zk",
-        "cp zk:/opt/zookeeper-3.4.13/data/. zk-data-backup",
-        "image: zookeeper:3.8",
-        "cp -a /backup/. /data",
-        "sleep 30",
-        "echo /kafka/kafka-logs-$(cat /etc/hostname)",
-        "stop -t 300 kafka",
-        "chown -R 1000 /var/lib/kafka/data",
-        "up -d --no-deps -t 300 kafka",
+        "begin_change zk",
+        "copy_data zk-data /opt/zookeeper-3.4.13/data /data /data 1000",
+        "begin_change kafka",
+        "copy_data kafka-data /kafka/kafka-logs-HOSTNAME /var/lib/kafka/data /var/lib/kafka/data 1000",
+        "is_next protocol",
     ];
     in_order.iter().fold(text.as_str(), |rest, part| {
         rest.split_once(part).unwrap_or_else(|| panic!("{part}\n{text}")).1
     });
 
     let environment = &project["services"]["kafka"]["environment"];
-    assert_eq!(environment["KAFKA_BROKER_ID_GENERATION_ENABLE"], "false");
     assert_eq!(environment["KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR"], "1");
     assert!(
         environment["KAFKA_ADVERTISED_HOST_NAME"].is_null() && environment["KAFKA_CREATE_TOPICS"].is_null()
@@ -140,7 +115,9 @@ fn successor_of_wurstmeister_loses_the_socket_of_docker() {
     assert!(!text(&project).contains("docker.sock"));
 
     project["services"]["kafka"]["volumes"] = json!(["/var/run/docker.sock:/var/run/docker.sock"]);
-    assert!(text(&project).contains("remove the mount of /var/run/docker.sock"));
+    assert!(text(&project).contains("- volume /var/run/docker.sock"));
+    follow(&mut project, "");
+    assert_eq!(project["services"]["kafka"]["volumes"], json!(["kafka-data:/var/lib/kafka/data"]));
 }
 
 #[test]
@@ -171,11 +148,14 @@ fn unset_variable_comes_before_every_change() {
 }
 
 #[test]
-fn built_image_is_rebuilt_and_searched_for_its_id() {
+fn built_image_is_left_to_the_operator() {
     let mut project = project("zookeeper:3.8", "own", LOCALHOST);
     project["services"]["kafka"]["build"] = json!(".");
     let text = with_facts(&project, "3.3.2", Route::of).lines().join("\n");
-    assert!(text.contains("Dockerfile") && text.contains("find / -name meta.properties"), "{text}");
+    assert!(
+        text.contains("Dockerfile") && text.contains("--address-map localhost:9092=127.0.0.1:9092"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -199,9 +179,10 @@ fn data_is_copied_only_if_the_next_container_would_not_have_it() {
         project["services"]["kafka"]["volumes"] = volume.split_terminator(',').collect();
 
         let text = text(&project);
+        let script = follow(&mut project, "");
 
         assert_eq!(
-            (text.contains(" cp kafka:"), text.contains("chown")),
+            (script.contains("copy_data"), script.contains("100")),
             (is_copied, has_new_owner),
             "{text}"
         );
@@ -234,7 +215,77 @@ fn moving_tag_is_not_upgraded_before_its_release_is_known() {
 fn lines_have_the_syntax_of_the_file() {
     let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.5.0", "");
     project["services"]["kafka"]["environment"] = json!(["KAFKA_ZOOKEEPER_CONNECT=zk:2181"]);
-    assert!(text(&project).contains("- \"KAFKA_INTER_BROKER_PROTOCOL_VERSION=3.5\""), "{}", text(&project));
+    let lines = with_facts(&project, "", Route::of).steps[1].compose_lines.join("\n");
+    assert_eq!(
+        yaml_values(&lines).unwrap()[0]["services"]["kafka"]["environment"],
+        json!(["KAFKA_INTER_BROKER_PROTOCOL_VERSION=3.5"])
+    );
+}
+
+#[test]
+fn successor_of_wurstmeister_stays_on_the_port_of_its_container() {
+    let mut project = project(
+        "zookeeper:3.8",
+        "wurstmeister/kafka",
+        "KAFKA_ADVERTISED_HOST_NAME=h KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://h:9095",
+    );
+    follow(&mut project, "");
+    assert_eq!(project["services"]["kafka"]["environment"]["KAFKA_LISTENERS"], "PLAINTEXT://:9092");
+}
+
+#[test]
+fn listener_on_the_loopback_interface_of_a_container_is_not_published() {
+    for (host, ports) in
+        [("localhost", json!(["9092:9092", "127.0.0.1:9093:19092"])), ("0.0.0.0", json!(["9092:9092"]))]
+    {
+        let variables = format!(
+            "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:19092,SSL://localhost:9092 KAFKA_LISTENERS=PLAINTEXT://:19092,SSL://{host}:9092"
+        );
+        let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.5.0", &variables);
+        follow(&mut project, "");
+        assert_eq!(project["services"]["kafka"]["ports"], ports);
+    }
+}
+
+#[test]
+fn moving_tag_needs_its_release_for_a_script_and_is_never_pulled() {
+    let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka", LOCALHOST);
+    assert_eq!(with_facts(&project, "", Route::of).upgrade, None);
+    assert!(follow(&mut project, "7.9.0").contains("begin_change kafka 'prepare for the migration' ''\n"));
+}
+
+#[test]
+fn outdated_release_causes_no_downgrade() {
+    let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:latest", INNER);
+    follow(&mut project, "5.1.2");
+    assert_eq!(with_facts(&project, "5.1.2", Route::of).steps, []);
+}
+
+#[test]
+fn script_ends_before_work_that_only_the_operator_can_do() {
+    for (variable, restarts) in [("HOSTNAME_COMMAND=hostname", 1), ("BROKER_ID_COMMAND=hostname", 3)] {
+        let route =
+            with_facts(&project("wurstmeister/zookeeper", "wurstmeister/kafka", variable), "", Route::of);
+        assert!(route.steps.iter().all(|step| step.commands.is_empty()));
+        assert_eq!(route.upgrade.unwrap().restarts.len(), restarts);
+    }
+}
+
+#[test]
+fn shared_text_never_gives_two_brokers_one_volume() {
+    const FIELDS: &str =
+        "image: bitnami/kafka:3.4, network_mode: host, environment: {KAFKA_CFG_ZOOKEEPER_CONNECT: zk}";
+    for (file, is_scripted) in [
+        (
+            format!("x-kafka: &kafka {{{FIELDS}}}\nservices:\n  a: {{<<: *kafka}}\n  b: {{<<: *kafka}}\n"),
+            true,
+        ),
+        (format!("services:\n  a: &kafka {{{FIELDS}}}\n  b: {{<<: *kafka}}\n"), false),
+    ] {
+        let (settings, properties) = (Settings::default(), nodes_in(&file));
+        let route = Route::of(&Facts { properties: &properties, ..Facts::new(&settings, 0) });
+        assert_eq!(route.upgrade.is_some(), is_scripted, "{file}");
+    }
 }
 
 fn route(release: &str, file: &str) -> String {

@@ -13,8 +13,52 @@ with_volumes() {                                                      # NODE SCR
   select_container "$1"
   project run --rm --no-deps -T --entrypoint sh "$container" -c "$2" sh "$container_data" ${3:+"$3"}
 }
-# Time for a controlled shutdown. By default, Compose kills a broker after 10 seconds.
-STOP_SECONDS=300
+
+# Replaces your file by the final one, and applies it one node at a time. Compose keeps the containers that it does not change.
+apply_final_file() {                                                  # NODE...
+  final=$PREPARED_FOLDER/compose.final.yml
+  ! is_own 'put|restart' || fail 'your own functions manage the containers' "apply $final with them, one node at a time"
+  if [ -e "$final.new" ] || grep -q '^# Make these edits' "$final"; then
+    sed -n '/^#/!q;p' "$final"
+    fail "$final needs your edits, so nothing was changed" "make them there, and delete their list at its top and any $final.new"
+  fi
+  in_project -f "$final" config -q </dev/null
+  require_access clean-up
+
+  use_own_file
+  wait_for_service() { wait_for_quorum; wait_in_sync; }
+  # With your old file, a broker would return to ZooKeeper.
+  ! cmp -s -- "$final" "$PROJECT_FILE" || start_unfinished
+  [ "$(migrate status -o name 2>/dev/null)" = final ] || pass_gate clean-up
+  cmp -s -- "$final" "$PROJECT_FILE" || replace_file "$READ_FILE" "$final"
+
+  # A broker that has returned to ZooKeeper serves nobody, and no wait would end.
+  for node; do
+    select_container "$node"
+    if has_ended "$container" || endpoints_of "$node" >/dev/null; then apply_to "$container"; fi
+  done
+  wait_for_service
+  for node; do
+    select_container "$node"
+    echo "$container new" >"$UNFINISHED"
+    start_unfinished
+  done
+}
+# Runs Compose for a service that your file no longer has.
+with_former_service() {                                               # SERVICE ARGUMENTS...
+  former=$1
+  shift
+  echo "services: {$former: {image: unused}}" | in_project -f "$PROJECT_FILE" -f - "$@"
+}
+# Fails if a program stays connected to a server of ZooKeeper. It may run outside the project.
+require_no_clients() (                                                # SERVICE
+  server=$1
+  project() { with_former_service "$server" "$@"; }
+  ports=$(printf '%s\n' "${PROJECT_ZOOKEEPER%%/*}" :2181 | tr , '\n' | sed -n 's/.*://p' | xargs printf "^$ESTABLISHED %04X \\n")
+  clients=$({ sockets_of "$1" && sleep 5 && sockets_of "$1"; } | grep "$ports" | sort | uniq -d | grep -c .) || exit 0
+  fail "the final file is in use, but $1 was not removed, because clients are connected to it ($clients)" \
+    "stop them, and run this step again; if they need ZooKeeper, copy its service back into your file from $READ_FILE"
+)
 
 # Replaces the functions for ssh and systemd.
 use_compose() {
@@ -49,15 +93,12 @@ use_compose() {
       old=.rolled-back-$(date +%Y%m%d-%H%M%S); mkdir "$old"; mv -- * "$old"' "${1#controller-}"
   }
 
+  # shellcheck disable=SC2086 # This is a list.
+  probe_deployment() { probe_project $BROKER_SERVICES; }
   probe() (                                                           # NODE HOST start|restart|stop
     select_container "$1"
     lacks() { printf '%s\n' "missing for the service $container: $1"; exit 1; }
-    # Older releases may ignore the tags that remove variables.
-    case $(project version --short 2>/dev/null | sed 's/^v//') in
-      '' | 1.* | 2.?.* | 2.1?.* | 2.2[0-3].* | 2.24.[0-3]) lacks 'Docker Compose 2.24.4 or newer (COMPOSE=COMMAND)' ;;
-    esac
     output=$(compose_in "$KRAFT_FILES" config -q 2>&1) || lacks "files that Compose accepts: $output"
-    output=$(project ps -a -q "$container" 2>&1) || lacks "access to the Docker engine: $output"
     # Without the id, an image would invent one.
     grep -qs 'CLUSTER_ID=.' "$CONTROLLER_FILES/$1.env" "$KRAFT_FILES/$1.env" || lacks 'the cluster id (--zookeeper)'
     case $3:${DOCKER_HOST:-} in
@@ -65,9 +106,6 @@ use_compose() {
     esac
     case $1:$3 in controller-*:start) probe_ports "$1"; exit ;; controller-*) exit 0 ;; esac
 
-    # With -f, Compose no longer merges these files.
-    ! grep -qs "^ *$container:" "${PROJECT_FILE%.*}.override.yml" "${PROJECT_FILE%.*}.override.yaml" ||
-      lacks 'the settings in your override file (replace both files with the output of docker compose config)'
     [ -n "$(project ps -a -q "$container" 2>/dev/null)" ] ||
       lacks 'its container (start it with the override of its phase, or set COMPOSE_PROJECT_NAME)'
     # A volume that was only added to the file is still empty.

@@ -173,8 +173,10 @@ ends_other_nodes() {                                                  # SETTING 
 # Lists what is missing on the machines of the nodes, and fails if there is something. Nodes that the gate of the first
 # action finds done need no access.
 list_missing() (                                                      # GATE ACTION NODE HOST NODE HOST ... ACTION ...
-  gate_name=$1 first_action=$2 is_complete=true
+  gate_name=$1 first_action=${2:-} is_complete=true
   shift
+  # The way back stays open.
+  lacking=$(probe_deployment) || { progress "$lacking"; case $gate_name in rollback-*) ;; *) exit 1 ;; esac; }
   while [ $# -gt 0 ]; do
     case $1 in start | restart | stop) action=$1; shift; continue ;; esac
     node=$1 host=$2
@@ -189,6 +191,7 @@ list_missing() (                                                      # GATE ACT
   done
   "$is_complete"
 )
+probe_deployment() { :; }
 try_access() { list_missing "$@" || progress 'warning: the next steps need what is missing' >&2; }
 # Ends the script unless it has access to every node that it still has to change.
 require_access() {

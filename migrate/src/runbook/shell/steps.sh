@@ -49,6 +49,7 @@ wait_until() {                                                        # WHAT MIN
   case $code in
     outage) code=3 advice='waiting does not end an outage: take the way out that the alarm M14 names' ;;
     3) [ "$alarms" != 0 ] || show_problems; advice="$advice; set WAIT_MINUTES to wait longer" ;;
+    5) advice='the credentials need the right above; give others to kr migrate prepare with -c or --command-config' ;;
     *) advice="check the addresses and credentials at the top of the script" ;;
   esac
   progress "error: stopped waiting until $what" >&2

@@ -52,6 +52,9 @@ pub(super) struct Stored {
     /// True if the inputs are a copy of the sample cluster.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_sample: bool,
+    /// Number of nodes from which the stored voters were proposed; absent if the user chose them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub voters_proposed_from: Option<usize>,
     /// Options of `kr migrate prepare`.
     pub options: OptionValues,
     /// Options that reach the running nodes, derived from their files as in the scripts.
