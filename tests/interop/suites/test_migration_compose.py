@@ -16,10 +16,23 @@ from cluster import KR
 from compose.client import CLIENT, merge
 from compose.ledger import Ledger, repeating
 from compose.local_image import load_images
-from compose.setups import BITNAMI, CLUSTER_ID, CONFLUENT, DEBEZIUM, HOST_NETWORK, LOCALHOST, OLD_BITNAMI, PASSWORD, export
+from compose.setups import (
+    BITNAMI,
+    CLUSTER_ID,
+    CONFLUENT,
+    DEBEZIUM,
+    HOST_NETWORK,
+    LOCALHOST,
+    OLD_BITNAMI,
+    OLD_CONFLUENT,
+    PASSWORD,
+    WURSTMEISTER,
+    WURSTMEISTER_ADDRESSES,
+    export,
+)
 from compose.volumes import Container
 from podman import Podman
-from waiting import run
+from waiting import run, until
 
 # Mode of the brokers and of the controllers. None means that they do not run.
 MODES = {
@@ -32,8 +45,8 @@ MODES = {
 FORWARD = ("B-controllers", "C-brokers", "F-dual-write")
 # Longest failover: ZooKeeper's session timeout of 18 seconds, and the 10 seconds in which a client gives up a lost address.
 FAILOVER_SECONDS = 28
-# While a rollback hands over to a broker, the controllers lose their majority and stop, and /migration is still to be deleted.
-HANDOVER_PROBLEMS = ("ALARM M06", "STUCK M06", "STUCK Q10")
+# While a rollback hands over to a broker, the controllers lose their majority.
+HANDOVER_PROBLEMS = ("ALARM M06",)
 DOCKER = f"""#!/bin/sh
 [ "$1" = compose ] && shift && exec {CLIENT} "$@"
 exec podman --remote --url "${{DOCKER_HOST:?}}" "$@"
@@ -138,13 +151,14 @@ class EngineCase(ProjectCase):
         return self.call(CLIENT, "--file", self.file, *words).stdout.decode()
 
     def client(self, *words, **options):
-        return self.kr(*words, "-b", self.bootstrap, "--timeout=3m", **options)
+        return self.kr(*words, *self.connection, **options)
 
-    def start(self, text, brokers=1):
+    def start(self, text, brokers=1, client_options=()):
         self.podman.clear()
         self.write_project(text)
         self.brokers = brokers
         self.bootstrap = ",".join(f"localhost:{9092 + index}" for index in range(brokers))
+        self.connection = ["-b", self.bootstrap, "--timeout=3m", *client_options]
         self.apply()
 
     def apply(self, *options):
@@ -219,6 +233,41 @@ class FirstChangeSuite(EngineCase):
         self.prepare("--zookeeper=localhost:2181")
         self.check_stop("controller-3001 reaches another program than broker-1 at inside:2181")
 
+    def test_files_that_kr_has_not_read_stop_the_script_until_they_are_merged(self):
+        self.start(CONFLUENT.file(1))
+        self.prepare("--zookeeper=localhost:2181")
+
+        second = self.file.with_name("docker-compose.override.yml")
+        second.write_text("services: {kafka1: {environment: {STAGE: production}}}")
+        self.check_stop("without -f, Compose merges more files")
+
+        second = second.rename(self.file.with_name("production.yml"))
+        self.compose("--file", second, "up", "--detach", "--no-deps", "--timeout=300", "kafka1")
+        self.client("wait", "--for=isr-full")
+        self.check_stop("the containers were made with", "production.yml")
+
+        self.file.write_text(self.compose("--file", second, "config"))
+        self.prepare()
+        self.run_script("plan.sh", "controllers")
+
+    def test_failed_copy_leaves_the_old_container_running(self):
+        self.start(LOCALHOST + "      KAFKA_LOG_DIRS: /tmp/logs\n")
+        self.client("topic", "create", "orders")
+        self.client("produce", "orders", stdin=b"kept")
+        self.prepare(check=False)
+        text = self.file.read_text()
+
+        self.podman("run", "--rm", "--user=0", "--volume=shop_kafka1-data:/v", CONFLUENT.kafka, "sh", "-c", "echo other >/v/file")
+        self.assertIn("already has data", self.run_script("upgrade.sh", "services", code=1))
+        self.assertEqual((text, ["kept"]), (self.file.read_text(), self.client("consume", "orders").split()))
+
+        self.podman("volume", "rm", "shop_kafka1-data")
+        self.file.write_text(text + "# a later edit\n")
+        self.assertIn("has changed since", self.run_script("upgrade.sh", "services", code=1))
+        self.prepare(check=False)
+        self.run_script("upgrade.sh", "services")
+        self.assertEqual(["kept"], self.client("consume", "orders").split())
+
     def test_published_port_of_another_project_stops_the_script(self):
         self.start(CONFLUENT.file(1))
         self.prepare("--zookeeper=localhost:2181")
@@ -235,6 +284,7 @@ class MigrationSuite(EngineCase):
         self.client("topic", "create", "orders", "-p", 1, "-r", self.brokers)
         self.ledger = Ledger(self.produce)
         self.topics = itertools.count()
+        self.alarms = set()
 
         self.allowed_delay = FAILOVER_SECONDS
         if self.brokers == 1:
@@ -244,7 +294,7 @@ class MigrationSuite(EngineCase):
 
     def produce(self, record):
         """Returns false if nothing was sent: after its start, a broker knows no topics until the controller has told it."""
-        done = self.call(KR, "produce", "orders", "-b", self.bootstrap, "--timeout=3m", stdin=record.encode(), check=False)
+        done = self.call(KR, "produce", "orders", *self.connection, stdin=record.encode(), check=False)
         if b"cannot find topic" in done.stderr:
             return False
         self.assertEqual(0, done.returncode, done.stderr.decode())
@@ -282,7 +332,6 @@ class MigrationSuite(EngineCase):
         self.check_records()
 
     def migrate_and_roll_back(self):
-        self.alarms = set()
         self.prepare("--zookeeper=localhost:2181")
         self.run_steps("plan.sh", "zookeeper", "controllers", "brokers", "dual-write")
         self.check_phase("dual-write")
@@ -290,16 +339,48 @@ class MigrationSuite(EngineCase):
         self.run_steps("rollback.sh", "1", "2", "3")
         self.check_phase("zookeeper")
 
-    def migrate_to_the_end(self):
-        output = self.run_steps("plan.sh", "controllers", "brokers", "dual-write", "final", "clean-up")
+    def upgrade(self, *steps):
+        """Runs the script that comes before the migration, and then the command that it names."""
+        self.assertIn("upgrade.sh services", self.prepare(check=False))
+        output = self.run_steps("upgrade.sh", *steps)
+        # Until now, the blockers were true.
+        self.alarms.clear()
+        shutil.copy(self.folder / "upgrade.sh", self.folder / "old-upgrade.sh")
+        self.call("sh", "-c", output.rsplit("next: ", 1)[1])
+
+    def repair_plain_up(self):
+        """Brings all brokers back with their settings for ZooKeeper, and does what `status` says."""
+        self.assertIn("the migration has begun", self.run_script("old-upgrade.sh", "services", code=1))
+        self.compose("up", "--detach", "--no-deps", "--timeout=300", *(f"kafka{index + 1}" for index in range(self.brokers)))
+        status = functools.partial(self.kr, "migrate", "status", self.folder, check=False)
+        until("status names the accident", lambda: "brokers 1, 2, 3 run with their settings from" in status().lower(), state=status)
+
+        self.assertIn("plan.sh dual-write`", status().rsplit("Next:", 1)[1])
+        self.run_script("plan.sh", "dual-write")
+        self.check_phase("dual-write")
+
+    def keep_zookeeper_for_a_stranger(self):
+        client = ["sh", "-c", "sleep infinity | zookeeper-shell zookeeper:2181"]
+        self.podman("run", "--detach", "--name=stranger", "--network=shop_default", CONFLUENT.kafka, *client)
+        until("the stranger is connected", lambda: "SyncConnected" in self.podman.logs("stranger"))
+
+        self.assertIn("zookeeper was not removed", self.run_script("plan.sh", "final-file", code=1))
+        self.podman("kill", "stranger")
+        self.podman("rm", "--force", "stranger")
+
+    def migrate_to_the_end(self, during_dual_write=lambda: None, after_clean_up=lambda: None):
+        self.run_steps("plan.sh", "controllers", "brokers", "dual-write")
+        self.assertIn("the gate clean-up is closed", self.run_script("plan.sh", "final-file", code=3))
+        during_dual_write()
+        self.run_steps("plan.sh", "final", "clean-up")
         self.check_phase("final")
+        after_clean_up()
 
         # This container belongs to the same project.
         other_file = self.file.with_name("tools.yml")
         other_file.write_text(f"services: {{tool: {{image: '{CONFLUENT.kafka}', command: [sleep, infinity]}}}}")
         self.call(CLIENT, "--file", other_file, "up", "--detach")
-        for command in re.findall("`((?:cp|docker) [^`]*)`", output):
-            self.call("sh", "-c", command)
+        self.run_steps("plan.sh", "final-file")
         services = [*merge([self.file])["services"], "tool"]
         self.assertNotIn("zookeeper", services)
         self.assertCountEqual([f"shop-{service}-1" for service in services], self.podman.containers())
@@ -327,17 +408,27 @@ class MigrationSuite(EngineCase):
         self.migrate_to_the_end()
         self.assertEqual(set(), self.alarms)
 
-    def test_localhost_broker_migrates_after_the_printed_repair_and_a_rollback(self):
+    def test_old_confluent_brokers_reach_the_final_file_in_spite_of_a_plain_up(self):
+        self.start(OLD_CONFLUENT.file(3), brokers=3)
+        self.open_ledger()
+
+        self.upgrade("services", "protocol")
+        self.migrate_to_the_end(self.repair_plain_up)
+        self.assertEqual(set(), self.alarms)
+
+    def test_wurstmeister_brokers_reach_the_final_file(self):
+        self.start(WURSTMEISTER, brokers=3, client_options=["--address-map", WURSTMEISTER_ADDRESSES])
+        self.open_ledger()
+
+        self.upgrade("services", "protocol")
+        self.migrate_to_the_end()
+        self.assertEqual(set(), self.alarms)
+
+    def test_localhost_broker_migrates_after_its_repair_and_a_rollback(self):
         self.start(LOCALHOST)
         self.open_ledger()
 
-        blocked = self.prepare("--zookeeper=localhost:2181", check=False)
-        variables = dict(re.findall(r'(KAFKA_\w+): "(\S+)"', blocked))
-        self.assertIn("KAFKA_INTER_BROKER_LISTENER_NAME", variables, blocked)
-        repair = "".join(f"      {name}: {value}\n" for name, value in variables.items())
-        self.edit("      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092\n", repair)
-        self.replace_broker()
-
+        self.upgrade("services")
         self.migrate_and_roll_back()
-        self.migrate_to_the_end()
+        self.migrate_to_the_end(after_clean_up=self.keep_zookeeper_for_a_stranger)
         self.assertEqual(set(), self.alarms)

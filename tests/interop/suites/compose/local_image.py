@@ -1,4 +1,4 @@
-"""Builds images that start as Confluent's do, from Kafka's jars, this machine's programs and the scripts in `../compose`."""
+"""Builds images that start as the vendors' do, from Kafka's jars, this machine's programs and the scripts in `../compose`."""
 
 import pathlib
 import re
@@ -7,19 +7,36 @@ import tarfile
 
 from kafka_tools import CACHE
 from podman import Podman
-from versions import ZOOKEEPER
+from versions import MIDDLE_ZOOKEEPER, OLDEST, ZOOKEEPER
 from waiting import run
 
 # `kr` recognizes an image by its name in any registry.
 KAFKA_IMAGE = "localhost/confluentinc/cp-kafka:7.9.2"
+OLD_KAFKA_IMAGE = "localhost/confluentinc/cp-kafka:7.5.2"
 ZOOKEEPER_IMAGE = "localhost/confluentinc/cp-zookeeper:7.9.2"
 
 _INTEROP = pathlib.Path(__file__).parents[2]
-_PROGRAMS = ("bash", "cat", "date", "grep", "mkdir", "mv", "sed", "sh", "sleep", "timeout")
+_PROGRAMS = ("bash", "cat", "chown", "cp", "date", "grep", "mkdir", "mv", "rm", "sed", "sh", "sleep", "timeout")
 _USER = 1000
 _DIRECTORIES_OF_USER = ("etc/kafka", "etc/kafka/secrets", "tmp", "var/lib/kafka/data", "var/lib/zookeeper/data")
 # Native libraries for Kafka Streams, which are half of the jars' size.
 _UNUSED_JARS = "rocksdbjni"
+
+
+def _zookeeper(directory: str) -> list[str]:
+    return ['CMD ["start-zookeeper"]', f"ENV DATA={directory}", f"VOLUME {directory}"]
+
+
+_CONFLUENT = ['CMD ["start-kafka"]', "ENV KAFKA_ZOOKEEPER_CONNECT=", "VOLUME /var/lib/kafka/data", "VOLUME /etc/kafka/secrets"]
+# Release of Kafka whose jars an image runs, its user, and its other instructions.
+_IMAGES = {
+    KAFKA_IMAGE: (ZOOKEEPER, _USER, _CONFLUENT),
+    OLD_KAFKA_IMAGE: (MIDDLE_ZOOKEEPER, _USER, _CONFLUENT),
+    ZOOKEEPER_IMAGE: (ZOOKEEPER, _USER, _zookeeper("/var/lib/zookeeper/data")),
+    "localhost/wurstmeister/kafka": (OLDEST, 0, ['CMD ["start-wurstmeister"]', "VOLUME /kafka"]),
+    "localhost/wurstmeister/zookeeper": (OLDEST, 0, _zookeeper("/opt/zookeeper-3.4.13/data")),
+    "docker.io/library/zookeeper:3.8": (ZOOKEEPER, _USER, _zookeeper("/data")),
+}
 
 
 def _program(name: str) -> pathlib.Path:
@@ -40,8 +57,8 @@ def _files() -> dict[str, pathlib.Path]:
     files = programs | libraries | {"opt/log4j.properties": _INTEROP / "apache/log4j.properties"}
     files |= {f"bin/{script.name}": script for script in (_INTEROP / "compose").iterdir()}
     files |= {f"opt/java/{path.relative_to(java)}": path for path in runtime if path.is_file()}
-    jars = (CACHE / f"kafka-{ZOOKEEPER}").glob("*.jar")
-    return files | {f"opt/kafka/{jar.name}": jar for jar in jars if not jar.name.startswith(_UNUSED_JARS)}
+    jars = [jar for release in (OLDEST, MIDDLE_ZOOKEEPER, ZOOKEEPER) for jar in (CACHE / f"kafka-{release}").glob("*.jar")]
+    return files | {f"opt/{jar.parent.name}/{jar.name}": jar for jar in jars if not jar.name.startswith(_UNUSED_JARS)}
 
 
 def load_images(podman: Podman) -> None:
@@ -57,15 +74,8 @@ def load_images(podman: Podman) -> None:
             directory.uid = _USER
             tar.addfile(directory)
 
-    for image, changes in {
-        KAFKA_IMAGE: [
-            'CMD ["start-kafka"]',
-            "ENV KAFKA_ZOOKEEPER_CONNECT=",
-            "VOLUME /var/lib/kafka/data",
-            "VOLUME /etc/kafka/secrets",
-        ],
-        ZOOKEEPER_IMAGE: ['CMD ["start-zookeeper"]', "VOLUME /var/lib/zookeeper/data"],
-    }.items():
-        options = [f"--change={change}" for change in (*changes, f"USER {_USER}", "ENV PATH=/bin")]
+    for image, (release, user, changes) in _IMAGES.items():
+        options = [f"--change={change}" for change in (*changes, f"USER {user}", f"ENV RELEASE={release}", "ENV PATH=/bin")]
         podman("import", *options, archive, image, seconds=600)
+    podman("tag", KAFKA_IMAGE, KAFKA_IMAGE.replace("localhost", "docker.io"))
     archive.unlink()

@@ -3,7 +3,7 @@
 import dataclasses
 import json
 
-from compose.local_image import KAFKA_IMAGE, ZOOKEEPER_IMAGE
+from compose.local_image import KAFKA_IMAGE, OLD_KAFKA_IMAGE, ZOOKEEPER_IMAGE
 
 CLUSTER_ID = "Wy3Nh9XHT0OqHZ0MBN1Zqw"
 
@@ -61,6 +61,7 @@ class Setup:
 
 
 CONFLUENT = Setup(KAFKA_IMAGE, ZOOKEEPER_IMAGE, "/var/lib/kafka/data", derives_listeners=True)
+OLD_CONFLUENT = dataclasses.replace(CONFLUENT, kafka=OLD_KAFKA_IMAGE)
 OLD_BITNAMI = Setup("bitnami/kafka:3.9.0", "bitnami/zookeeper:3.9", "/bitnami")
 BITNAMI = dataclasses.replace(OLD_BITNAMI, prefix="KAFKA_CFG_", node_prefix="KAFKA_CFG_")
 DEBEZIUM = Setup("quay.io/debezium/kafka:3.1", "quay.io/debezium/zookeeper:3.1", "/kafka/data", node_prefix="")
@@ -76,6 +77,21 @@ LOCALHOST = f"""{_ZOOKEEPER.format(image=ZOOKEEPER_IMAGE)}  kafka1:
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092
 """
+
+_WURSTMEISTER_BROKER = """  kafka{id}:
+    image: localhost/wurstmeister/kafka
+    ports: ["{port}:9092"]
+    depends_on: [zookeeper]
+    environment:
+      - KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181
+      - KAFKA_ADVERTISED_HOST_NAME=kafka{id}
+      - KAFKA_ADVERTISED_PORT=9092
+"""
+# No volume, no id, no port for ZooKeeper, and only names of containers.
+WURSTMEISTER = "services:\n  zookeeper:\n    image: localhost/wurstmeister/zookeeper\n" + "".join(
+    _WURSTMEISTER_BROKER.format(id=id, port=_port(id)) for id in (1, 2, 3)
+)
+WURSTMEISTER_ADDRESSES = ",".join(f"kafka{id}:9092=localhost:{_port(id)}" for id in (1, 2, 3))
 
 PASSWORD = "between-brokers"
 # A broker on the host's network, with JMX, and with SASL between brokers.
