@@ -11,7 +11,7 @@ project() { compose_in "$CONTROLLER_FILES" "$@" </dev/null; }
 # Runs a script in a new container with the lasting volumes of a node. $1 is its log directory.
 with_volumes() {                                                      # NODE SCRIPT [WORD]
   select_container "$1"
-  project run --rm --no-deps -T --entrypoint sh "$container" -c "$2" sh "$container_data" ${3:+"$3"}
+  project run --rm --no-deps -T --entrypoint sh "$container" -c "($2); $REPORT" sh "$container_data" ${3:+"$3"} | by_report
 }
 
 # Replaces your file by the final one, and applies it one node at a time. Compose keeps the containers that it does not change.

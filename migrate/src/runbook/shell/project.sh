@@ -14,6 +14,9 @@ own_project() { in_project -f "$PROJECT_FILE" "$@" </dev/null; }
 # A tag such as latest may have moved on to a release without ZooKeeper.
 apply_to() { own_project up -d --no-deps --pull never -t "$STOP_SECONDS" "$1"; }  # SERVICE
 fail() { progress "error: $1" >&2; progress "hint: $2" >&2; exit 1; }  # PROBLEM ADVICE
+# Podman loses the exit code of a container that is removed. So its script ends with $REPORT, and succeeds only by that line.
+REPORT='echo "exit code $?"'
+by_report() { awk '/^exit code 0$/ { is_done = 1 } !/^exit code / { print } END { exit !is_done }'; }
 
 # Prints what is wrong, and fails, unless Compose finds the project that kr has read.
 probe_project() (                                                     # SERVICE...
@@ -83,7 +86,8 @@ start_unfinished() {
   [ -s "$UNFINISHED" ] || return 0
   read -r unfinished state <"$UNFINISHED"
   case $state in
-    old) ${COMPOSE%[ -]compose*} start "$(own_project ps -a -q "$unfinished")" >/dev/null ;;
+    # After Ctrl-C, it may still be shutting down.
+    old) own_project stop -t "$STOP_SECONDS" "$unfinished"; own_project start "$unfinished" ;;
     *) rm -f -- "$REPLACED_FILES"/*.filling; apply_to "$unfinished" ;;
   esac
 

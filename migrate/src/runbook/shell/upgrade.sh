@@ -87,7 +87,7 @@ as_root() {                                                           # BACKUP S
   mounted=$1 script=$2
   shift 2
   in_project -f "$next_file" run --rm --no-deps -T --user 0 ${mounted:+-v "$mounted:/backup:ro,z"} --entrypoint sh "$service" \
-    -ec "$script" sh "$@" </dev/null
+    -c "(set -e; $script); $REPORT" sh "$@" </dev/null | by_report
 }
 copy_data() {                                                         # VOLUME FROM TO MOUNT OWNER
   case $2 in *-HOSTNAME) from=${2%HOSTNAME}$container_host ;; *) from=$2 ;; esac
@@ -99,10 +99,11 @@ copy_data() {                                                         # VOLUME F
     fail "$from of $service has no meta.properties" 'make your file name the log directory of the running container'
 
   # Only the remains of an interrupted copy may be deleted.
-  [ -e "$REPLACED_FILES/$1.filling" ] || as_root '' '! grep -rqs "" "$1"' "$3" ||
+  [ -e "$REPLACED_FILES/$1.filling" ] || as_root '' 'mkdir -p "$1"; grep -rq "" "$1" && exit 1; [ $? = 1 ]' "$3" ||
     fail "the volume $1 cannot be used, or already has data" 'see docker volume ls; remove it if nobody needs it, and run this step again'
   : >"$REPLACED_FILES/$1.filling"
-  as_root "$backup" 'mkdir -p "$1"; rm -rf "$1"/* "$1"/.[!.]*; cp -a /backup/. "$1"; chown -R "$3" "$2"' "$3" "$4" "$5"
+  as_root "$backup" 'mkdir -p "$1"; rm -rf "$1"/* "$1"/.[!.]*; cp -a /backup/. "$1"; chown -R "$3" "$2"' "$3" "$4" "$5" ||
+    fail "cannot copy the data into the volume $1" 'check the free space, and run this step again'
 }
 keep_data() {                                                         # DIRECTORY NEW_OWNER
   # A volume that was only added to the file is still empty.
