@@ -183,9 +183,11 @@ fn unfit_services(facts: &Facts<'_>) -> Vec<Symptom> {
     if let Some((broker, _)) = brokers().next() {
         found.extend(of_zookeeper(broker, &ZooKeeperUsers::from_nodes(&nodes)));
         let is_new = |file: &&Properties| nodes.iter().all(|node| node.node_id() != file.node_id());
-        found.extend(
-            facts.controller_files().filter(is_new).filter_map(|file| of_new_controller(file, broker)),
-        );
+        for file in facts.controller_files().filter(is_new) {
+            found.extend(
+                of_new_controller(file, broker).or_else(|| borrowed_certificate(file, broker, facts)),
+            );
+        }
     }
     found
 }
@@ -212,7 +214,7 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
     if let Some((_, _, "latest")) =
         node.image().filter(|image| !image.contains('@')).and_then(split_reference)
     {
-        let fix = "put the release that runs into the tag: the newest image cannot migrate";
+        let fix = "unless the route changes the image, put the release that runs into the tag: the newest image cannot migrate";
         found.push(Symptom::of(&node.name, "has the tag latest, which any pull moves").with_fix(fix));
     }
     if published_listeners(node).is_empty() {
@@ -314,4 +316,29 @@ fn of_new_controller(file: &Properties, broker: &Properties) -> Option<Symptom> 
         image.user, image.data_volume
     );
     Some(symptom(evidence).with_fix("give the first of these directories to --controller-dir"))
+}
+
+/// Reports a new controller with the keystore of its broker, which is older than the name of the controller.
+fn borrowed_certificate(file: &Properties, broker: &Properties, facts: &Facts<'_>) -> Option<Symptom> {
+    let listener = *file.bound_listeners().first()?;
+    let keystore = file.listener_setting(listener.name, "ssl.keystore.location")?;
+    let is_verified = file.protocol(listener.name)?.ends_with("SSL")
+        && file.listener_setting(listener.name, "ssl.endpoint.identification.algorithm") != Some("");
+    let is_borrowed = broker
+        .service()?
+        .variables
+        .values()
+        .any(|value| !value.is_empty() && Path::new(keystore).ends_with(value));
+    let is_shown = facts.certificates.iter().any(|certificate| certificate.is_valid_for(listener.host));
+    if !is_verified || !is_borrowed || is_shown || !is_container_name(listener.host) {
+        return None;
+    }
+
+    // A name with a domain may match a wildcard.
+    let severity = if listener.host.contains('.') { Severity::Warning } else { Severity::Error };
+    let evidence =
+        format!("has the keystore of a broker, whose certificate must also name {}", listener.host);
+    let fix = "put such a certificate into that keystore, and show it with --certificates; or name another keystore in the env \
+        files of the controller";
+    Some(Symptom::of(format!("controller {}", file.node_id()?), evidence).at(severity).with_fix(fix))
 }

@@ -82,8 +82,12 @@ impl<'a> NodeEnvironment<'a> {
             let written = self.service.environment.get(name);
             written.is_none_or(|value| value.is_null() || value.to_string().replace("$$", "").contains('$'))
         };
-        let has_hidden_secret =
-            self.service.variables.keys().any(|name| may_be_secret(name) && is_hidden(name));
+        // Confluent's image reads passwords from the files that such variables name.
+        let has_hidden_secret = self
+            .service
+            .variables
+            .keys()
+            .any(|name| may_be_secret(name) && is_hidden(name) || name.ends_with("_CREDENTIALS"));
         let entries = self.fields().environment;
 
         let mut secrets = self.wanted.clone();

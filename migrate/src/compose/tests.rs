@@ -312,3 +312,22 @@ fn proposed_controller_avoids_the_port_of_jmx() {
         assert_eq!(generate(&compose_nodes(CONFLUENT, "", variable)).voters[0].port, port, "{variable}");
     }
 }
+
+#[test]
+fn controller_with_the_certificate_of_its_broker_fails_only_where_host_names_are_verified() {
+    for (algorithm, expected) in [("https", Some(Error)), ("''", None)] {
+        let variables = format!(
+            "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:SSL\n      KAFKA_INTER_BROKER_LISTENER_NAME: PLAINTEXT\n      \
+            KAFKA_SSL_KEYSTORE_LOCATION: /keys/broker.jks\n      KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM: {algorithm}"
+        );
+        let (settings, sources) = (Settings::default(), compose_nodes(CONFLUENT, "", &variables));
+        let facts = Facts {
+            sources: &sources,
+            properties: &generate(&sources).migrating(),
+            ..Facts::new(&settings, 0)
+        };
+
+        let verdict = Verdict::of_checks(&facts, checks::all().filter(|check| check.id == "F09"));
+        assert_eq!(verdict.findings.iter().map(checks::Finding::severity).max(), expected);
+    }
+}

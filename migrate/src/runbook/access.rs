@@ -168,8 +168,14 @@ impl Cluster<'_> {
             }
             None => false,
         };
-        let mut brokers = self.of(Stage::Migrate);
-        brokers.find_map(|file| Some(self.listeners(file).into_iter().find(|own| fits(file, own))?.name))
+        let all = || {
+            self.of(Stage::Migrate)
+                .flat_map(|file| self.listeners(file).into_iter().map(move |own| (file, own)))
+        };
+        // A published listener that needs credentials is better than one that the host cannot reach.
+        let reachable =
+            || all().find(|(_, own)| bootstrap.is_empty() && published.contains(&host_and_port(own)));
+        all().find(|(file, own)| fits(file, own)).or_else(reachable).map(|(_, own)| own.name)
     }
 
     /// Returns a note if the runbook has no credentials for the listener that it connects to.
