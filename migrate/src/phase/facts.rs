@@ -19,6 +19,8 @@ pub struct Facts {
     pub zookeeper: Option<ZooKeeper>,
     /// Result of the checks; `None` if only the phase was read.
     pub verdict: Option<Verdict>,
+    /// True if a script must still change the Compose project before the migration.
+    pub is_upgrading: bool,
     /// Reason why the ensemble does not respond, as a sentence; `None` if it responds or was not queried.
     pub outage: Option<String>,
     /// Brokers and controllers that were asked; empty when none were.

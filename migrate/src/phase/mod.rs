@@ -72,10 +72,11 @@ impl Assessment {
 pub fn is_all_clear(facts: &Facts, assessment: &Assessment) -> bool {
     let has_answering_broker = facts.nodes.iter().any(|node| !node.is_controller && node.is_running());
     let has_broker = has_answering_broker || !detect::in_service(facts).is_empty();
+    let is_between_steps = facts.is_upgrading || trouble::is_ending_handover(facts);
     let is_harmless = |trouble: &Trouble| {
         let is_about_brokers = is_away(trouble) || trouble.check == progress_checks::SILENT_BROKERS.id;
         let stops_cluster = trouble.check == progress_checks::NO_QUORUM.id || is_about_brokers && !has_broker;
-        trouble.urgency == Urgency::Notice && !stops_cluster && !trouble::is_ending_handover(facts)
+        trouble.urgency == Urgency::Notice && !stops_cluster && !is_between_steps
     };
     assessment.troubles.iter().all(is_harmless)
 }
@@ -167,6 +168,7 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
         _ if is_silent(false) || assessment.troubles.iter().any(|one| is_away(one) || one.is_outage()) => {
             "wait until all brokers are back in service"
         }
+        _ if facts.is_upgrading => "follow the route above, with upgrade.sh of `kr migrate prepare`",
         _ if is_migrating && has(Urgency::Stuck) => "solve the problems above first",
         _ if is_migrating && (is_silent(true) || is_leaderless) => {
             "wait until all controllers are back in service"

@@ -343,21 +343,19 @@ class MigrationSuite(EngineCase):
         """Runs the script that comes before the migration, and then the command that it names."""
         self.assertIn("upgrade.sh services", self.prepare(check=False))
         output = self.run_steps("upgrade.sh", *steps)
-        # Until now, the blockers were true.
-        self.alarms.clear()
         shutil.copy(self.folder / "upgrade.sh", self.folder / "old-upgrade.sh")
         self.call("sh", "-c", output.rsplit("next: ", 1)[1])
 
-    def repair_plain_up(self):
-        """Brings all brokers back with their settings for ZooKeeper, and does what `status` says."""
+    def repair_plain_up(self, phase, step, services=("kafka1", "kafka2", "kafka3")):
+        """Brings brokers back with their settings for ZooKeeper, and runs the step that `status` must name."""
         self.assertIn("the migration has begun", self.run_script("old-upgrade.sh", "services", code=1))
-        self.compose("up", "--detach", "--no-deps", "--timeout=300", *(f"kafka{index + 1}" for index in range(self.brokers)))
-        status = functools.partial(self.kr, "migrate", "status", self.folder, check=False)
-        until("status names the accident", lambda: "brokers 1, 2, 3 run with their settings from" in status().lower(), state=status)
+        self.compose("up", "--detach", "--no-deps", "--timeout=300", *services)
 
-        self.assertIn("plan.sh dual-write`", status().rsplit("Next:", 1)[1])
-        self.run_script("plan.sh", "dual-write")
-        self.check_phase("dual-write")
+        status = functools.partial(self.kr, "migrate", "status", self.folder, check=False)
+        alarm = re.compile(f"ALARM.*`docker compose up -d`.*plan.sh {step}`", re.DOTALL)
+        until("status names the accident", lambda: alarm.search(status()), state=status)
+        self.run_script("plan.sh", step)
+        self.check_phase(phase)
 
     def keep_zookeeper_for_a_stranger(self):
         client = ["sh", "-c", "sleep infinity | zookeeper-shell zookeeper:2181"]
@@ -413,7 +411,10 @@ class MigrationSuite(EngineCase):
         self.open_ledger()
 
         self.upgrade("services", "protocol")
-        self.migrate_to_the_end(self.repair_plain_up)
+        self.migrate_to_the_end(
+            during_dual_write=lambda: self.repair_plain_up("dual-write", "dual-write"),
+            after_clean_up=lambda: self.repair_plain_up("final", "final-file"),
+        )
         self.assertEqual(set(), self.alarms)
 
     def test_wurstmeister_brokers_reach_the_final_file(self):
@@ -421,7 +422,7 @@ class MigrationSuite(EngineCase):
         self.open_ledger()
 
         self.upgrade("services", "protocol")
-        self.migrate_to_the_end()
+        self.migrate_to_the_end(during_dual_write=lambda: self.repair_plain_up("dual-write", "dual-write", ["kafka2"]))
         self.assertEqual(set(), self.alarms)
 
     def test_localhost_broker_migrates_after_its_repair_and_a_rollback(self):

@@ -80,11 +80,20 @@ class SecureMigrationSuite(unittest.TestCase):
             text = path.read_text(errors="replace")
             self.assertEqual([], [name for name, password in PASSWORDS.items() if password in text], path.name)
 
+    def check_hidden_topics_are_not_ready(self, *inputs):
+        """Uses a login that may read the settings of the brokers, but only one topic."""
+        cluster = self.cluster
+        cluster.admin("acl", "add", "--allow", "legacy", "--op", "describe,describe-configs", "--cluster", "--yes")
+        command = ["migrate", "prepare", cluster.home / "limited", *inputs, "--command-config", cluster.home / "legacy.properties"]
+        answer = lambda: cluster.kr(*command, check=False).stdout.decode()
+        until("the right is named", lambda: answer().startswith("UNKNOWN: the steps need Describe on all topics"), state=answer)
+
     def test_folder_migrates_without_repair_while_a_producer_writes(self):
         cluster = self.cluster
         # These are the files that the nodes run with, so the migration replaces them.
         sources = ["--properties", cluster.home / "node-?", "--zk-config", cluster.properties(1), "--zk-jaas", cluster.jaas]
         layout = ["--voters", cluster.voters, "--controller-dir", cluster.controller_dir]
+        self.check_hidden_topics_are_not_ready(*sources, *layout)
         self.prepare(*sources, *layout, "--command-config", cluster.home / "admin.properties")
         self.check_phase("zookeeper")
         with producing(self, cluster):

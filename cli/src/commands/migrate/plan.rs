@@ -19,7 +19,9 @@ use super::evidence::one_log_at_a_time;
 use super::folder::{Folder, without_folder};
 use super::inputs::InputArgs;
 use super::nodes::request_nodes_or_warn;
-use super::runbook::{Circumstances, RunbookArgs, ShowArgs, show, without_controllers};
+use super::runbook::{
+    Circumstances, RunbookArgs, ShowArgs, prepared_upgrade_step, show, without_controllers,
+};
 use crate::commands::prelude::*;
 
 declare!("migrate plan", selects: Migration, needs: []);
@@ -71,7 +73,8 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut obstacles = finding_blocks(verdict.blockers(Step::Later), context.wants_details());
     obstacles.extend(route_blocks(&route));
     let folder = inputs.folder.as_ref().map(|folder| folder.path.as_path());
-    let circumstances = Circumstances { folder, obstacles, next: next_instead_of_start(&inputs, is_blocked) };
+    let next = prepared_upgrade_step(&route, &inputs).or_else(|| next_instead_of_start(&inputs, is_blocked));
+    let circumstances = Circumstances { folder, obstacles, next };
 
     let exit = show(runbook, circumstances, &args.show, context)?;
     if !context.wants_answer() {

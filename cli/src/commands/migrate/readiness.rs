@@ -3,15 +3,13 @@
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{Description, ReleaseEvidence, Verdict, describe};
 use kr_migrate::inputs::{Inputs, Obstacle};
-use kr_migrate::runbook::{
-    Route, RoutePosition, Upgrade, UpgradeStep, is_zookeeper_unpublished, zookeeper_on_host,
-};
+use kr_migrate::runbook::{Route, RoutePosition, UpgradeStep, is_zookeeper_unpublished, zookeeper_on_host};
 use kr_migrate::timeline::Step;
 use kr_text::shell::operand;
 
 use super::answer::{block_without_fix, not_checked, route_blocks, step_blocks};
 use super::folder::OptionValues;
-use super::runbook::upgrade_step;
+use super::runbook::prepared_upgrade_step;
 use super::sample;
 use crate::commands::prelude::*;
 use crate::output::answer::Answer;
@@ -251,10 +249,8 @@ impl<'a> Question<'a> {
             return "`kr migrate plan` shows the steps.".to_owned();
         }
 
-        if let Some((upgrade, folder)) = self.route.upgrade.as_ref().zip(self.inputs.folder.as_ref())
-            && folder.file_fingerprints.contains_key(Upgrade::SCRIPT)
-        {
-            return upgrade_step(&folder.path, upgrade);
+        if let Some(advice) = prepared_upgrade_step(&self.route, self.inputs) {
+            return advice;
         }
 
         let first = match (needs_changes, self.lacks_files()) {

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::answer::{not_checked, route_blocks};
 use super::finding::SkippedChecks;
 use super::inputs::InputArgs;
-use super::runbook::script_step;
+use super::runbook::{prepared_upgrade_step, script_step};
 use super::state::StatePoller;
 use crate::commands::prelude::*;
 use crate::output::answer::{Answer, Block, sentence};
@@ -150,7 +150,7 @@ impl Status {
 
         let route = facts.verdict.is_some().then(|| inputs.route());
         let is_upgrade_due = route.as_ref().is_some_and(|route| is_upgrade_due(route, assessment));
-        let next = next_step(assessment, is_upgrade_due, inputs);
+        let next = next_step(assessment, route.as_ref(), is_upgrade_due, inputs);
         let skipped = match (&facts.verdict, last_step(assessment)) {
             (Some(verdict), Some(last_step)) => SkippedChecks::of(verdict, last_step),
             _ => Vec::new(),
@@ -253,7 +253,17 @@ fn show(
 
 /// Returns the next step: an upgrade if one is due, else the step of the folder's script, else the one that the assessment
 /// advises.
-fn next_step(assessment: &Assessment, is_upgrade_due: bool, inputs: &Inputs) -> String {
+fn next_step(
+    assessment: &Assessment,
+    route: Option<&Route>,
+    is_upgrade_due: bool,
+    inputs: &Inputs,
+) -> String {
+    if let Some(advice) = route.and_then(|route| prepared_upgrade_step(route, inputs))
+        && assessment.alarms().next().is_none()
+    {
+        return advice;
+    }
     if is_upgrade_due {
         return "follow the route above".to_owned();
     }

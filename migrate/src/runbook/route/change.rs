@@ -26,6 +26,13 @@ impl Round {
             1 => advice += "; copy its data into a volume",
             _ => advice += "; copy their data into volumes",
         }
+        if changes
+            .iter()
+            .flat_map(|change| &change.variables)
+            .any(|(name, _)| name.ends_with("INTER_BROKER_LISTENER_NAME"))
+        {
+            advice += "; let the controller reach it";
+        }
 
         let mut described = step(advice);
         let mut excerpt = json!({});

@@ -507,7 +507,9 @@ impl<'a> ComposeRoute<'a> {
             has_image_of(node, Vendor::Wurstmeister) && service.variables.contains_key("KAFKA_CREATE_TOPICS")
         };
         if self.brokers.iter().any(creates_topics) {
-            steps.push(step("the next image lacks KAFKA_CREATE_TOPICS: your topics stay, but a new cluster needs `kr apply`"));
+            steps.push(step(
+                "for new clusters, use `kr apply` in place of KAFKA_CREATE_TOPICS, which the upgrade removes",
+            ));
         }
         if !is_known && self.is_older_than(WITH_ZOOKEEPER_3_5) {
             steps.push(step(

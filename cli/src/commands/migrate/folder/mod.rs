@@ -183,6 +183,9 @@ impl FolderArg {
 
         context.migration_folder = Some(path.clone());
         let folder = Folder::open(path)?.ok_or_else(|| {
+            if !path.exists() && path.extension().is_some() {
+                return CliError::usage(format!("{} does not exist", path.display()));
+            }
             CliError::usage(format!("{} is not the folder of a migration: it has no {FILE}", path.display()))
                 .hint("create it with `kr migrate prepare --properties FILES --zookeeper SERVERS`")
         })?;
