@@ -60,6 +60,11 @@ impl ServiceChange {
         self.image.is_none() && self.port.is_none() && self.variables.is_empty() && self.moves.is_empty()
     }
 
+    /// Returns true if the new container can use the data only after a copy, or with another owner.
+    pub(crate) fn touches_data(&self) -> bool {
+        !self.moves.is_empty() || self.is_reowned && !self.lasting.is_empty()
+    }
+
     /// Returns each move with a name for its volume that the file does not use yet.
     pub(crate) fn new_volumes(&self, document: &ComposeDocument) -> Vec<(&DataMove, String)> {
         let first = format!("{}-data", self.service);

@@ -72,7 +72,7 @@ pub struct UpgradeStep {
     pub settings: Vec<String>,
     /// Lines to merge into a Compose file. They include the settings.
     pub compose_lines: Vec<String>,
-    /// Shell commands to run after the edits, in this order. Empty if the route moves data, which only the script does.
+    /// Shell commands to run after the edits, in this order. Empty from the first step that moves data, which only the script does.
     pub commands: Vec<String>,
     /// Step of `upgrade.sh` that makes the edits and the restarts; null if they are left to the operator.
     pub script_step: Option<&'static str>,

@@ -35,6 +35,7 @@ pub(super) mod screen;
 mod source;
 mod state;
 mod status;
+mod upgrade;
 mod verify;
 mod waivers;
 mod watch;

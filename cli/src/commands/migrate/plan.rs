@@ -19,9 +19,8 @@ use super::evidence::one_log_at_a_time;
 use super::folder::{Folder, without_folder};
 use super::inputs::InputArgs;
 use super::nodes::request_nodes_or_warn;
-use super::runbook::{
-    Circumstances, RunbookArgs, ShowArgs, prepared_upgrade_step, show, without_controllers,
-};
+use super::runbook::{Circumstances, RunbookArgs, ShowArgs, show, without_controllers};
+use super::upgrade::prepared_upgrade_step;
 use crate::commands::prelude::*;
 
 declare!("migrate plan", selects: Migration, needs: []);

@@ -4,9 +4,8 @@
 use std::path::Path;
 
 use kr_kafka::finding::Severity;
-use kr_kafka::image_release::image_release;
 use kr_migrate::checks::Verdict;
-use kr_migrate::compose::{ComposeProject, FINAL_FILE, READ_FILE, SECRETS_ENDING, override_path};
+use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, override_path};
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::deployment::Deployment;
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
@@ -18,7 +17,6 @@ use kr_migrate::timeline::Step;
 use kr_os::lock::UpdateLock;
 use kr_text::list::comma_separated;
 
-use super::access::broker_access;
 use super::brief::Brief;
 use super::config::{ControllerLayoutArgs, contents, create_files};
 use super::finding::Finding;
@@ -26,11 +24,12 @@ use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, R
 use super::inputs::{InputArgs, note_assumptions};
 use super::machines::MachineArgs;
 use super::plan::Planner;
-use super::properties::{open_node, read_nodes};
+use super::properties::open_node;
 use super::readiness::Question;
-use super::runbook::{RunbookArgs, upgrade_step, without_controllers};
+use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
 use super::source::HEADING;
+use super::upgrade::{forget_upgraded_release, upgrade_step, write_upgrade};
 use crate::commands::prelude::*;
 use crate::output::answer::sentence;
 
@@ -287,28 +286,6 @@ async fn prepare_only_upgrade(
     show(PreparedFolder::new(&folder, &inputs, &verdict, Some(obstacle)), &inputs, &verdict, context)
 }
 
-/// Writes the copy of a Compose file and the files of its upgrade, removes those of an earlier one, and saves the folder.
-fn write_upgrade(folder: &mut Folder, inputs: &Inputs, context: &mut Context) -> Result<(), CliError> {
-    let nodes = inputs.given_files();
-    if let Some(service) = nodes.first().and_then(|node| node.service()) {
-        let path = &service.document.path;
-        let failed = |error| CliError::failed(format!("cannot read {}", path.display())).caused_by(error);
-        folder.write(READ_FILE, &kr_text::file::read_bytes(path).map_err(failed)?)?;
-    }
-
-    let mut unused: Vec<String> = folder.stored.files.keys().cloned().collect();
-    unused.retain(|name| name == Upgrade::SCRIPT || name.starts_with(Upgrade::VERSIONS));
-    if let Some(upgrade) = inputs.route().upgrade {
-        let directory = folder.absolute(context).display().to_string();
-        for (name, text) in upgrade.files(&directory, &broker_access(nodes.iter(), context)) {
-            unused.retain(|other| *other != name);
-            folder.write(&name, text.as_bytes())?;
-        }
-    }
-    unused.iter().try_for_each(|name| folder.retire(name))?;
-    folder.save(context)
-}
-
 /// Stores the options in the folder, with the changes that later runs need.
 fn store_options(
     folder: &mut Folder,
@@ -377,18 +354,6 @@ fn open_folder(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result
         copy_sample(&mut folder, context)?;
     }
     Ok(folder)
-}
-
-/// Drops the stored release, once the script has given the nodes images that name their own.
-fn forget_upgraded_release(folder: &mut Folder, context: &Context) {
-    let stored = &mut folder.stored;
-    if stored.files.contains_key(Upgrade::SCRIPT)
-        && let Ok(nodes) = read_nodes(stored.options.get("properties"), context)
-        && fingerprints(&nodes) != stored.sources
-        && nodes.iter().all(|node| node.image().and_then(image_release).is_some())
-    {
-        stored.options.remove("release");
-    }
 }
 
 /// Returns the typed options, completed by the stored ones.

@@ -9,8 +9,8 @@ use kr_text::shell::operand;
 
 use super::answer::{block_without_fix, not_checked, route_blocks, step_blocks};
 use super::folder::OptionValues;
-use super::runbook::prepared_upgrade_step;
 use super::sample;
+use super::upgrade::prepared_upgrade_step;
 use crate::commands::prelude::*;
 use crate::output::answer::Answer;
 

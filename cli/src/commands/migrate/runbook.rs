@@ -5,9 +5,8 @@ use std::path::{Path, PathBuf};
 
 use kr_kafka::properties::Properties;
 use kr_migrate::config::{Files, Stage, Voter};
-use kr_migrate::inputs::Inputs;
 use kr_migrate::phase::Goal;
-use kr_migrate::runbook::{GuideLine, Route, Runbook, Step, Upgrade, has_only_old_folders, playbook, text};
+use kr_migrate::runbook::{GuideLine, Runbook, Step, has_only_old_folders, playbook, text};
 use kr_migrate::state::NODE_WAIT;
 use kr_text::settings_file::SettingsFile;
 use kr_text::shell::operand;
@@ -248,17 +247,4 @@ pub(super) fn script_step(folder: &Path, goal: Goal) -> String {
         Goal::Handover => format!("run `sh {rollback} 2`"),
         Goal::BackToZooKeeper => format!("finish the rollback: run `sh {rollback} 3`"),
     }
-}
-
-/// Returns the advice to run the script that comes before the migration.
-pub(super) fn upgrade_step(folder: &Path, upgrade: &Upgrade) -> String {
-    let script = operand(&folder.join(Upgrade::SCRIPT).to_string_lossy());
-    format!("`sh {script} {}` edits your file, and restarts one service at a time.", upgrade.first_step())
-}
-
-/// Returns that advice if the route has such a script, and the folder contains it.
-pub(super) fn prepared_upgrade_step(route: &Route, inputs: &Inputs) -> Option<String> {
-    let folder =
-        inputs.folder.as_ref().filter(|folder| folder.file_fingerprints.contains_key(Upgrade::SCRIPT))?;
-    Some(upgrade_step(&folder.path, route.upgrade.as_ref()?))
 }

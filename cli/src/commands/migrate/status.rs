@@ -17,8 +17,9 @@ use tokio::time::Instant;
 use super::answer::{not_checked, route_blocks};
 use super::finding::SkippedChecks;
 use super::inputs::InputArgs;
-use super::runbook::{prepared_upgrade_step, script_step};
+use super::runbook::script_step;
 use super::state::StatePoller;
+use super::upgrade::prepared_upgrade_step;
 use crate::commands::prelude::*;
 use crate::output::answer::{Answer, Block, sentence};
 

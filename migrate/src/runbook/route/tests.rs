@@ -267,6 +267,7 @@ fn script_ends_before_work_that_only_the_operator_can_do() {
         let route =
             with_facts(&project("wurstmeister/zookeeper", "wurstmeister/kafka", variable), "", Route::of);
         assert!(route.steps.iter().all(|step| step.commands.is_empty()));
+        assert_eq!(route.lines().concat().contains("leave the rest to its script"), restarts == 1);
         assert_eq!(route.upgrade.unwrap().restarts.len(), restarts);
     }
 }

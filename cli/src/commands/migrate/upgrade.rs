@@ -1,0 +1,66 @@
+//! The script that changes a Compose project before the migration, as a part of its folder.
+
+use std::path::Path;
+
+use kr_kafka::image_release::image_release;
+use kr_migrate::compose::READ_FILE;
+use kr_migrate::folder::fingerprints;
+use kr_migrate::inputs::Inputs;
+use kr_migrate::runbook::{Route, Upgrade};
+use kr_text::shell::operand;
+
+use super::access::broker_access;
+use super::folder::Folder;
+use super::properties::read_nodes;
+use crate::commands::prelude::*;
+
+/// Writes the copy of a Compose file and the files of its upgrade, removes those of an earlier one, and saves the folder.
+pub(super) fn write_upgrade(
+    folder: &mut Folder,
+    inputs: &Inputs,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let nodes = inputs.given_files();
+    if let Some(service) = nodes.first().and_then(|node| node.service()) {
+        let path = &service.document.path;
+        let failed = |error| CliError::failed(format!("cannot read {}", path.display())).caused_by(error);
+        folder.write(READ_FILE, &kr_text::file::read_bytes(path).map_err(failed)?)?;
+    }
+
+    let mut unused: Vec<String> = folder.stored.files.keys().cloned().collect();
+    unused.retain(|name| name == Upgrade::SCRIPT || name.starts_with(Upgrade::VERSIONS));
+    if let Some(upgrade) = inputs.route().upgrade {
+        let directory = folder.absolute(context).display().to_string();
+        for (name, text) in upgrade.files(&directory, &broker_access(nodes.iter(), context)) {
+            unused.retain(|other| *other != name);
+            folder.write(&name, text.as_bytes())?;
+        }
+    }
+    unused.iter().try_for_each(|name| folder.retire(name))?;
+    folder.save(context)
+}
+
+/// Drops the stored release, once the script has given the nodes images that name their own.
+pub(super) fn forget_upgraded_release(folder: &mut Folder, context: &Context) {
+    let stored = &mut folder.stored;
+    if stored.files.contains_key(Upgrade::SCRIPT)
+        && let Ok(nodes) = read_nodes(stored.options.get("properties"), context)
+        && fingerprints(&nodes) != stored.sources
+        && nodes.iter().all(|node| node.image().and_then(image_release).is_some())
+    {
+        stored.options.remove("release");
+    }
+}
+
+/// Returns the advice to run the script that comes before the migration.
+pub(super) fn upgrade_step(folder: &Path, upgrade: &Upgrade) -> String {
+    let script = operand(&folder.join(Upgrade::SCRIPT).to_string_lossy());
+    format!("`sh {script} {}` edits your file, and restarts one service at a time.", upgrade.first_step())
+}
+
+/// Returns that advice if the route has such a script, and the folder contains it.
+pub(super) fn prepared_upgrade_step(route: &Route, inputs: &Inputs) -> Option<String> {
+    let folder =
+        inputs.folder.as_ref().filter(|folder| folder.file_fingerprints.contains_key(Upgrade::SCRIPT))?;
+    Some(upgrade_step(&folder.path, route.upgrade.as_ref()?))
+}
