@@ -160,7 +160,8 @@ fn enter_accepts_the_translation_but_confirms_no_loss() {
 fn config_option_takes_a_pair_or_a_file() {
     let user = User::new();
     user.done(&words("dev up -d -n 1 --port 0"));
-    let create = "cp ~/.config/kr/config.toml a=b; kr topic create t -c dev --config a=b --config segment.ms=7777777 --config=cleanup.policy=compact";
+    let create = "cp ~/.config/kr/config.toml a=b; \
+        kr topic create t -c dev --config a=b --config segment.ms=7777777 --config=cleanup.policy=compact";
     let configs = run_successfully(&user, &format!("{create} && kr topic config get t")).unwrap().stdout;
     expect_text(&configs, "7777777").and(expect_text(&configs, "compact")).unwrap();
 

@@ -128,7 +128,7 @@ fn repeated_set_rf_takes_over_the_moves_of_a_killed_apply() {
     run.kill().unwrap();
     run.wait().unwrap();
 
-    let advice = "topic set-rf first 3 --throttle 1MB/s";
+    let advice = "topic set-rf --throttle 1MB/s first 3";
     assert!(text(&user.kr(&apply).stderr).contains(advice));
     assert!(user.done(&words(&format!("{advice} --dry-run"))).contains("would be reassigned"));
 

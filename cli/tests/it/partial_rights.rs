@@ -258,7 +258,7 @@ fn transaction_is_not_aborted_while_a_coordinator_is_offline() {
 fn hidden_partition_is_not_reported_as_offline() {
     let cluster = cluster(Rights { describes_topic: |name| name != "secret", ..ALL });
     let ran = kr_on(&cluster, &["txn", "producers", "secret-0"]);
-    assert!(ran.code == 5 && ran.stderr.contains("needs Describe on the topic"), "{}", ran.page());
+    assert!(ran.code == 5 && ran.stderr.contains("needs Read on the topic"), "{}", ran.page());
 }
 
 #[test]

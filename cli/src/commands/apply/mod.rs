@@ -207,7 +207,9 @@ async fn warn_of_earlier_moves(client: &Client, planned: &Planned, context: &mut
         context.warn(&format!(
             "warning: {name} is still being copied, and --throttle does not apply to moves of an earlier run; to \
              throttle and finish them, run `kr topic set-rf --throttle {}/s {} {}`",
-exact_bytes(planned.throttle.unwrap_or_default()), operand(&name.topic), moving.target().len()
+            exact_bytes(planned.throttle.unwrap_or_default()),
+            operand(&name.topic),
+            moving.target().len()
         ));
     }
 }

@@ -77,7 +77,9 @@ proptest! {
     }
 
     #[test]
-    fn any_edit_of_json_has_the_meaning_of_its_text(values in prop::array::uniform2(prop::collection::vec(prop::collection::btree_map("[ab]", 0..3, 0..3), 0..5))) {
+    fn any_edit_of_json_has_the_meaning_of_its_text(
+        values in prop::array::uniform2(prop::collection::vec(prop::collection::btree_map("[ab]", 0..3, 0..3), 0..5))
+    ) {
         let [old, new] = values.map(|value| serde_json::json!(value));
         let merged = json_edit::apply(&format!("{old:#}"), &new.to_string());
         prop_assert_eq!(serde_json::from_str::<serde_json::Value>(&merged).unwrap(), new);
