@@ -127,10 +127,12 @@ class ComposeProjectsSuite(unittest.TestCase):
         """Only a command that names a service activates its profile, and spares the containers of other files."""
         script = (self.home / "migration/plan.sh").read_text()
         self.assertNotIn("--remove-orphans", script)
-        self.assertEqual(re.findall("rm --stop --force ([^`]*)`", script), ["zookeeper"])
-        controllers, brokers = re.findall(r"up -d --no-deps -t \d+ ([^`]*)`", script)
-        self.assertTrue(all(name.startswith("controller") for name in controllers.split()), controllers)
-        self.assertEqual({*controllers.split(), *brokers.split()}, self.services().keys() - {"shop"})
+        self.assertEqual(re.findall("rm --stop --force (.*)", script), ["zookeeper"])
+
+        services = dict(re.findall(r"(\S+)\) container='?([^' ]+)", script))
+        nodes = re.findall("  apply_final_file (.*)", script)[0].split()
+        self.assertEqual(nodes, sorted(nodes, key=lambda node: node.startswith("broker")))
+        self.assertEqual({services[node] for node in nodes}, self.services().keys() - {"shop"})
 
     def make_manual_edits(self, text: str) -> set[str]:
         """Deletes the variables from .env that the final file lists, and returns them. No other edit may be needed."""

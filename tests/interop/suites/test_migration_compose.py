@@ -235,6 +235,7 @@ class FirstChangeSuite(EngineCase):
 
     def test_files_that_kr_has_not_read_stop_the_script_until_they_are_merged(self):
         self.start(CONFLUENT.file(1))
+        self.edit("  kafka1:\n", "  kafka1:\n    profiles: [kafka]\n")
         self.prepare("--zookeeper=localhost:2181")
 
         second = self.file.with_name("docker-compose.override.yml")
@@ -246,7 +247,7 @@ class FirstChangeSuite(EngineCase):
         self.client("wait", "--for=isr-full")
         self.check_stop("the containers were made with", "production.yml")
 
-        self.file.write_text(self.compose("--file", second, "config"))
+        self.file.write_text(self.compose("--file", second, "--profile=*", "config"))
         self.prepare()
         self.run_script("plan.sh", "controllers")
 

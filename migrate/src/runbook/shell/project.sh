@@ -18,17 +18,18 @@ fail() { progress "error: $1" >&2; progress "hint: $2" >&2; exit 1; }  # PROBLEM
 REPORT='echo "exit code $?"'
 by_report() { awk '/^exit code 0$/ { is_done = 1 } !/^exit code / { print } END { exit !is_done }'; }
 
+whole_project() { in_project "$@" --profile '*' config </dev/null 2>/dev/null; }
 # Prints what is wrong, and fails, unless Compose finds the project that kr has read.
 probe_project() (                                                     # SERVICE...
   # Older releases may ignore the tags that remove variables.
   case $($COMPOSE version --short 2>/dev/null | sed 's/^v//') in
     '' | 1.* | 2.?.* | 2.1?.* | 2.2[0-3].* | 2.24.[0-3]) echo 'missing: Docker Compose 2.24.4 or newer (COMPOSE=COMMAND)'; exit 1 ;;
   esac
-  own=$(own_project config 2>/dev/null) || { own_project config 2>&1; exit 1; }
+  own=$(whole_project -f "$PROJECT_FILE") || { own_project --profile '*' config 2>&1; exit 1; }
   cd -- "${PROJECT_FILE%/*}/" || exit 1
 
   case $IS_DEFAULT_FILE:${COMPOSE_FILE:-$(grep -s '^[^#]*COMPOSE_FILE' .env)} in
-    1: | *[:=/\"\']"${PROJECT_FILE##*/}"*) [ "$(in_project config </dev/null 2>/dev/null)" = "$own" ] ||
+    1: | *[:=/\"\']"${PROJECT_FILE##*/}"*) [ "$(whole_project)" = "$own" ] ||
       has_other_files "without -f, Compose merges more files than $PROJECT_FILE" '' ;;
   esac
 
@@ -51,11 +52,11 @@ probe_origin() (                                                      # FILE,FIL
   done
 
   unset IFS
-  [ "$(in_project "$@" config </dev/null 2>/dev/null)" = "$own" ] ||
+  [ "$(whole_project "$@")" = "$own" ] ||
     has_other_files "the containers were made with $*, but kr has read only $PROJECT_FILE" "$(printf " '%s'" "$@")"
 )
 has_other_files() {                                                   # PROBLEM OPTIONS
-  printf '%s\n' "$1" "hint: merge them: $COMPOSE$2 config >merged.yml" \
+  printf '%s\n' "$1" "hint: merge them: $COMPOSE$2 --profile '*' config >merged.yml" \
     "hint: move the originals to a backup directory, rename merged.yml to ${PROJECT_FILE##*/}, and run kr migrate prepare $PREPARED_FOLDER"
   exit 1
 }
