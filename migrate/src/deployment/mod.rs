@@ -16,8 +16,8 @@ use kr_kafka::properties::Properties;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-const MERGE_FILES: &str = "merge your files with `docker compose config >merged.yml`, move the originals to a backup \
-    directory, rename merged.yml to compose.yml, and give that to --properties";
+const MERGE_FILES: &str = "merge your files with `docker compose --profile '*' config >merged.yml`, move the originals \
+    to a backup directory, rename merged.yml to compose.yml, and give that to --properties";
 const USE_FUNCTIONS: &str =
     "give the controllers with --voters, and restart the containers with your own FUNCTIONS";
 
