@@ -21,10 +21,19 @@ pub type CliError = OpsError;
 /// `sudo`, which on macOS keeps the user's home directory. A path elsewhere may rightly belong to somebody else.
 pub(crate) fn ownership_hint(path: &Path, error: &io::Error) -> Option<String> {
     let is_denied = error.kind() == io::ErrorKind::PermissionDenied && path.exists();
-    (is_denied && path.ancestors().skip(1).any(kr_os::file::is_own_dir)).then(|| {
+    (is_denied && cfg!(unix) && path.ancestors().skip(1).any(kr_os::file::is_own_dir)).then(|| {
         let path = kr_text::shell::operand(&path.to_string_lossy());
         format!("if kr has run with sudo, take the files back with `sudo chown -R \"$USER\" {path}`")
     })
+}
+
+/// Fails on Windows for a feature that needs Unix. `instead` tells the user what to do.
+pub(crate) fn require_unix(feature: &str, instead: &str) -> Result<(), CliError> {
+    if cfg!(unix) {
+        Ok(())
+    } else {
+        Err(CliError::usage(format!("{feature} is not available on Windows")).hint(instead))
+    }
 }
 
 /// The exit code of a command.

@@ -82,7 +82,7 @@ pub async fn run(
         is_remote: environment.var("SSH_CONNECTION").is_some(),
         directory: environment.current_dir().map_or_else(|| PathBuf::from("."), PathBuf::from),
         columns_file: environment.state_dir().map(|state| state.join("columns.json")),
-        editor: editor.unwrap_or("vi").to_owned(),
+        editor: editor.unwrap_or(kr_os::habits::EDITOR).to_owned(),
         show: source,
     };
 
@@ -102,11 +102,13 @@ fn theme(args: &TuiArgs, is_coloured: bool, environment: &Environment) -> Theme 
         .find_map(|name| environment.var(name).filter(|value| !value.is_empty()))
         .unwrap_or_default()
         .to_lowercase();
-    let has_unicode = locale.contains("utf-8") || locale.contains("utf8");
+    // The consoles of Windows have Unicode and all colours, and set none of these variables.
+    let is_console = cfg!(windows);
+    let has_unicode = is_console || locale.contains("utf-8") || locale.contains("utf8");
     Theme {
         palette: if has_colours { chosen } else { Palette::Mono },
         glyphs: if has_unicode && !args.ascii { Glyphs::Unicode } else { Glyphs::Ascii },
-        has_256: term.contains("256") || environment.var("COLORTERM").is_some(),
+        has_256: is_console || term.contains("256") || environment.var("COLORTERM").is_some(),
     }
 }
 

@@ -99,7 +99,9 @@ fn with_system_properties(value: &str, environment: &Environment) -> String {
             "/" | "file.separator" => Some("/"),
             "user.home" => home.as_deref()?.to_str(),
             "user.dir" => environment.current_dir()?.to_str(),
-            "user.name" => environment.var("USER").or(environment.var("LOGNAME")),
+            "user.name" => {
+                environment.var("USER").or(environment.var("LOGNAME")).or(environment.var("USERNAME"))
+            }
             _ => None,
         })
     };

@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use kr_client::options::{jaas, properties};
+use kr_os::path::canonical;
 
 use super::providers;
 use crate::process::environment::Environment;
@@ -36,7 +37,7 @@ impl PathBase<'_> {
         }
         let current_dir = self.environment.current_dir().unwrap_or(Path::new(""));
         let dir = self.beside.map_or_else(|| current_dir.to_owned(), |dir| current_dir.join(dir));
-        dir.canonicalize().unwrap_or(dir).join(path)
+        canonical(&dir).unwrap_or(dir).join(path)
     }
 
     /// Makes all paths in the value of a property absolute.

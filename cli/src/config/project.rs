@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use kr_ops::error::Kind;
 use kr_os::lock::UpdateLock;
+use kr_os::path::canonical;
 
 use super::secrets;
 use super::store::{PROJECT_FILE, Store};
@@ -84,7 +85,7 @@ impl ProjectFile {
     }
 
     fn key(&self) -> String {
-        self.file.canonicalize().unwrap_or_else(|_| self.file.clone()).display().to_string()
+        canonical(&self.file).unwrap_or_else(|_| self.file.clone()).display().to_string()
     }
 }
 

@@ -37,11 +37,24 @@ fn variables(value: &str) -> impl Iterator<Item = Variable<'_>> {
             let end = start + value[start..].find('}')?;
             from = end + 1;
             if let Some((provider, rest)) = value[start + 2..end].split_once(':') {
-                let (path, key) = rest.split_once(':').unwrap_or(("", rest));
+                let (path, key) = split_path(rest);
                 return Some(Variable { range: start..from, provider, path, key });
             }
         }
     })
+}
+
+/// Splits `PATH:KEY` or `KEY`. The colon after a drive letter belongs to the path.
+fn split_path(text: &str) -> (&str, &str) {
+    let has_drive =
+        matches!(text.as_bytes(), [letter, b':', b'\\' | b'/', ..] if letter.is_ascii_alphabetic());
+    let mut colons = text.match_indices(':').map(|(index, _)| index);
+    let first = colons.next();
+    colons
+        .next()
+        .filter(|_| has_drive)
+        .or(first)
+        .map_or(("", text), |index| (&text[..index], &text[index + 1..]))
 }
 
 /// Replaces each variable for which `replace` returns a text.
@@ -210,5 +223,13 @@ mod tests {
             let error = expand(value, &limits).unwrap_err();
             assert!(error.contains(why), "{error}");
         }
+    }
+
+    #[test]
+    fn drive_letter_belongs_to_the_path() {
+        assert_eq!(split_path(r"C:\kafka\secrets:password"), (r"C:\kafka\secrets", "password"));
+        assert_eq!(split_path("c:key:part"), ("c", "key:part"));
+        assert_eq!(split_path("c:/key"), ("c", "/key"));
+        assert_eq!(split_path("KEY"), ("", "KEY"));
     }
 }

@@ -238,6 +238,7 @@ impl SecretResolver<'_> {
                 run(kr_os::process::shell(command), "its command").map_err(failed)
             }
             SecretReference::Keyring { service, user } => {
+                crate::error::require_unix("`keyring:`", "use env:NAME, file:PATH or cmd:COMMAND")?;
                 let mut tool = keyring(service, user);
                 // The program itself is searched in this path as well.
                 tool.envs(self.environment.var("PATH").map(|path| ("PATH", path)));

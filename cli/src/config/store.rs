@@ -14,6 +14,7 @@ use kr_health::{Data, Expectations};
 use kr_maps::CollectMap;
 use kr_ops::error::Kind;
 use kr_os::lock::UpdateLock;
+use kr_os::path::canonical;
 use kr_records::topic_format::TopicFormats;
 use kr_text::duration::parse_with_unit;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
@@ -377,7 +378,7 @@ impl Store {
             std::fs::create_dir_all(dir).map_err(failed)?;
         }
         // Follow symbolic links, so that the link itself is not replaced.
-        let file = file.canonicalize().unwrap_or_else(|_| file.to_path_buf());
+        let file = canonical(&file).unwrap_or_else(|_| file.to_path_buf());
         // The file may contain the locations of secrets.
         secrets::write_private(&file, self.document.to_string()).map_err(failed)
     }

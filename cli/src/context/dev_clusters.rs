@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use kr_devcluster::{
     Cluster, ClusterDir, DeletedCluster, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, StateError, Up, UpError,
-    is_valid_name, up,
+    is_valid_name, name_hint, up,
 };
 use kr_ops::error::Kind;
 use kr_os::file::{is_own_dir, is_writable, user_dir_in};
@@ -48,7 +48,7 @@ pub fn ensure_writable_root(context: &mut Context) -> Result<(), CliError> {
         return Ok(());
     }
 
-    let dir = user_dir_in(Path::new(environment.var("TMPDIR").unwrap_or("/tmp")));
+    let dir = user_dir_in(Path::new(environment.var(kr_os::habits::TEMP_VARIABLE).unwrap_or("/tmp")));
     // Another user may have created the name.
     if create_private_dir(&dir).is_err() || !is_own_dir(&dir) {
         let message =
@@ -62,7 +62,7 @@ pub fn ensure_writable_root(context: &mut Context) -> Result<(), CliError> {
 /// Returns the directory of a cluster, which may not exist.
 pub fn cluster_directory(context: &Context, name: &str) -> Result<ClusterDir, CliError> {
     if !is_valid_name(name) {
-        return Err(CliError::usage(format!("\"{name}\" is not a valid cluster name")));
+        return Err(CliError::usage(format!("\"{name}\" is not a valid cluster name")).hint(name_hint(name)));
     }
     Ok(ClusterDir::of(&root(context)?, name))
 }

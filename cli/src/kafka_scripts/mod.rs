@@ -99,10 +99,12 @@ const SCRIPTS: [Script; 28] = [
 ];
 
 impl Script {
-    /// Finds the script that a program is named after, with or without `.sh`.
+    /// Finds the script that a program is named after, with or without its extension.
     fn named(program: &OsStr) -> Option<Self> {
         let name = Path::new(program).file_name()?.to_str()?;
-        SCRIPTS.into_iter().find(|script| script.name == name.strip_suffix(".sh").unwrap_or(name))
+        let name =
+            [".sh", ".bat", ".exe"].iter().find_map(|extension| name.strip_suffix(extension)).unwrap_or(name);
+        SCRIPTS.into_iter().find(|script| script.name == name)
     }
 }
 

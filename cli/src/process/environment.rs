@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use kr_maps::CollectMap;
+use kr_os::user_dirs::UserDir;
 use tokio::runtime::{Builder, Runtime};
 
 /// Environment variables and the directories derived from them.
@@ -31,7 +32,7 @@ impl Environment {
         Self {
             variables: std::env::vars_os().filter_map(text).collect_map(),
             current_dir: std::env::current_dir().ok(),
-            system_config: Some(PathBuf::from("/etc/kr/config.toml")),
+            system_config: kr_os::habits::system_config_dir().map(|dir| dir.join("config.toml")),
             new_runtime: None,
         }
     }
@@ -68,9 +69,15 @@ impl Environment {
         self.system_config.as_deref()
     }
 
-    /// Returns the value of a variable, or `None` if it is unset or empty.
+    /// Returns the value of a variable, or `None` if it is unset or empty. Windows ignores the case of names.
     pub fn var(&self, name: &str) -> Option<&str> {
-        self.variables.get(name).map(String::as_str).filter(|value| !value.is_empty())
+        let in_other_case =
+            || self.variables().find(|(other, _)| cfg!(windows) && other.eq_ignore_ascii_case(name));
+        self.variables
+            .get(name)
+            .map(String::as_str)
+            .or_else(|| Some(in_other_case()?.1))
+            .filter(|value| !value.is_empty())
     }
 
     /// Sets a variable for the rest of the command, and for the command of `kr dev run`.
@@ -93,23 +100,18 @@ impl Environment {
         self.var("HOME").or_else(|| self.var("USERPROFILE")).map(PathBuf::from)
     }
 
-    /// Returns the directory `kr` in the one that a variable names, or else in this one below the home directory.
-    fn user_dir(&self, variable: &str, below_home: &str) -> Option<PathBuf> {
-        let base = match self.var(variable) {
-            Some(dir) => PathBuf::from(dir),
-            None => self.home()?.join(below_home),
-        };
-        Some(base.join("kr"))
+    fn user_dir(&self, dir: UserDir) -> Option<PathBuf> {
+        dir.locate(self.home().as_deref(), |name| self.var(name))
     }
 
-    /// Returns the directory of the configuration: `$XDG_CONFIG_HOME/kr` or `~/.config/kr`.
+    /// Returns the directory of the configuration.
     pub fn config_dir(&self) -> Option<PathBuf> {
-        self.user_dir("XDG_CONFIG_HOME", ".config")
+        self.user_dir(UserDir::Config)
     }
 
-    /// Returns the directory of the data: `$XDG_DATA_HOME/kr` or `~/.local/share/kr`.
+    /// Returns the directory of the data.
     pub fn data_dir(&self) -> Option<PathBuf> {
-        self.user_dir("XDG_DATA_HOME", ".local/share")
+        self.user_dir(UserDir::Data)
     }
 
     /// Returns the directory of the clusters of `kr dev`: `$KR_DATA_DIR`, or the data directory.
@@ -117,9 +119,9 @@ impl Environment {
         self.var("KR_DATA_DIR").map(PathBuf::from).or_else(|| self.data_dir())
     }
 
-    /// Returns the directory of the journal: `$XDG_STATE_HOME/kr` or `~/.local/state/kr`.
+    /// Returns the directory of the journal.
     pub fn state_dir(&self) -> Option<PathBuf> {
-        self.user_dir("XDG_STATE_HOME", ".local/state")
+        self.user_dir(UserDir::State)
     }
 
     /// Returns the path of the journal.
@@ -127,8 +129,8 @@ impl Environment {
         Some(self.state_dir()?.join("journal.jsonl"))
     }
 
-    /// Returns the directory of disposable files: `$XDG_CACHE_HOME/kr` or `~/.cache/kr`.
+    /// Returns the directory of disposable files.
     pub fn cache_dir(&self) -> Option<PathBuf> {
-        self.user_dir("XDG_CACHE_HOME", ".cache")
+        self.user_dir(UserDir::Cache)
     }
 }

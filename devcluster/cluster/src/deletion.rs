@@ -6,6 +6,8 @@
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
 
+use kr_os::file::release_name;
+use kr_os::refusals;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock, LOCK, LOGS, PROCESS_LOG};
@@ -141,11 +143,10 @@ pub(crate) fn delete(
 
     cluster_dir.remove_control_socket();
     match deletion {
-        Deletion::Directory => {
-            ignore_missing(fs::remove_dir_all(dir)).map_err(|source| UpError::disk("remove", dir, source))?
-        }
+        Deletion::Directory => ignore_missing(remove_directory(cluster_dir))
+            .map_err(|source| UpError::disk("remove", dir, source))?,
         Deletion::Content => wipe(cluster_dir, &[]).map_err(|source| UpError::disk("empty", dir, source))?,
-        Deletion::Replacement => fs::rename(cluster_dir.staging(), dir.join(COMPLETE))
+        Deletion::Replacement => refusals::rename(cluster_dir.staging(), dir.join(COMPLETE))
             .and_then(|()| finish_replacement(cluster_dir))
             .map_err(|source| UpError::disk("write", dir, source))?,
     }
@@ -159,7 +160,7 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
     let moving = dir.join(MOVING);
     if complete.exists() {
         wipe(cluster_dir, &[COMPLETE, state_file::FILE_NAME])?;
-        fs::rename(complete, &moving)?;
+        refusals::rename(complete, &moving)?;
     }
 
     if moving.exists() {
@@ -167,7 +168,7 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
             fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
         // Without the state file, the other entries would look like foreign files.
         names.sort_by_key(|name| name != state_file::FILE_NAME);
-        names.iter().try_for_each(|name| fs::rename(moving.join(name), dir.join(name)))?;
+        names.iter().try_for_each(|name| refusals::rename(moving.join(name), dir.join(name)))?;
         fs::remove_dir(moving)?;
     }
 
@@ -204,10 +205,23 @@ pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: 
     for name in node.log_dir_names(log_dirs) {
         let dir = cluster_dir.dir().join(name);
         crate::formatted_dirs::forget(&dir).map_err(|source| UpError::disk("delete", &dir, source))?;
-        let deleted = fs::rename(&dir, &trash).and_then(|()| fs::remove_dir_all(&trash));
+        let deleted = refusals::rename(&dir, &trash).and_then(|()| refusals::remove_dir_all(&trash));
         ignore_missing(deleted).map_err(|source| UpError::disk("delete", &dir, source))?;
     }
     Ok(())
+}
+
+/// Deletes the directory of a cluster, although this process has files open in it. A link is not followed.
+fn remove_directory(cluster_dir: &ClusterDir) -> io::Result<()> {
+    let dir = cluster_dir.dir();
+    if !dir.is_symlink() {
+        // The lock goes last, so that no other process starts a cluster among the remains.
+        ignore_missing(remove_all_but(dir, &[LOCK, LOGS]))?;
+        for open_file in [cluster_dir.logs().join(PROCESS_LOG), dir.join(LOCK)] {
+            release_name(&open_file, cluster_dir.root());
+        }
+    }
+    refusals::remove_dir_all(dir)
 }
 
 /// Deletes the entries of [`Deletion::Content`], except those with the names in `kept`.
@@ -223,10 +237,11 @@ fn remove_all_but(dir: &Path, kept: &[&str]) -> io::Result<()> {
         if kept.iter().any(|kept| entry.file_name() == *kept) {
             continue;
         }
-        if entry.file_type()?.is_dir() {
-            fs::remove_dir_all(entry.path())?;
+        // For a link to a directory, this deletes only the link.
+        if entry.path().is_dir() {
+            refusals::remove_dir_all(entry.path())?;
         } else {
-            fs::remove_file(entry.path())?;
+            refusals::remove_file(entry.path())?;
         }
     }
     Ok(())

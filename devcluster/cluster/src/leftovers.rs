@@ -5,9 +5,8 @@
 //! already released the ports.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
 
-use kr_os::{process, process_tree};
+use kr_os::process_tree::ProcessTree;
 
 use crate::cluster_dir::ClusterDir;
 use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete};
@@ -18,10 +17,6 @@ use crate::state_file::State;
 pub const RUN_VARIABLE: &str = "KR_DEV_RUN";
 /// Prefix for the names of the clusters that `kr dev run` creates.
 pub const RUN_PREFIX: &str = "run-";
-
-/// Time between SIGTERM and SIGKILL.
-const TERM_GRACE_PERIOD: Duration = Duration::from_secs(2);
-const TERM_POLL: Duration = Duration::from_millis(10);
 
 /// Returns the value of [`RUN_VARIABLE`] for a cluster. The cluster id alone is not unique, because users can choose it.
 pub fn run_id(state: &State) -> String {
@@ -50,7 +45,7 @@ pub async fn remove_leftovers(root: &Path, own_run: Option<&str>) -> Vec<Deleted
         if let Some(state) = &state
             && own_run != Some(run_id(state).as_str())
         {
-            end_processes(state).await;
+            processes_of_run(state).end().await;
         }
         if let Ok(deleted) = delete(&proof, &lock, Deletion::Directory) {
             removed.extend(deleted);
@@ -72,38 +67,9 @@ fn is_leftover(cluster_dir: &ClusterDir) -> bool {
     }
 }
 
-/// Ends the processes that have the [`run_id`] of a cluster with SIGTERM, and two seconds later with SIGKILL.
-pub async fn end_processes(state: &State) {
-    let run = &run_id(state);
-    let began = Instant::now();
-    for pid in processes(run) {
-        // The process may have ended in the meantime.
-        let _ = process::terminate(pid);
-    }
-    loop {
-        let left = processes(run);
-        if left.is_empty() {
-            return;
-        }
-        if began.elapsed() > TERM_GRACE_PERIOD {
-            for pid in left {
-                let _ = process::kill(pid);
-            }
-            return;
-        }
-        tokio::time::sleep(TERM_POLL).await;
-    }
-}
-
-/// Kills a command of `kr dev run`, the other processes of the run, and all their descendants. Returns when they have
-/// ended.
-pub async fn kill_command(pid: u32, run: &str) {
-    process_tree::kill_tree(pid, &format!("{RUN_VARIABLE}={run}")).await;
-}
-
-/// Returns the processes of this user that have the variable of this run.
-fn processes(run: &str) -> Vec<u32> {
-    process_tree::with_variable(&format!("{RUN_VARIABLE}={run}"))
+/// Returns the processes that have the [`run_id`] of a cluster.
+pub fn processes_of_run(state: &State) -> ProcessTree {
+    ProcessTree::new(RUN_VARIABLE, run_id(state))
 }
 
 #[cfg(test)]
@@ -128,7 +94,11 @@ mod tests {
     fn start_worker(run: &str) -> Child {
         let mut command = Command::new(std::env::current_exe().expect("the program has a path"));
         command.arg("worker_waits_for_the_end_of_its_input").env(WORKER_VARIABLE, "1").env(RUN_VARIABLE, run);
-        command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().expect("the worker runs")
+        let mut worker =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("the worker runs");
+        // A new process has no environment for a moment.
+        std::io::Read::read_exact(worker.stdout.as_mut().unwrap(), &mut [0]).expect("the worker prints");
+        worker
     }
 
     /// Entry point for `start_worker`.
@@ -145,12 +115,7 @@ mod tests {
         let states =
             ["run-1", "run-2"].map(|name| State::new(name.to_owned(), id.clone(), Profile::Fast, true));
         let mut children = states.each_ref().map(|state| start_worker(&run_id(state)));
-        // A new process has no environment for a moment.
-        let deadline = Instant::now() + Duration::from_secs(30);
-        while states.iter().any(|state| processes(&run_id(state)).is_empty()) {
-            assert!(Instant::now() < deadline);
-        }
-        end_processes(&states[0]).await;
+        processes_of_run(&states[0]).end().await;
         // Waiting closes the input, so a process that got no signal succeeds.
         assert_eq!(
             children.each_mut().map(|child| child.wait().expect("the worker ends").success()),

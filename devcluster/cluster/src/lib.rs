@@ -55,7 +55,7 @@ pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::faults::targets::{Partition, Target, TargetError};
 pub use crate::formatted_dirs::check_log_dirs;
 pub use crate::handover::{copy_security, hand_over};
-pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, end_processes, kill_command, remove_leftovers, run_id};
+pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, processes_of_run, remove_leftovers, run_id};
 pub use crate::logs::{LogLine, REQUESTS_LOG, Reader as LogReader, SUPERVISOR, node_log};
 pub use crate::nodes::dispatcher::Notice;
 pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
@@ -78,7 +78,7 @@ pub use crate::spec::naming::Naming;
 pub use crate::spec::scram_credential::ScramCredential;
 pub use crate::spec::secure_mode::{ADMIN, ANONYMOUS, CertificateDefect, SecureMode};
 pub use crate::spec::{
-    BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name, parse_cluster_id,
+    BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name, name_hint, parse_cluster_id,
     profile_name,
 };
 pub use crate::state_file::{NodeState, State, StateError};

@@ -14,6 +14,7 @@ use kr_log::layout::{self, DirState, FileKind};
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, checkpoint};
 use kr_os::file::{next_data, stored_size};
+use kr_os::path::literal;
 use kr_os::private_file::{ExistingFile, create_private_dir, open_private};
 use kr_wire::ids::{DirectoryId, Uuid};
 
@@ -177,7 +178,7 @@ fn trust_compacted_segments(disk: &RealDisk, dir: &Path) -> Result<(), Interchan
 
 fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), InterchangeError> {
     let failed = InterchangeError::at("copy", from);
-    let mut source = File::open(from).map_err(&failed)?;
+    let mut source = File::open(literal(from)).map_err(&failed)?;
     let metadata = source.metadata().map_err(&failed)?;
     let mut target = create_file(to)?;
     let kind =
@@ -221,12 +222,12 @@ fn copy_range(source: &mut File, target: &mut File, range: Range<u64>, is_index:
 /// Returns the wanted entries of a directory, ordered by name. Broken links are errors, because data may be missing.
 fn entries(dir: &Path, is_wanted: FileFilter) -> Result<Vec<(String, fs::Metadata)>, InterchangeError> {
     let mut found = Vec::new();
-    for entry in fs::read_dir(dir).map_err(InterchangeError::at("read", dir))? {
+    for entry in fs::read_dir(literal(dir)).map_err(InterchangeError::at("read", dir))? {
         let path = entry.map_err(InterchangeError::at("read", dir))?.path();
         if let Some(name) = path.file_name().and_then(|name| name.to_str())
             && is_wanted(name)
         {
-            let metadata = fs::metadata(&path).map_err(InterchangeError::at("read", &path))?;
+            let metadata = fs::metadata(literal(&path)).map_err(InterchangeError::at("read", &path))?;
             found.push((name.to_owned(), metadata));
         }
     }
@@ -240,12 +241,12 @@ pub(crate) fn random_directory_id() -> DirectoryId {
 
 /// Creates a private directory with its parents.
 pub(crate) fn create_dir(path: &Path) -> Result<(), InterchangeError> {
-    create_private_dir(path).map_err(InterchangeError::at("create", path))
+    create_private_dir(&literal(path)).map_err(InterchangeError::at("create", path))
 }
 
 /// Creates a private file, which must not exist.
 pub(crate) fn create_file(path: &Path) -> Result<File, InterchangeError> {
-    open_private(path, ExistingFile::Refuse).map_err(InterchangeError::at("create", path))
+    open_private(&literal(path), ExistingFile::Refuse).map_err(InterchangeError::at("create", path))
 }
 
 /// Writes a private file, which must not exist.

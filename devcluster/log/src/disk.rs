@@ -7,20 +7,27 @@ mod chore;
 #[cfg(target_os = "linux")]
 #[expect(clippy::disallowed_types, reason = "part of the real disk")]
 mod linux;
-#[cfg(any(test, not(target_os = "linux")))]
+#[cfg(all(unix, any(test, not(target_os = "linux"))))]
 #[expect(clippy::disallowed_types, reason = "part of the real disk")]
 mod portable;
 #[expect(clippy::disallowed_types, reason = "this is the one place at which files are opened")]
 mod real;
+pub(crate) mod refusals;
+#[cfg(unix)]
+#[expect(clippy::disallowed_types, reason = "part of the real disk")]
+mod unix;
+#[cfg(windows)]
+#[expect(clippy::disallowed_types, reason = "part of the real disk")]
+mod windows;
 
 use std::fmt::Debug;
 use std::io;
-use std::os::fd::{AsFd, BorrowedFd};
 use std::path::Path;
 use std::sync::Arc;
 
 pub use chore::Chore;
 pub use real::{DirLock, RealDisk};
+use rustix::fd::{AsFd, BorrowedFd};
 
 /// Socket to which a file can be sent.
 pub type BorrowedSocket<'a> = BorrowedFd<'a>;

@@ -14,6 +14,10 @@ pub enum Mutant {
     LastValueCleaned,
     /// A cleaned segment replaces others before its content is durable.
     CleanedSegmentNotSynced,
+    /// A file operation that Windows refuses once is not repeated.
+    RefusalNotRepeated,
+    /// The files in a directory stay open although Windows refuses to rename it.
+    RenamedFilesStayOpen,
 }
 
 #[cfg(any(test, feature = "mutants"))]

@@ -4,16 +4,22 @@
 //! file name only after [`Disk::sync_dir`] of its directory. Neither implies the other. The handle of a renamed or
 //! deleted file fails, as it may on a real disk. The behaviour is deterministic for a given seed.
 
+mod chance;
 mod content;
 mod names;
+mod windows_rules;
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
+use crate::disk::refusals::Refusing;
 use crate::disk::{DirEntry, Disk, DiskFile, FreeSpace};
+pub(crate) use chance::Chance;
 use content::Content;
 use names::{Names, Node};
+use windows_rules::WindowsRules;
 
 /// In-memory disk. Clones share the same data. [`MemDisk::fork`] creates an independent copy.
 #[derive(Clone, Debug)]
@@ -53,6 +59,7 @@ struct State {
     capacity: u64,
     /// Incremented by each crash. Handles with an older number fail.
     incarnation: u64,
+    windows: Option<WindowsRules>,
 }
 
 impl MemDisk {
@@ -69,8 +76,16 @@ impl MemDisk {
             failing: None,
             capacity: u64::MAX,
             incarnation: 0,
+            windows: None,
         };
         Self { state: Arc::new(Mutex::new(state)) }
+    }
+
+    /// Creates an empty disk that refuses renames and deletions as Windows does, and copes with that as the real disk does.
+    pub fn with_windows_rules(seed: u64) -> Self {
+        let disk = Self::new(seed);
+        disk.state().windows = Some(WindowsRules::new(seed));
+        disk
     }
 
     /// Creates an independent copy with the same content, faults and random numbers.
@@ -161,6 +176,12 @@ impl MemDisk {
         state.files[file].flip(at)
     }
 
+    /// Waits until the rules of Windows, if they apply, allow a path to be deleted or to replace another one.
+    fn wait_for_windows(&self, moved: &Path, replaced: Option<&Path>) -> io::Result<()> {
+        let check = || self.state().windows.as_mut().map_or(Ok(()), |rules| rules.check(moved, replaced));
+        self.insist(moved, &[moved, replaced.unwrap_or(moved)], check)
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         // The state is valid between calls, even after a panic in another test thread.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
@@ -239,6 +260,18 @@ impl State {
     }
 }
 
+impl Refusing for MemDisk {
+    fn may_pass(&self, error: &io::Error, _path: &Path) -> bool {
+        error.kind() == io::ErrorKind::ResourceBusy
+    }
+
+    fn close_below(&self, path: &Path) {
+        self.state().windows.iter_mut().for_each(|rules| rules.close_below(path));
+    }
+
+    fn pause(&self, _duration: Duration) {}
+}
+
 impl Disk for MemDisk {
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>> {
         let state = &mut *self.state();
@@ -254,9 +287,12 @@ impl Disk for MemDisk {
             }
             found => found?,
         };
+
+        let path = Arc::new(path.to_owned());
+        state.windows.iter_mut().for_each(|rules| rules.add_handle(&path));
         Ok(Arc::new(MemFile {
             disk: self.clone(),
-            path: path.to_owned(),
+            path,
             file,
             incarnation: state.incarnation,
             name: state.files[file].name(),
@@ -289,6 +325,7 @@ impl Disk for MemDisk {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        self.wait_for_windows(from, Some(to))?;
         self.state().atomic_operation(|state| {
             let renamed = state.names.rename(from, to)?;
             state.invalidate_handles(&renamed.moved, false);
@@ -298,6 +335,7 @@ impl Disk for MemDisk {
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
+        self.wait_for_windows(path, None)?;
         let state = &mut *self.state();
         let file = state.file_at(path)?;
         state.atomic_operation(|state| {
@@ -308,6 +346,7 @@ impl Disk for MemDisk {
     }
 
     fn remove_dir_all(&self, path: &Path) -> io::Result<()> {
+        self.wait_for_windows(path, None)?;
         self.state().atomic_operation(|state| match state.names.find(path) {
             Some(_) => {
                 let removed = state.names.remove(path);
@@ -363,7 +402,7 @@ impl Disk for MemDisk {
 #[derive(Debug)]
 struct MemFile {
     disk: MemDisk,
-    path: PathBuf,
+    path: Arc<PathBuf>,
     file: usize,
     incarnation: u64,
     name: u32,
@@ -451,20 +490,6 @@ fn injected(kind: io::ErrorKind) -> io::Error {
 
 fn not_found(path: &Path) -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, path.display().to_string())
-}
-
-/// Random numbers with the splitmix64 algorithm, which needs no dependency.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Chance(pub u64);
-
-impl Chance {
-    pub(crate) fn below(&mut self, bound: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((z ^ (z >> 31)) % bound.max(1) as u64) as usize
-    }
 }
 
 #[cfg(test)]

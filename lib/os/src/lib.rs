@@ -1,21 +1,26 @@
 //! Calls to the operating system that the standard library and tokio do not offer in a portable form.
 //!
-//! No signature has a type of one system, so another system needs only a folder beside `unix`. Two things stay with
-//! their owners: the disk of the log in `kr_log`, and the TCP ports of the dev cluster.
+//! The folders `unix` and `windows` have the same interface, and the modules beside them are built on it. Two things stay
+//! with their owners: the disk of the log in `kr_log`, and the TCP ports of the dev cluster.
 
+mod existing_file;
+pub mod heap;
 pub mod lock;
 pub mod private_file;
+pub mod refusals;
+mod screen_signal;
 #[cfg(unix)]
 mod unix;
+pub mod user_dirs;
+#[cfg(windows)]
+#[expect(unsafe_code, reason = "the standard library lacks these functions of Windows")]
+mod windows;
 
-#[cfg(unix)]
-pub use unix::{
-    errors, file, heap, local_socket, open_files, port_holder, process, process_tree, signal, terminal,
+pub use system::{
+    errors, file, habits, library, local_socket, open_files, path, prepare_process, process, process_tree,
+    signal, tcp, terminal,
 };
-
-/// Prepares this process for `kr`. Must be called before any other thread starts.
-pub fn prepare_process() {
-    #[cfg(all(target_env = "gnu", target_feature = "crt-static"))]
-    unix::glibc_resolver::resolve_names_without_plugins();
-    open_files::raise_limit(open_files::FOR_CLIENTS);
-}
+#[cfg(unix)]
+use unix as system;
+#[cfg(windows)]
+use windows as system;

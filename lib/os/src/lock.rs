@@ -2,15 +2,16 @@
 //!
 //! Some file systems have no locks. A lock that decides who owns data then fails. One that only guards against a second
 //! command is skipped, and [`skipped`] returns it for a warning.
-#![expect(clippy::disallowed_methods, reason = "this is the one place at which files are locked")]
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
-use std::io;
+use std::io::{self, Seek, SeekFrom};
 use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use crate::system::lockable::Lockable;
 
 /// Pause between two attempts to take an [`UpdateLock`].
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
@@ -25,12 +26,12 @@ pub fn skipped() -> BTreeMap<PathBuf, String> {
     SKIPPED.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-/// File whose lock is released when it is dropped.
+/// File whose lock is released when it is dropped. Others can still read it. It must not be open for appending.
 ///
 /// Closing a file releases its lock only if no copy of the descriptor is left. A child process that another thread is
 /// just starting has such a copy until it executes its program. So the lock is released explicitly.
 #[derive(Debug)]
-pub struct LockedFile(File);
+pub struct LockedFile(Lockable);
 
 impl LockedFile {
     /// Takes the exclusive lock of a file. Returns `None` if another process holds it.
@@ -38,11 +39,16 @@ impl LockedFile {
     /// # Errors
     /// Fails if the file system has no locks.
     pub fn try_lock(file: File) -> io::Result<Option<Self>> {
+        let file = Lockable::from_file(file);
         Ok(was_taken(file.try_lock())?.then(|| Self(file)))
     }
 
     /// Like [`LockedFile::try_lock`], but adds the path to [`skipped`] if the file system has no locks.
     pub fn try_lock_or_warn(file: File, path: &Path) -> Option<Self> {
+        Self::take_or_warn(Lockable::from_file(file), path)
+    }
+
+    fn take_or_warn(file: Lockable, path: &Path) -> Option<Self> {
         let is_usable = was_taken(file.try_lock()).unwrap_or_else(|error| {
             SKIPPED.lock().unwrap_or_else(PoisonError::into_inner).insert(path.to_owned(), error.to_string());
             true
@@ -55,13 +61,13 @@ impl Deref for LockedFile {
     type Target = File;
 
     fn deref(&self) -> &File {
-        &self.0
+        &self.0.file
     }
 }
 
 impl DerefMut for LockedFile {
     fn deref_mut(&mut self) -> &mut File {
-        &mut self.0
+        &mut self.0.file
     }
 }
 
@@ -70,6 +76,12 @@ impl Drop for LockedFile {
         // If this fails, the lock ends when the last descriptor is closed.
         let _ = self.0.unlock();
     }
+}
+
+/// Cuts a file, and continues to write at its new end. A locked file has one writer, so this replaces appending.
+pub fn truncate(mut file: &File, length: u64) -> io::Result<()> {
+    file.set_len(length)?;
+    file.seek(SeekFrom::Start(length)).map(drop)
 }
 
 fn was_taken(attempt: Result<(), TryLockError>) -> io::Result<bool> {
@@ -82,8 +94,8 @@ fn was_taken(attempt: Result<(), TryLockError>) -> io::Result<bool> {
 
 /// Returns true if somebody holds the exclusive lock of a file or directory. Creates no file.
 pub fn is_locked(path: &Path) -> io::Result<bool> {
-    let probe = LockedFile(File::open(path)?);
-    Ok(!was_taken(probe.try_lock_shared())?)
+    let probe = LockedFile(Lockable::open(path)?);
+    Ok(!was_taken(probe.0.try_lock_shared())?)
 }
 
 /// Lock of a directory, for which the caller waits without a time limit. It fails if the file system has no locks.
@@ -96,13 +108,13 @@ pub struct DirLock {
 impl DirLock {
     /// Waits until nobody else holds a lock.
     pub fn exclusive(dir: &Path) -> io::Result<Self> {
-        let dir = File::open(dir)?;
+        let dir = Lockable::open(dir)?;
         dir.lock().map(|()| Self { _dir: LockedFile(dir) })
     }
 
     /// Waits until nobody holds the exclusive lock.
     pub fn shared(dir: &Path) -> io::Result<Self> {
-        let dir = File::open(dir)?;
+        let dir = Lockable::open(dir)?;
         dir.lock_shared().map(|()| Self { _dir: LockedFile(dir) })
     }
 }
@@ -155,7 +167,7 @@ impl UpdateLock {
         if !dir.is_dir() {
             return Ok(Some(Self { _dir: None }));
         }
-        let locked = LockedFile::try_lock_or_warn(File::open(dir)?, dir);
+        let locked = LockedFile::take_or_warn(Lockable::open(dir)?, dir);
         Ok(locked.map(|dir| Self { _dir: Some(dir) }))
     }
 }
@@ -199,7 +211,37 @@ mod tests {
         assert!(skipped().contains_key(path));
     }
 
+    #[test]
+    fn locked_file_can_be_read_and_truncated() {
+        use std::io::Write;
+
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let mut owner = LockedFile::try_lock(file.reopen().unwrap()).unwrap().unwrap();
+        owner.write_all(b"whole, ha").unwrap();
+        truncate(&owner, 5).unwrap();
+        owner.write_all(b"!").unwrap();
+        assert_eq!(fs::read(file.path()).unwrap(), b"whole!");
+    }
+
+    #[test]
+    fn locked_directory_stays_empty_and_can_be_renamed() {
+        let root = tempfile::tempdir().unwrap();
+        let [draft, named] = ["draft", "named"].map(|name| root.path().join(name));
+        fs::create_dir(&draft).unwrap();
+
+        let lock = DirLock::exclusive(&draft).unwrap();
+        assert!(UpdateLock::try_lock(&draft).unwrap().is_none());
+        assert!(!is_locked(root.path()).unwrap());
+        assert_eq!(fs::read_dir(&draft).unwrap().count(), 0);
+        fs::rename(&draft, &named).unwrap();
+        drop(lock);
+
+        let _readers = [DirLock::shared(&named).unwrap(), DirLock::shared(&named).unwrap()];
+        assert!(UpdateLock::try_lock(&named).unwrap().is_none());
+    }
+
     #[tokio::test(start_paused = true)]
+    #[cfg(unix)]
     async fn update_through_a_link_excludes_others_until_it_ends() {
         let home = tempfile::tempdir().unwrap();
         let dotfiles = tempfile::tempdir().unwrap();

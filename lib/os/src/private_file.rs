@@ -2,37 +2,22 @@
 //!
 //! The permissions are set when a file is created, so there is no moment in which others can open it.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
 
-use crate::file::{dirs_for_owner, open_for_owner};
-
-/// Treatment of a file that already exists. Its permissions do not change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ExistingFile {
-    /// Overwrite its content. Also writes to pipes and devices.
-    Overwrite,
-    /// Write at its end.
-    Append,
-    /// Fail and leave it unchanged.
-    Refuse,
-}
+pub use crate::existing_file::ExistingFile;
+use crate::file::{create_dirs_for_owner, open_for_owner};
+use crate::refusals::rename;
 
 /// Opens a file for writing. A new file can be read only by its owner.
 pub fn open_private(file: &Path, existing: ExistingFile) -> io::Result<File> {
-    let mut options = OpenOptions::new();
-    match existing {
-        ExistingFile::Overwrite => options.create(true).truncate(true),
-        ExistingFile::Append => options.create(true).append(true),
-        ExistingFile::Refuse => options.create_new(true),
-    };
-    open_for_owner(file, options.write(true))
+    open_for_owner(file, existing)
 }
 
 /// Creates a directory and its missing parents, for their owner only. Existing directories keep their permissions.
 pub fn create_private_dir(dir: &Path) -> io::Result<()> {
-    dirs_for_owner().recursive(true).create(dir)
+    create_dirs_for_owner(dir)
 }
 
 /// Atomically replaces a file by one that only its owner can read. For a path that may be a pipe or `/dev/stdout`, use
@@ -52,9 +37,10 @@ pub fn replace_private(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<(
     // A process id would not be unique among threads, or among containers that share a folder.
     beside.push(format!(".{:08x}.tmp", rand::random::<u32>()));
     let mut new = open_private(beside.as_ref(), ExistingFile::Refuse)?;
-    fill(&mut new).and_then(|()| fs::rename(&beside, file)).inspect_err(|_| drop(fs::remove_file(&beside)))
+    fill(&mut new).and_then(|()| rename(&beside, file)).inspect_err(|_| drop(fs::remove_file(&beside)))
 }
 
+#[cfg(unix)]
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::{PermissionsExt, symlink};

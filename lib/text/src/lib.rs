@@ -19,6 +19,7 @@ pub mod duration;
 pub mod env_file;
 pub mod escape;
 pub mod file;
+pub mod file_url;
 pub mod java_number;
 pub mod json;
 pub mod list;

@@ -1,6 +1,9 @@
 //! Words for a shell.
 //!
-//! [`quoted`] is for scripts. [`word`], [`operand`] and [`option`] are for commands that a user copies from a message.
+//! [`quoted`] is for scripts. [`word`], [`operand`] and [`option`] are for commands that a user copies from a message into
+//! their [`Shell`]. [`posix`] has the same functions for commands that run on Linux.
+
+pub mod powershell;
 
 use std::fmt::Write as _;
 
@@ -26,9 +29,9 @@ pub fn quoted(word: &str) -> String {
     text + "'"
 }
 
-/// Quotes a word of a command that is shown to a user. Characters that are unsafe for a terminal are written as the codes
-/// of their bytes in `$'...'`, which bash and zsh understand.
-pub fn word(text: &str) -> String {
+/// Like [`quoted`], but characters that are unsafe for a terminal are written as the codes of their bytes in `$'...'`,
+/// which bash and zsh understand.
+fn posix_word(text: &str) -> String {
     if !text.contains(is_unsafe) {
         return quoted(text);
     }
@@ -46,9 +49,89 @@ pub fn word(text: &str) -> String {
     coded + "'"
 }
 
+/// Syntax of a command line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shell {
+    /// bash, zsh and fish.
+    Posix,
+    /// PowerShell. Before 7.3, it passes neither double quotes nor empty words to a program.
+    PowerShell,
+}
+
+impl Shell {
+    /// Returns the shell of the user: PowerShell on Windows, except in Git Bash and MSYS2.
+    pub fn current() -> Self {
+        if cfg!(windows) && std::env::var_os("MSYSTEM").is_none() { Self::PowerShell } else { Self::Posix }
+    }
+
+    /// Returns the command that sets an environment variable.
+    pub fn export(self, name: &str, value: &str) -> String {
+        match self {
+            Self::Posix => format!("export {name}={}", quoted(value)),
+            Self::PowerShell => format!("$env:{name} = {}", powershell::ascii_string(value)),
+        }
+    }
+
+    /// Returns the command that runs the output of another one.
+    pub fn eval(self, command: &str) -> String {
+        match self {
+            Self::Posix => format!("eval \"$({command})\""),
+            Self::PowerShell => format!("{command} | Invoke-Expression"),
+        }
+    }
+
+    /// Returns the command that prints a text, which may have several lines.
+    pub fn echo(self, text: &str) -> String {
+        match self {
+            Self::Posix => format!("echo {}", quoted(text)),
+            Self::PowerShell => format!("echo {}", powershell::ascii_string(text)),
+        }
+    }
+
+    fn word(self, text: &str) -> String {
+        match self {
+            Self::Posix => posix_word(text),
+            Self::PowerShell => powershell::word(text),
+        }
+    }
+
+    fn operand(self, text: &str) -> String {
+        if text.starts_with('-') { format!("-- {}", self.word(text)) } else { self.word(text) }
+    }
+
+    fn option(self, name: &str, value: &str) -> String {
+        format!("{name}{}{}", if value.starts_with('-') { '=' } else { ' ' }, self.word(value))
+    }
+}
+
+/// Words for a POSIX shell, whichever shell the user has.
+pub mod posix {
+    use super::Shell;
+
+    /// See [`super::word`].
+    pub fn word(text: &str) -> String {
+        Shell::Posix.word(text)
+    }
+
+    /// See [`super::operand`].
+    pub fn operand(text: &str) -> String {
+        Shell::Posix.operand(text)
+    }
+
+    /// See [`super::option`].
+    pub fn option(name: &str, value: &str) -> String {
+        Shell::Posix.option(name, value)
+    }
+}
+
+/// Quotes a word of a command that is shown to a user, without characters that are unsafe for a terminal.
+pub fn word(text: &str) -> String {
+    Shell::current().word(text)
+}
+
 /// Quotes the first positional argument like [`word`], after `--` if it looks like an option. For options, see [`operand_with`].
 pub fn operand(text: &str) -> String {
-    if text.starts_with('-') { format!("-- {}", word(text)) } else { word(text) }
+    Shell::current().operand(text)
 }
 
 /// Returns a name with the options that belong after it. They go first if the name needs `--`.
@@ -63,7 +146,7 @@ pub fn operand_with(text: &str, options: &str) -> String {
 /// Returns an option with its value, quoted like [`word`]: `--group billing`, or `--group=-x` if the value looks like an
 /// option.
 pub fn option(name: &str, value: &str) -> String {
-    format!("{name}{}{}", if value.starts_with('-') { '=' } else { ' ' }, word(value))
+    Shell::current().option(name, value)
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Instructions of a runbook for nodes that are services of a Compose file. The others are the same as for machines.
 
-use kr_text::shell::operand;
+use kr_text::shell::posix::operand;
 
 use super::{Cluster, Instruction, do_after, run};
 use crate::compose::{ComposeProject, override_path};

@@ -3,7 +3,7 @@
 //! Each step has one command. The functions that the script calls for it are never shown.
 
 use kr_text::count::counted;
-use kr_text::shell::operand;
+use kr_text::shell::posix::operand;
 
 use super::{Runbook, Step};
 

@@ -15,6 +15,8 @@ pub fn link_old_folders(directory: &Path) -> io::Result<()> {
     Stage::ALL
         .into_iter()
         .try_for_each(|stage| symlink(stage.directory(), directory.join(stage.old_directory())))
+        // Release 0.1 did not work without links, so nothing refers to the old names.
+        .or_else(|error| if error.kind() == io::ErrorKind::Unsupported { Ok(()) } else { Err(error) })
 }
 
 /// Returns true if release 0.1 wrote the directory, so that only the old names exist.

@@ -1,6 +1,7 @@
 //! The way from ZooKeeper to KRaft, phase by phase.
 
-use kr_text::shell::{operand, option, quoted};
+use kr_text::shell::posix::{operand, option};
+use kr_text::shell::quoted;
 
 use super::compose::apply_final_file;
 use super::guide::{Guide, Role, WayBack};

@@ -6,7 +6,7 @@
 
 use std::fmt::Write as _;
 
-use kr_text::shell::operand;
+use kr_text::shell::posix::operand;
 use serde_json::Value;
 
 use super::text::script;

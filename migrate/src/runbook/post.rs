@@ -8,7 +8,7 @@ use kr_kafka::properties::Properties;
 use kr_kafka::properties::keys::is_removed;
 use kr_metadata::ResourceType;
 use kr_text::count::counted;
-use kr_text::shell::{operand, word};
+use kr_text::shell::posix::{operand, word};
 use schemars::JsonSchema;
 use serde::Serialize;
 

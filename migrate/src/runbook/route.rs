@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use kr_kafka::features::METADATA_VERSION;
 use kr_kafka::properties::Properties;
 use kr_text::escape::escape;
-use kr_text::shell::word;
+use kr_text::shell::posix::word;
 use schemars::JsonSchema;
 use serde::Serialize;
 

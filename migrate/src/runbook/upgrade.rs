@@ -9,7 +9,8 @@ use std::sync::Arc;
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::ComposeDocument;
-use kr_text::shell::{quoted, word};
+use kr_text::shell::posix::word;
+use kr_text::shell::quoted;
 
 use super::BrokerAccess;
 use super::shell::upgrade_definitions;

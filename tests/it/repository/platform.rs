@@ -5,7 +5,9 @@ use crate::cycles::{without_tests, words};
 use crate::tree;
 
 /// Crates and modules whose interface differs between systems.
-const FORBIDDEN: [&str; 8] = [
+const FORBIDDEN: [&str; 10] = [
+    "windows_sys::",
+    "signal::windows",
     "rustix::",
     "libc::",
     "signal_hook::",
@@ -29,6 +31,17 @@ fn only_the_os_crate_and_the_disk_call_the_operating_system() {
         }
     }
     assert!(faults.is_empty(), "move these calls to lib/os:\n{}", faults.join("\n"));
+}
+
+#[test]
+fn log_uses_the_os_crate_only_for_its_disk() {
+    for file in tree::files("devcluster/log", &[".rs"]) {
+        assert!(
+            file.path.contains("/disk/") || !file.text.contains("kr_os"),
+            "{} must be deterministic",
+            file.path
+        );
+    }
 }
 
 #[test]

@@ -67,12 +67,17 @@ pub struct Machine {
     skew_ms: i64,
 }
 
+/// Returns an empty disk. One in four has the rules of Windows.
+fn new_disk(seed: u64) -> MemDisk {
+    if seed.is_multiple_of(4) { MemDisk::with_windows_rules(seed) } else { MemDisk::new(seed) }
+}
+
 impl Machine {
     /// Creates a machine with power, an empty disk and no process.
     pub fn new(id: i32, plan: &Plan, skew_ms: i64) -> Self {
         Self {
             config: config(id, plan),
-            disk: MemDisk::new(plan.seed.wrapping_mul(31).wrapping_add(id as u64)),
+            disk: new_disk(plan.seed.wrapping_mul(31).wrapping_add(id as u64)),
             directory: first_directory(id),
             is_absent: id > plan.nodes,
             node: None,
@@ -95,7 +100,7 @@ impl Machine {
 
     /// Gives the machine an empty disk with a new directory id. Its process must have ended.
     pub fn replace_disk(&mut self, seed: u64) {
-        self.disk = MemDisk::new(seed);
+        self.disk = new_disk(seed);
         self.directory = DirectoryId(Uuid::from_u128(self.directory.0.as_u128() + 0x1000));
         self.config.quorum = QuorumMode::Dynamic { initial_voters: BTreeMap::new() };
     }

@@ -57,6 +57,10 @@ pub enum Mutant {
     LastValueCleaned,
     /// A compacted segment replaces others before it is durable.
     CleanedSegmentNotSynced,
+    /// A file operation that Windows refuses once is not repeated.
+    RefusalNotRepeated,
+    /// The files in a directory stay open although Windows refuses to rename it.
+    RenamedFilesStayOpen,
     /// The leader changes the voters while the previous change is not committed.
     VoterChangesOverlap,
     /// A node keeps the voters of records that it has truncated.
@@ -79,7 +83,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Self; 33] = [
+    pub const ALL: [Self; 35] = [
         Self::HighWatermarkIgnoresOwnEpoch,
         Self::TruncateToHighWatermark,
         Self::AlterPartitionIgnoresEpochs,
@@ -104,6 +108,8 @@ impl Mutant {
         Self::TimeoutCommits,
         Self::LastValueCleaned,
         Self::CleanedSegmentNotSynced,
+        Self::RefusalNotRepeated,
+        Self::RenamedFilesStayOpen,
         Self::VoterChangesOverlap,
         Self::TruncationKeepsVoters,
         Self::SnapshotKeepsVoters,
@@ -142,6 +148,8 @@ impl Mutant {
             Self::TimeoutCommits => "timeout-commits",
             Self::LastValueCleaned => "last-value-cleaned",
             Self::CleanedSegmentNotSynced => "cleaned-segment-not-synced",
+            Self::RefusalNotRepeated => "refusal-not-repeated",
+            Self::RenamedFilesStayOpen => "renamed-files-stay-open",
             Self::VoterChangesOverlap => "voter-changes-overlap",
             Self::TruncationKeepsVoters => "truncation-keeps-voters",
             Self::SnapshotKeepsVoters => "snapshot-keeps-voters",
@@ -188,6 +196,8 @@ impl Mutant {
             Self::TimeoutCommits => mutants.transactions.timeout_commits = true,
             Self::LastValueCleaned => mutants.log = Some(LogMutant::LastValueCleaned),
             Self::CleanedSegmentNotSynced => mutants.log = Some(LogMutant::CleanedSegmentNotSynced),
+            Self::RefusalNotRepeated => mutants.log = Some(LogMutant::RefusalNotRepeated),
+            Self::RenamedFilesStayOpen => mutants.log = Some(LogMutant::RenamedFilesStayOpen),
             Self::VoterChangesOverlap => mutants.raft.voter_changes_overlap = true,
             Self::TruncationKeepsVoters => mutants.raft.truncation_keeps_voters = true,
             Self::SnapshotKeepsVoters => mutants.raft.snapshot_keeps_voters = true,

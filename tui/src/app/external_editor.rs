@@ -25,8 +25,8 @@ impl ExternalEditor {
         // Editors end the last line, so it gets its break here and loses it afterwards.
         write_private_unsynced(&file, format!("{text}\n"))?;
 
-        let line = format!("exec {command} {}", kr_text::shell::word(&file.to_string_lossy()));
-        let child = Command::from(kr_os::process::shell(&line)).kill_on_drop(true).spawn()?;
+        let child =
+            Command::from(kr_os::process::shell_with_file(command, &file)).kill_on_drop(true).spawn()?;
         Ok(Self { command: command.to_owned(), child, file, _directory: directory })
     }
 

@@ -4,6 +4,7 @@
 pub mod clipboard;
 mod column_store;
 pub mod command_runner;
+mod console_input;
 mod external_editor;
 pub mod inbox;
 pub mod record_loader;
@@ -363,11 +364,12 @@ impl Core {
         });
     }
 
-    /// Restores the terminal and suspends the program, as Ctrl-Z does in a shell. SIGCONT resumes it.
+    /// Restores the terminal and suspends the program, as Ctrl-Z does in a shell. SIGCONT resumes it. Windows cannot.
     fn suspend(&mut self) {
         self.renderer.leave();
-        // This fails only if there is no process group.
-        let _ = kr_os::signal::suspend();
+        if kr_os::signal::suspend().is_err() {
+            self.renderer.order(RendererMessage::Enter);
+        }
     }
 
     fn take_terminal_back(&mut self) -> Vec<Cmd> {

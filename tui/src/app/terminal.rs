@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 
 use crossterm::cursor::{Hide, Show};
 use crossterm::event::{
-    DisableBracketedPaste, EnableBracketedPaste, Event, KeyEventKind, KeyModifiers, MouseButton,
-    MouseEventKind,
+    DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture, Event,
+    KeyEventKind, KeyModifiers, MouseButton, MouseEventKind,
 };
 use crossterm::style::{Print, ResetColor, force_color_output};
 use crossterm::terminal::{
@@ -28,6 +28,7 @@ use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 
 use super::clipboard::Clipboard;
+use super::console_input::ConsoleInput;
 use crate::change::record_editor::EXTERNAL_EDITOR_KEY;
 use crate::model::Model;
 use crate::model::msg::Msg;
@@ -39,6 +40,9 @@ const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1000l";
 /// Saves the title on the terminal's stack (xterm).
 const TITLE_KEEP: &str = "\x1b[22;0t";
 const TITLE_BACK: &str = "\x1b[23;0t";
+
+/// True if input comes from the console of Windows, and not as escape sequences.
+const HAS_INPUT_RECORDS: bool = cfg!(windows);
 
 /// True between [`enter`] and [`leave`].
 static IS_ENTERED: AtomicBool = AtomicBool::new(false);
@@ -52,9 +56,14 @@ pub fn enter(title: &str, with_mouse: bool) -> io::Result<()> {
     enable_raw_mode()?;
     IS_ENTERED.store(true, Ordering::SeqCst);
     let mut out = io::stdout();
-    queue!(out, Print(TITLE_KEEP), EnterAlternateScreen, EnableBracketedPaste, Hide, SetTitle(title))?;
-    if with_mouse {
-        queue!(out, Print(MOUSE_ON))?;
+    queue!(out, Print(TITLE_KEEP), EnterAlternateScreen, Hide, SetTitle(title))?;
+    if !HAS_INPUT_RECORDS {
+        queue!(out, EnableBracketedPaste)?;
+    }
+    match with_mouse {
+        true if HAS_INPUT_RECORDS => queue!(out, EnableMouseCapture)?,
+        true => queue!(out, Print(MOUSE_ON))?,
+        false => {}
     }
     out.flush()
 }
@@ -75,6 +84,9 @@ pub fn leave() {
         LeaveAlternateScreen,
         Print(TITLE_BACK)
     );
+    if HAS_INPUT_RECORDS {
+        let _ = execute!(io::stdout(), DisableMouseCapture);
+    }
     let _ = disable_raw_mode();
 }
 
@@ -280,8 +292,9 @@ impl Screen {
 pub fn read(sender: tokio::sync::mpsc::Sender<Msg>) -> io::Result<mpsc::Sender<()>> {
     let (resume, resumed) = mpsc::channel();
     thread::Builder::new().name("kr-tui-input".to_owned()).spawn(move || {
+        let mut console = HAS_INPUT_RECORDS.then(ConsoleInput::default);
         loop {
-            let Ok(event) = crossterm::event::read() else {
+            let Ok(event) = console.as_mut().map_or_else(crossterm::event::read, ConsoleInput::read) else {
                 let _ = sender.blocking_send(Msg::Stop);
                 return;
             };

@@ -22,7 +22,7 @@ use kr_monitor::format::words::ids;
 use kr_monitor::lab::Fault;
 use kr_ops::resend::write::RecordWrite;
 use kr_text::list::first_few;
-use kr_text::shell::{quoted, word};
+use kr_text::shell::{Shell, word};
 use kr_wire::ids::{NodeId, Offset};
 
 kr_text::named_enum! {
@@ -374,7 +374,7 @@ impl Command {
         };
         match &self.input {
             CommandInput::Nothing | CommandInput::Record(_) => line(&self.words),
-            CommandInput::Text(text) => format!("echo {} | {}", quoted(text), line(&self.words)),
+            CommandInput::Text(text) => format!("{} | {}", Shell::current().echo(text), line(&self.words)),
             CommandInput::Of(words) => format!("{} | {}", line(words), line(&self.words)),
         }
     }

@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
+use kr_os::path::canonical;
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::by_hand;
@@ -396,7 +397,7 @@ fn store_password(
     let beside = file.parent().unwrap_or(Path::new(".")).join("secrets");
     let target = args.secrets_to.clone().unwrap_or(beside).join(secret_file(name, KEY));
     secrets::store(&target, secret)?;
-    let target = target.canonicalize().unwrap_or(target);
+    let target = canonical(&target).unwrap_or(target);
     Ok((KEY.to_owned(), format!("file:{}", target.display())))
 }
 

@@ -96,7 +96,7 @@ impl DecodeArgs {
         let is_path = |name: &String| {
             let path = Path::new(name);
             !TOPICS.contains(&name.as_str())
-                && (path.exists() || name.contains('/') || FileKind::of(path).is_some())
+                && (path.exists() || name.contains(std::path::is_separator) || FileKind::of(path).is_some())
         };
         if self.sources.iter().all(is_path) {
             return Ok(Source::Files);

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use kr_devcluster::{NodeView, SecureMode, add_user, is_valid_name, write_strimzi_login};
+use kr_devcluster::{NodeView, SecureMode, add_user, is_valid_name, name_hint, write_strimzi_login};
 
 use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running};
 use crate::commands::prelude::*;
@@ -62,9 +62,9 @@ pub async fn run(args: AddUserArgs, context: &mut Context) -> Result<Exit, CliEr
     let common_name = args.user.strip_prefix("CN=");
     let user = common_name.unwrap_or(&args.user);
     if !is_valid_name(user) {
-        return Err(CliError::usage(format!("\"{}\" is not a valid user name", args.user)).hint(
-            "use 1 to 64 letters, digits, dots, dashes and underscores, and begin with no dot or dash",
-        ));
+        return Err(
+            CliError::usage(format!("\"{}\" is not a valid user name", args.user)).hint(name_hint(user))
+        );
     }
 
     let name = args.name.name(context)?;

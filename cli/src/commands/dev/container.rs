@@ -12,6 +12,10 @@ use crate::context::dev_clusters::root;
 /// Reads the variables, and the files of `--server-properties`. The files are removed from the options, which would skip
 /// their listeners and ids.
 pub(super) fn read(foreign: &mut ForeignSettingsArgs, context: &Context) -> Result<Container, CliError> {
+    crate::error::require_unix(
+        "--container",
+        "it is the entry point of the image; use --server-properties for a broker's settings",
+    )?;
     let files = std::mem::take(&mut foreign.server_properties);
     let mut container =
         Container::read(&files, variables(context), Path::new("/")).map_err(settings_error)?;

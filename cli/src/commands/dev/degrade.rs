@@ -13,12 +13,12 @@ use crate::commands::prelude::*;
 declare!("dev slow" | "dev fill-disk" | "dev fail-disk", selects: DevCluster, needs: []);
 
 const SLOW_EXAMPLES: &str = "Examples:
-  kr dev slow @follower:orders-0 --delay 50ms
-  kr dev slow @rack:a --to @rack:b --delay 20ms
+  kr dev slow '@follower:orders-0' --delay 50ms
+  kr dev slow '@rack:a' --to '@rack:b' --delay 20ms
   kr dev slow all --delay 10ms --for 30s";
 
 const DISK_EXAMPLES: &str = "Examples:
-  kr dev fill-disk @leader:orders-0 --for 10s
+  kr dev fill-disk '@leader:orders-0' --for 10s
   kr dev fail-disk 2 --log-dir 2";
 
 /// Longest delay of a link. Every timeout of Kafka is shorter.

@@ -12,7 +12,7 @@ use std::time::Instant;
 use kr_devcluster::{ClusterDir, DeletedCluster, PROCESS_LOG, RUN_VARIABLE, check};
 use kr_interchange::Snapshots;
 use kr_ops::error::Kind;
-use kr_os::process::{leave_session, release_stdout};
+use kr_os::process::{leave_session, release_stdout, spawn_detached};
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
@@ -98,7 +98,8 @@ pub(super) async fn start_supervisor(
 
 fn spawn(cluster_dir: &ClusterDir, log: File, context: &Context) -> io::Result<Child> {
     let config = context.global.config.as_ref().map(std::path::absolute).transpose()?;
-    Command::new(std::env::current_exe()?)
+    let mut command = Command::new(std::env::current_exe()?);
+    command
         .args(["dev", "supervise"])
         // The name only identifies the process in a process list.
         .arg(format!("--name={}", cluster_dir.name()))
@@ -111,8 +112,8 @@ fn spawn(cluster_dir: &ClusterDir, log: File, context: &Context) -> io::Result<C
         .current_dir(cluster_dir.root())
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .stderr(log)
-        .spawn()
+        .stderr(log);
+    spawn_detached(&mut command)
 }
 
 /// Sends the options, and returns the answer.

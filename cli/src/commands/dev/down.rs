@@ -160,7 +160,7 @@ async fn down(
 fn with_kill_hint(error: CliError, cluster_dir: &ClusterDir) -> CliError {
     match cluster_dir.state().ok().flatten().and_then(|state| state.pid) {
         Some(pid) if cluster_dir.is_running() => {
-            error.hint(format!("if the process hangs, end it with `kill -9 {pid}`"))
+            error.hint(format!("if the process hangs, end it with `{}`", kr_os::habits::kill_command(pid)))
         }
         _ => error,
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_devcluster::{ADMIN, ClusterDir, Login, State, UpError, registry_variables};
-use kr_text::shell::quoted;
+use kr_text::shell::Shell;
 
 use super::clusters::{NAME_VARIABLE, WhichArgs, existing};
 use crate::commands::prelude::*;
@@ -69,7 +69,7 @@ impl Item for Variables {
     fn write(items: &[Self], page: &mut Page) {
         for item in items {
             for (name, value) in &item.variables {
-                page.line(&format!("export {name}={}", quoted(value)));
+                page.line(&Shell::current().export(name, value));
             }
         }
     }

@@ -155,19 +155,19 @@ Examples:
     /// Simulates a crash: the nodes do not hand over their partitions, but keep all data that they wrote.
     /// They stay down until `kr dev start` or the end of --for. To lose unflushed data too, use
     /// `kr dev power-off`.
-    #[command(after_help = "Examples:\n  kr dev kill 2\n  kr dev kill @leader:orders-0 --for 10s")]
+    #[command(after_help = "Examples:\n  kr dev kill 2\n  kr dev kill '@leader:orders-0' --for 10s")]
     Kill(FaultArgs),
     /// Shut nodes down cleanly
     ///
     /// Simulates planned maintenance with a controlled shutdown. The nodes stay down until `kr dev start`
     /// or the end of --for. To stop the whole cluster, use `kr dev down`.
-    #[command(after_help = "Examples:\n  kr dev stop 2\n  kr dev stop @controller --wait")]
+    #[command(after_help = "Examples:\n  kr dev stop 2\n  kr dev stop '@controller' --wait")]
     Stop(FaultArgs),
     /// Kill nodes and drop the data that they have not flushed to disk
     ///
     /// Simulates a power failure. If it hits all replicas of a partition, even records acknowledged with
     /// acks=all can be lost. The nodes stay down until `kr dev start` or the end of --for.
-    #[command(after_help = "Examples:\n  kr dev power-off @rack:a --for 10s")]
+    #[command(after_help = "Examples:\n  kr dev power-off '@rack:a' --for 10s")]
     PowerOff(FaultArgs),
     /// Start nodes that are down
     ///
@@ -180,7 +180,7 @@ Examples:
     /// The nodes keep their data and ports, and restart at the same time. For a rolling restart, restart one
     /// node at a time with --wait. To change the options of a cluster, use `kr dev down` and `kr dev up`.
     #[command(
-        after_help = "Examples:\n  kr dev restart 2 --wait\n  kr dev restart @controller\n  kr dev restart"
+        after_help = "Examples:\n  kr dev restart 2 --wait\n  kr dev restart '@controller'\n  kr dev restart"
     )]
     #[command(mut_arg("targets", |targets| targets.required(false).default_value("all")))]
     Restart(NodesArgs),
@@ -188,7 +188,7 @@ Examples:
     ///
     /// Simulates a long garbage collection pause: requests get no response, so clients and other nodes time
     /// out. The nodes stay frozen until `kr dev resume` or the end of --for.
-    #[command(after_help = "Examples:\n  kr dev pause @coordinator:billing --for 20s")]
+    #[command(after_help = "Examples:\n  kr dev pause '@coordinator:billing' --for 20s")]
     Pause(FaultArgs),
     /// Resume paused nodes
     ///

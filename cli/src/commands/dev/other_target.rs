@@ -2,7 +2,7 @@
 //!
 //! `kr dev up` never replaces the current context, because scripts and other terminals may rely on it.
 
-use kr_text::shell::quoted;
+use kr_text::shell::{Shell, word};
 
 use super::ready::ReadyCluster;
 use super::selection::clusters_at;
@@ -52,7 +52,7 @@ fn switch_command(ready: &ReadyCluster, next: &Config, context: &Context) -> Str
     let has_bootstrap_variable = is_set("KR_BOOTSTRAP") || is_set("KR_BOOTSTRAP_SERVERS");
     let name = match ready.kr_context.as_ref().filter(is_visible) {
         Some(name) if !has_bootstrap_variable => name,
-        _ => return format!("eval \"$(kr dev env --name {})\"", quoted(&ready.name)),
+        _ => return Shell::current().eval(&format!("kr dev env --name {}", word(&ready.name))),
     };
 
     let project =
@@ -60,8 +60,8 @@ fn switch_command(ready: &ReadyCluster, next: &Config, context: &Context) -> Str
     let project_selects =
         project.and_then(|file| file.store().ok()).is_some_and(|store| store.current.is_some());
     match &context.global.config {
-        _ if is_set("KR_CONTEXT") || project_selects => format!("export KR_CONTEXT={}", quoted(name)),
-        Some(file) => format!("kr context use {} --config {}", quoted(name), quoted(&file.to_string_lossy())),
-        None => format!("kr context use {}", quoted(name)),
+        _ if is_set("KR_CONTEXT") || project_selects => Shell::current().export("KR_CONTEXT", name),
+        Some(file) => format!("kr context use {} --config {}", word(name), word(&file.to_string_lossy())),
+        None => format!("kr context use {}", word(name)),
     }
 }

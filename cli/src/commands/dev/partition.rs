@@ -11,7 +11,7 @@ declare!("dev partition" | "dev heal", selects: DevCluster, needs: []);
 const EXAMPLES: &str = "Examples:
   kr dev partition 3
   kr dev partition 1,2 3
-  kr dev partition @controller --for 5s
+  kr dev partition '@controller' --for 5s
   kr dev heal --wait";
 
 /// Arguments of `kr dev partition`.

@@ -3,8 +3,9 @@
 use std::io;
 use std::process::ExitStatus;
 
-use kr_devcluster::{Cluster, GroupAction, kill_command, run_id};
+use kr_devcluster::{Cluster, GroupAction};
 use kr_os::process::was_killed;
+use kr_os::process_tree::ProcessTree;
 use tokio::process::Child;
 
 use crate::declaration::declare;
@@ -12,9 +13,13 @@ use crate::declaration::declare;
 declare!("dev restart", selects: DevCluster, needs: []);
 
 /// Kills the command. Returns its status if it had ended by itself before, in which case it must not start again.
-pub(super) async fn kill(child: &mut Child, cluster: &Cluster) -> io::Result<Option<ExitStatus>> {
+pub(super) async fn kill(
+    child: &mut Child,
+    tree: &ProcessTree,
+    cluster: &Cluster,
+) -> io::Result<Option<ExitStatus>> {
     if let (None, Some(pid)) = (child.try_wait()?, child.id()) {
-        kill_command(pid, &run_id(&cluster.state())).await;
+        tree.kill(pid).await;
     }
     let status = child.wait().await?;
     if !was_killed(status) {

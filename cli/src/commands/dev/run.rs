@@ -9,8 +9,9 @@ use std::ops::RangeInclusive;
 use std::process::ExitStatus;
 
 use clap::Args;
-use kr_devcluster::{ChaosEvent, Cluster, End, RUN_VARIABLE, end_processes, run_id};
+use kr_devcluster::{ChaosEvent, Cluster, End, processes_of_run};
 use kr_os::process::{exit_code, user_command};
+use kr_os::process_tree::ProcessTree;
 use kr_os::signal::CommandSignals;
 use tokio::process::{Child, Command};
 
@@ -118,12 +119,12 @@ async fn with_cluster(
         .env_clear()
         .envs(context.environment.variables())
         .envs(variables)
-        .env(RUN_VARIABLE, run_id(&cluster.state()))
         .kill_on_drop(true);
 
+    let mut tree = processes_of_run(&cluster.state());
     let exit = loop {
-        let exit = match command.spawn() {
-            Ok(child) => wait_for_command(child, cluster, chaos.as_mut(), signals, context).await?,
+        let exit = match tree.spawn(&mut command) {
+            Ok(child) => wait_for_command(child, &tree, cluster, chaos.as_mut(), signals, context).await?,
             Err(error) => return Ok(report_spawn_failure(program, error, context)),
         };
         match exit {
@@ -135,7 +136,7 @@ async fn with_cluster(
 
     // A killed test runner could not end its workers. Otherwise, processes that remain are wanted, such as build daemons.
     if BY_SIGNAL.contains(&exit.0) {
-        end_processes(&cluster.state()).await;
+        tree.end().await;
     }
     if let Some(chaos) = chaos {
         chaos.finish(exit, context).await;
@@ -150,6 +151,7 @@ async fn with_cluster(
 /// if the schedule has killed it for a restart.
 async fn wait_for_command(
     mut child: Child,
+    tree: &ProcessTree,
     cluster: &Cluster,
     mut chaos: Option<&mut ChaosRun>,
     signals: &mut CommandSignals,
@@ -168,7 +170,7 @@ async fn wait_for_command(
             }
             event = ChaosRun::next_event(chaos.as_deref_mut()) => {
                 if event == ChaosEvent::Restart && is_cluster_running && !is_interrupted {
-                    return Ok(restart::kill(&mut child, cluster).await.map_err(failed)?.map(exit_of));
+                    return Ok(restart::kill(&mut child, tree, cluster).await.map_err(failed)?.map(exit_of));
                 }
                 chaos::print_event(&event, context);
             }

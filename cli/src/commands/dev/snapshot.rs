@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use kr_devcluster::{ClusterDir, DeletionProof, State, admin_options, is_valid_name};
+use kr_devcluster::{ClusterDir, DeletionProof, State, admin_options, is_valid_name, name_hint};
 use kr_interchange::{Snapshot, SnapshotDraft, Snapshots};
 use kr_text::size::human_bytes;
 
@@ -167,9 +167,9 @@ pub async fn run(command: SnapshotCommand, context: &mut Context) -> Result<Exit
 async fn save(args: OneSnapshotArgs, snapshots: Snapshots, context: &mut Context) -> Result<Exit, CliError> {
     let name = args.snapshot;
     if !is_valid_name(&name) {
-        return Err(CliError::usage(format!("\"{name}\" is not a valid snapshot name")).hint(
-            "use 1 to 64 letters, digits, dots, dashes and underscores, and begin with no dot or dash",
-        ));
+        return Err(
+            CliError::usage(format!("\"{name}\" is not a valid snapshot name")).hint(name_hint(&name))
+        );
     }
     let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
     let earlier = if snapshots.path(&name).is_some() {

@@ -70,6 +70,9 @@ enum TraceFormat {
 
 /// Runs `kr dev trace`.
 pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if args.ready_fd.is_some() {
+        crate::error::require_unix("--ready-fd", "wait for the first line on standard error")?;
+    }
     // This installs the signal handlers, so that a script may stop the trace as soon as it is ready.
     let mut interrupted = std::pin::pin!(signals::interrupted());
     let mut trace = tokio::select! {

@@ -112,6 +112,9 @@ impl UpArgs {
 /// Runs `kr dev up`. With `-d`, or if another process runs the cluster, returns when it is ready. Otherwise serves it until
 /// it is stopped.
 pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if args.ready_fd.is_some() {
+        crate::error::require_unix("--ready-fd", "`kr dev up -d -o json` returns when the cluster is ready")?;
+    }
     let began = Instant::now();
     // `args.launch()` reads the resolved timeout from here.
     args.wait = Some(Some(ready_timeout(args.wait.flatten(), context)));

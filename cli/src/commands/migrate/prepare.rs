@@ -202,6 +202,9 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
         .map_err(|error| CliError::failed(format!("cannot write to {}", path.display())).caused_by(error))?;
 
     let outcome = prepare(path, args, context).await;
+    if cfg!(windows) && outcome.is_ok() {
+        context.warn("warning: the scripts need Linux; to migrate, prepare a new folder with kr in WSL");
+    }
     if is_new && outcome.is_err() {
         // This removes only an empty folder.
         let _ = std::fs::remove_dir(path);

@@ -4,7 +4,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
-use kr_os::file::FileId;
+use kr_os::file::{FileId, is_regular};
 use kr_records::input::{Cut, FailedFile, InputRules, SaveError};
 
 use super::ProduceArgs;
@@ -49,7 +49,9 @@ pub(super) fn create(args: &ProduceArgs, rules: &InputRules) -> Result<Option<Fa
 fn refuse_input(args: &ProduceArgs, file: &Path) -> Result<(), CliError> {
     let identity = |path: &Path| FileId::from_path(path).ok();
     let own = if file.is_file() { identity(file) } else { None };
-    if input_paths(args).any(|input| input == file || (own.is_some() && identity(input) == own)) {
+    let is_stdin =
+        own.is_some() && input_stream(args).and_then(|stdin| FileId::from_file(&stdin).ok()) == own;
+    if is_stdin || input_paths(args).any(|input| input == file || (own.is_some() && identity(input) == own)) {
         let message = format!("cannot save records to {}: it is also the input", file.display());
         return Err(CliError::usage(message).hint("name another file with --failed"));
     }
@@ -57,8 +59,12 @@ fn refuse_input(args: &ProduceArgs, file: &Path) -> Result<(), CliError> {
 }
 
 fn input_paths(args: &ProduceArgs) -> impl Iterator<Item = &Path> {
-    let files = args.files.iter().filter(|file| file.as_os_str() != "-").map(|file| file.as_path());
-    files.chain(args.reads_stdin().then_some(Path::new("/dev/stdin")))
+    args.files.iter().filter(|file| file.as_os_str() != "-").map(|file| file.as_path())
+}
+
+/// Returns standard input if it is one of the inputs.
+fn input_stream(args: &ProduceArgs) -> Option<std::fs::File> {
+    args.reads_stdin().then(kr_os::terminal::stdin_file)?.ok()
 }
 
 /// Converts an error of the file, and adds a hint.
@@ -75,11 +81,13 @@ pub(super) fn save_error(error: SaveError) -> CliError {
 /// Returns the longest time for reading the input that is left after sending.
 pub(super) fn time_for_the_rest(args: &ProduceArgs, is_interrupted: bool, context: &Context) -> Duration {
     let is_typed = context.io.stdin_is_terminal && args.reads_stdin();
+    let has_only_files = input_paths(args).all(|path| path.is_file() || !path.exists())
+        && input_stream(args).is_none_or(|stdin| is_regular(&stdin));
     match &args.failed {
         None if is_interrupted && is_typed => Duration::ZERO,
         None => COUNTING_TIME,
         Some(_) if is_typed && args.files.len() <= 1 => COUNTING_TIME,
-        Some(_) if input_paths(args).all(|path| path.is_file() || !path.exists()) => Duration::MAX,
+        Some(_) if has_only_files => Duration::MAX,
         Some(_) => context.global.timeout.unwrap_or(PIPE_TIME),
     }
 }

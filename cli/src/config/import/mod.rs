@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use kr_client::options::properties;
 use kr_client::options::secret::redact;
 use kr_ops::error::Kind;
+use kr_os::path::canonical;
 use kr_records::topic_format::TopicFormat;
 use serde_json::Value;
 
@@ -183,7 +184,7 @@ pub fn place_secrets(
         let key = &secret.property;
         let reference = match (to, &secret.location) {
             (SecretDestination::Stay(file), Some(pointer)) if can_refer_to(file) => {
-                format!("file:{}#{pointer}", file.canonicalize().unwrap_or_else(|_| file.clone()).display())
+                format!("file:{}#{pointer}", canonical(&file).unwrap_or_else(|_| file.clone()).display())
             }
             (SecretDestination::Stay(file), _) => {
                 let message = format!("context \"{name}\" cannot refer to {key} in {}", file.display());
@@ -203,7 +204,7 @@ pub fn place_secrets(
                 if !is_dry_run {
                     secrets::store(&file, &content)?;
                 }
-                format!("file:{}{fragment}", file.canonicalize().unwrap_or(file).display())
+                format!("file:{}{fragment}", canonical(&file).unwrap_or(file).display())
             }
         };
         properties.push((secret.property.clone(), reference));
@@ -213,12 +214,13 @@ pub fn place_secrets(
 
 /// Returns false for a pipe, and for a path in which `#` would be read as the start of the key.
 fn can_refer_to(file: &Path) -> bool {
-    file.canonicalize().is_ok_and(|file| file.is_file() && !file.to_string_lossy().contains('#'))
+    canonical(&file).is_ok_and(|file| file.is_file() && !file.to_string_lossy().contains('#'))
 }
 
 /// Returns the file name of a secret. Special characters in the context's name are replaced.
 pub fn secret_file(context: &str, property: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
     let context: String = context.chars().map(|c| if is_plain(c) { c } else { '_' }).collect();
-    format!("{context}.{property}")
+    let suffix = if kr_os::path::is_reserved(&context) { "_" } else { "" };
+    format!("{context}{suffix}.{property}")
 }

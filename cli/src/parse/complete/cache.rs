@@ -51,6 +51,7 @@ fn ask_in_background(listing: Listing, typed: &TypedCommand, wait: Duration) -> 
     let mut command = Command::new(std::env::current_exe().ok()?);
     command.arg("--").args(&typed.words).env(VARIABLE, format!("{REFRESH}{}", listing.name()));
     // The shell waits until the streams of the completion are closed, so the process must not inherit them.
+    kr_os::process::run_in_background(&mut command);
     let child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().ok()?;
 
     let (sender, receiver) = mpsc::channel();

@@ -66,18 +66,9 @@ fn respond_to_bash(words: Vec<String>, environment: &Environment) -> String {
 fn respond_to_powershell(words: &[String], environment: &Environment) -> String {
     let line = |(value, help): (String, Option<String>)| {
         let help = help.map_or(String::new(), |help| format!("\t{help}"));
-        format!("{}{help}\n", quoted_for_powershell(&value))
+        format!("{}{help}\n", kr_text::shell::powershell::word(&value))
     };
     candidates(words, environment).into_iter().map(line).collect()
-}
-
-fn quoted_for_powershell(word: &str) -> String {
-    if word.chars().all(|c| c.is_ascii_alphanumeric() || "._-/\\:=".contains(c)) {
-        return word.to_owned();
-    }
-    // Typographic quotes also end a string. Each quote is escaped by doubling it.
-    let count = |c: char| if matches!(c, '\'' | '\u{2018}'..='\u{201b}') { 2 } else { 1 };
-    format!("'{}'", word.chars().flat_map(|c| std::iter::repeat_n(c, count(c))).collect::<String>())
 }
 
 /// Responds to a shell that quotes candidates itself.
@@ -197,15 +188,6 @@ mod tests {
 
     use super::*;
     use crate::syntax::completion_scripts::Shell;
-
-    #[test]
-    fn names_are_quoted_for_powershell() {
-        for (name, quoted) in
-            [("--topic", "--topic"), ("a,$(b)", "'a,$(b)'"), ("a'b\u{2019}", "'a''b\u{2019}\u{2019}'")]
-        {
-            assert_eq!(quoted_for_powershell(name), quoted);
-        }
-    }
 
     #[test]
     fn every_shell_has_a_completion_script() {

@@ -76,7 +76,7 @@ fn assigned_selection(line: &[String], program: &str) -> Option<[String; 2]> {
 /// Expands `~/`, `$NAME` or `${NAME}` in a word. Commands are never run.
 fn expanded(word: &str, environment: &Environment) -> Option<String> {
     if let Some(path) = word.strip_prefix("~/") {
-        return Some(format!("{}/{path}", environment.var("HOME")?));
+        return Some(format!("{}/{path}", environment.home()?.display()));
     }
     let (before, rest) = word.split_once('$')?;
     let (name, after) = match rest.strip_prefix('{') {

@@ -107,7 +107,12 @@ fn rows(script: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 fn script_name(word: &str) -> &str {
-    word.rsplit('/').next().unwrap_or(word).trim_start_matches("kafka-").trim_end_matches(".sh")
+    word.rsplit(std::path::is_separator)
+        .next()
+        .unwrap_or(word)
+        .trim_start_matches("kafka-")
+        .trim_end_matches(".sh")
+        .trim_end_matches(".bat")
 }
 
 /// Returns the command for a word such as `kafka-topics.sh` or `log-dirs`.

@@ -1,4 +1,4 @@
-//! Control interface of a running cluster for other processes: a unix socket with one JSON document per line.
+//! Control interface of a running cluster for other processes: a local socket with one JSON document per line.
 //!
 //! ```text
 //! → {"act":{"action":"kill","targets":["@controller"]}}
@@ -316,7 +316,7 @@ fn line(document: &impl Serialize) -> Vec<u8> {
 }
 
 /// Answers requests until the cluster ends.
-pub(crate) async fn serve(socket: LocalListener, cluster: Weak<Inner>) {
+pub(crate) async fn serve(mut socket: LocalListener, cluster: Weak<Inner>) {
     while let Ok(stream) = socket.accept().await {
         if cluster.strong_count() == 0 {
             return;
@@ -326,7 +326,7 @@ pub(crate) async fn serve(socket: LocalListener, cluster: Weak<Inner>) {
 }
 
 async fn serve_connection(stream: LocalStream, cluster: Weak<Inner>) {
-    let (read, mut write) = stream.into_split();
+    let (read, mut write) = tokio::io::split(stream);
     let mut read = BufReader::new(read.take(LINE_MAX_BYTES));
     let mut text = String::new();
     while matches!(read.read_line(&mut text).await, Ok(count) if count > 0) {

@@ -279,6 +279,7 @@ impl Host {
     /// Handles the end of the node's thread.
     pub(crate) fn ended(&mut self, exit: Exit) {
         self.refuse();
+        self.ports.iter_mut().for_each(|(_, port)| port.keep_reserved());
         self.state = match exit {
             Exit::Stopped => HostState::Stopped,
             Exit::Killed => HostState::Killed,

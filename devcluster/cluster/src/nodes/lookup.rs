@@ -149,7 +149,7 @@ impl<'a> Brokers<'a> {
     }
 
     async fn ask_one(&self, port: u16, request: &RequestKind, version: i16) -> io::Result<ResponseKind> {
-        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
+        let mut stream = kr_os::tcp::connect((Ipv4Addr::LOCALHOST, port).into()).await?;
         stream.set_nodelay(true)?;
         if let Some(secret) = self.secret {
             stream.write_all(&secret.frame().concat()).await?;

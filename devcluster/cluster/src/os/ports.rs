@@ -7,13 +7,12 @@
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, TcpListener};
 
+use kr_os::habits::{LIST_ADDRESSES, used_port_hint};
+use kr_os::tcp::{BACKLOG, port_holder, without_inheritance};
 use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::plan::PortRule;
 
-/// Number of connections that the kernel completes before the node accepts them. The kernel silently lowers it to its
-/// own limit, which is 128 by default on macOS.
-const BACKLOG: i32 = 1024;
 /// Maximum number of ports to try.
 const TRIES: u16 = 1000;
 
@@ -46,13 +45,10 @@ impl PortError {
     pub(crate) fn hint(&self, other_port: &str) -> String {
         match self {
             // Only Linux names the process, and only one of this user.
-            Self::Taken { port, by: None } => {
-                format!("{other_port}; `sudo lsof -i :{port}` shows which process has port {port}")
-            }
+            Self::Taken { port, by: None } => format!("{other_port}; {}", used_port_hint(*port)),
             Self::Taken { .. } | Self::Refused { .. } => other_port.to_owned(),
             Self::NoSuchAddress(_) => {
-                let command = if cfg!(target_os = "macos") { "ifconfig" } else { "ip address" };
-                format!("use an address that `{command}` lists, or 0.0.0.0 for all of them")
+                format!("use an address that `{LIST_ADDRESSES}` lists, or 0.0.0.0 for all of them")
             }
         }
     }
@@ -65,9 +61,32 @@ enum Kernel {
     /// macOS. A bound socket that does not listen drops connections without an answer, so a port either listens or is
     /// released. A single address and the wildcard address can both be bound, so overlaps need a check of their own.
     Bsd,
+    /// A socket cannot stop listening, so a new one keeps the port of a node that has ended. Overlaps need the same check
+    /// as on macOS. Sockets have no option: `SO_REUSEADDR` would share a port with another cluster, and after
+    /// `SO_EXCLUSIVEADDRUSE`, a node could not start again while a client keeps its old connection.
+    Windows,
 }
 
-const KERNEL: Kernel = if cfg!(target_os = "linux") { Kernel::Linux } else { Kernel::Bsd };
+const KERNEL: Kernel = if cfg!(target_os = "linux") {
+    Kernel::Linux
+} else if cfg!(windows) {
+    Kernel::Windows
+} else {
+    Kernel::Bsd
+};
+
+impl Kernel {
+    /// Lets a socket use a port that connections of an earlier run still occupy. Windows always allows that.
+    fn ignore_old_connections(self, socket: &Socket) -> io::Result<()> {
+        if self == Self::Windows { Ok(()) } else { socket.set_reuse_address(true) }
+    }
+
+    /// Returns true if a port is not free. Windows denies access to the ports that a program or Hyper-V has claimed.
+    fn is_taken(self, error: &io::Error) -> bool {
+        error.kind() == io::ErrorKind::AddrInUse
+            || (self == Self::Windows && error.kind() == io::ErrorKind::PermissionDenied)
+    }
+}
 
 /// Port reserved on some addresses of this machine.
 #[derive(Debug)]
@@ -99,8 +118,8 @@ impl Port {
         match rule {
             PortRule::Exactly(number) => match bind(number) {
                 Ok(port) => Ok(port),
-                Err(error) if is_taken(&error) => {
-                    Err(PortError::Taken { port: number, by: kr_os::port_holder::find(number) })
+                Err(error) if kernel.is_taken(&error) => {
+                    Err(PortError::Taken { port: number, by: port_holder(number) })
                 }
                 Err(source) => Err(refused(number, source)),
             },
@@ -108,7 +127,7 @@ impl Port {
                 for number in first..first.saturating_add(TRIES) {
                     match bind(number) {
                         Ok(port) => return Ok(port),
-                        Err(error) if is_taken(&error) => {}
+                        Err(error) if kernel.is_taken(&error) => {}
                         Err(source) => return Err(refused(number, source)),
                     }
                 }
@@ -120,7 +139,7 @@ impl Port {
                 for _ in 0..TRIES {
                     match bind(0) {
                         Ok(port) => return Ok(port),
-                        Err(error) if is_taken(&error) => last_error = Some(error),
+                        Err(error) if kernel.is_taken(&error) => last_error = Some(error),
                         Err(source) => return Err(refused(0, source)),
                     }
                 }
@@ -143,10 +162,9 @@ impl Port {
         self.listens = true;
         let mut listeners = Vec::new();
         for socket in &self.sockets {
-            // Connections of an earlier run may still occupy the port.
-            socket.set_reuse_address(true)?;
+            self.kernel.ignore_old_connections(socket)?;
             socket.listen(BACKLOG)?;
-            listeners.push(socket.try_clone()?.into());
+            listeners.push(without_inheritance(socket.try_clone()?.into()));
         }
         Ok(listeners)
     }
@@ -158,7 +176,7 @@ impl Port {
         if !std::mem::take(&mut self.listens) {
             return;
         }
-        if self.kernel == Kernel::Bsd {
+        if self.kernel != Kernel::Linux {
             // The port is free as soon as the node has closed its duplicates. `listen` binds it again.
             return self.sockets.clear();
         }
@@ -168,10 +186,17 @@ impl Port {
             let _ = socket.set_reuse_address(false);
         }
     }
-}
 
-fn is_taken(error: &io::Error) -> bool {
-    error.kind() == io::ErrorKind::AddrInUse
+    /// Keeps the port from other processes after [`Port::refuse`], as soon as the node has closed its sockets.
+    pub fn keep_reserved(&mut self) {
+        // If this fails, `listen` tries again and reports the error.
+        if self.kernel == Kernel::Windows
+            && self.sockets.is_empty()
+            && let Ok(port) = bind(self.kernel, self.number, &self.addresses)
+        {
+            *self = port;
+        }
+    }
 }
 
 /// Binds a port on each of these addresses; 0 means any port.
@@ -185,15 +210,15 @@ fn bind(kernel: Kernel, number: u16, addresses: &[IpAddr]) -> io::Result<Port> {
         let chosen = TcpListener::bind((*first, 0))?.local_addr()?;
         return bind(kernel, chosen.port(), addresses);
     }
-    if kernel == Kernel::Bsd {
-        check_overlaps(number, addresses, &|address| bind_reusable(address).map(drop))?;
+    if kernel != Kernel::Linux {
+        check_overlaps(kernel, number, addresses, &|address| bind_reusable(kernel, address).map(drop))?;
     }
-    let mut sockets = vec![bind_one(SocketAddr::from((*first, number)))?];
+    let mut sockets = vec![bind_one(kernel, SocketAddr::from((*first, number)))?];
     for address in others {
-        match bind_one(SocketAddr::from((*address, number))) {
+        match bind_one(kernel, SocketAddr::from((*address, number))) {
             Ok(socket) => sockets.push(socket),
             // The machine has no IPv6.
-            Err(error) if address.is_ipv6() && !is_taken(&error) => {}
+            Err(error) if address.is_ipv6() && !kernel.is_taken(&error) => {}
             Err(error) => return Err(error),
         }
     }
@@ -208,6 +233,7 @@ fn bind(kernel: Kernel, number: u16, addresses: &[IpAddr]) -> io::Result<Port> {
 /// Fails if another socket has the port on an address that overlaps with one of these. `probe` binds an address and
 /// releases it.
 fn check_overlaps(
+    kernel: Kernel,
     number: u16,
     addresses: &[IpAddr],
     probe: &dyn Fn(SocketAddr) -> io::Result<()>,
@@ -218,20 +244,24 @@ fn check_overlaps(
         IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
         IpAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
     });
-    overlapping.filter_map(|address| probe((address, number).into()).err()).find(is_taken).map_or(Ok(()), Err)
+    overlapping
+        .filter_map(|address| probe((address, number).into()).err())
+        .find(|error| kernel.is_taken(error))
+        .map_or(Ok(()), Err)
 }
 
-fn bind_one(address: SocketAddr) -> io::Result<Socket> {
-    let socket = bind_reusable(address)?;
-    // While the socket does not listen, this setting prevents other processes from binding the address.
-    socket.set_reuse_address(false)?;
+fn bind_one(kernel: Kernel, address: SocketAddr) -> io::Result<Socket> {
+    let socket = bind_reusable(kernel, address)?;
+    if kernel != Kernel::Windows {
+        // While the socket does not listen, this setting prevents other processes from binding the address.
+        socket.set_reuse_address(false)?;
+    }
     Ok(socket)
 }
 
-fn bind_reusable(address: SocketAddr) -> io::Result<Socket> {
+fn bind_reusable(kernel: Kernel, address: SocketAddr) -> io::Result<Socket> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-    // Connections of an earlier process may still occupy the port.
-    socket.set_reuse_address(true)?;
+    kernel.ignore_old_connections(&socket)?;
     if address.is_ipv6() {
         socket.set_only_v6(true)?;
     }
@@ -294,7 +324,7 @@ mod tests {
         let deadline = Instant::now() + Duration::from_secs(30);
         loop {
             match action() {
-                Err(error) if is_taken(&error) && Instant::now() < deadline => {}
+                Err(error) if KERNEL.is_taken(&error) && Instant::now() < deadline => {}
                 result => return result.expect("the port is free"),
             }
         }
@@ -310,8 +340,32 @@ mod tests {
             listeners[0].accept().expect("accepted");
             port.refuse();
             drop(listeners);
-            once_released(|| bind_reusable((Ipv4Addr::LOCALHOST, port.number()).into()));
+            once_released(|| bind_reusable(KERNEL, (Ipv4Addr::LOCALHOST, port.number()).into()));
         }
+    }
+
+    /// No other system shares ports as Windows does, so this checks the option itself.
+    #[test]
+    fn on_windows_a_port_is_never_shared_and_is_kept_for_a_killed_node() {
+        let address = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        assert!(!bind_reusable(Kernel::Windows, address(0)).unwrap().reuse_address().unwrap());
+
+        let mut port = Port::reserve_on(Kernel::Windows, PortRule::Any, &addresses(None)).unwrap();
+        let listeners = port.listen().unwrap();
+        assert!(port.sockets.iter().all(|socket| !socket.reuse_address().unwrap()));
+        port.refuse();
+        drop(listeners);
+        once_released(|| {
+            port.keep_reserved();
+            port.sockets.first().map(drop).ok_or(io::ErrorKind::AddrInUse.into())
+        });
+        assert!(bind_reusable(Kernel::Windows, address(port.number())).is_err());
+    }
+
+    #[test]
+    fn only_on_windows_a_denied_port_is_skipped() {
+        let denied = io::ErrorKind::PermissionDenied.into();
+        assert_eq!([Kernel::Windows, Kernel::Linux].map(|kernel| kernel.is_taken(&denied)), [true, false]);
     }
 
     #[test]
@@ -321,7 +375,7 @@ mod tests {
             let only_the_same_address_fails =
                 |address| if address == other { Err(io::ErrorKind::AddrInUse.into()) } else { Ok(()) };
             let own = addresses(listen.map(|listen| listen.parse().expect("an address")));
-            check_overlaps(9092, &own, &only_the_same_address_fails).is_ok()
+            check_overlaps(Kernel::Bsd, 9092, &own, &only_the_same_address_fails).is_ok()
         };
         assert!(!is_free(None, "0.0.0.0:9092") && !is_free(None, "[::]:9092"));
         assert!(!is_free(Some("0.0.0.0"), "127.0.0.1:9092") && !is_free(Some("::"), "[::1]:9092"));

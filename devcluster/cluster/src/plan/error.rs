@@ -4,7 +4,7 @@
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlanError {
     /// The name is not valid for a directory.
-    #[error("cluster name {0:?} must have 1 to 64 letters, digits, dots, dashes and underscores")]
+    #[error("cluster name {0:?} is not valid: {hint}", hint = crate::spec::name_hint(.0))]
     Name(String),
     /// The number of nodes is too low or too high.
     #[error("a cluster cannot have {count} {what}; use 1 to {max}")]

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use kr_node::Profile;
+use kr_os::path::is_reserved;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::listen::AdvertisedAddress;
@@ -201,7 +202,18 @@ pub fn profile_name(profile: Profile) -> &'static str {
 /// Returns true if the name is valid for a cluster, and thus for a directory and a context.
 pub fn is_valid_name(name: &str) -> bool {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
-    (1..=64).contains(&name.len()) && name.chars().all(allowed) && !name.starts_with(['.', '-'])
+    (1..=64).contains(&name.len())
+        && name.chars().all(allowed)
+        && !name.starts_with(['.', '-'])
+        && !is_reserved(name)
+}
+
+/// Returns advice for a name that is not valid.
+pub fn name_hint(name: &str) -> &'static str {
+    match is_reserved(name) {
+        true => "Windows reserves this name for a device, or drops its final dot; choose another one",
+        false => "use 1 to 64 letters, digits, dots, dashes and underscores, and begin with no dot or dash",
+    }
 }
 
 /// Returns the text if it can be the id of a cluster. Kafka generates UUIDs, but accepts other ids.

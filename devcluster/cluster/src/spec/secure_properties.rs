@@ -72,7 +72,7 @@ pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, of_user: &Prope
         }
         SecureMode::Oauth => {
             set("sasl.enabled.mechanisms", "OAUTHBEARER");
-            set("sasl.oauthbearer.jwks.endpoint.url", &format!("file:{}", dir.join(KEY_SET_FILE).display()));
+            set("sasl.oauthbearer.jwks.endpoint.url", &kr_text::file_url::from_path(&dir.join(KEY_SET_FILE)));
             set("sasl.oauthbearer.expected.audience", AUDIENCE);
             set("sasl.oauthbearer.expected.issuer", ISSUER);
         }

@@ -1,11 +1,11 @@
 //! Trace on the control socket: after its request, the connection carries one [`TraceEvent`] per line.
 //!
-//! The reader ends a trace by shutting down its side of the connection, and then receives the lines that are left.
+//! The reader ends a trace with [`wake_reader`], and then receives the lines that are left.
 
 use std::io;
 use std::sync::atomic::Ordering;
 
-use kr_os::local_socket::LocalStream;
+use kr_os::local_socket::{LocalStream, wake_reader};
 use kr_traffic::TraceLine;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
@@ -123,7 +123,7 @@ impl Trace {
 
     /// Stops the trace. [`Trace::next`] still returns all requests that have ended until now.
     pub async fn stop(&mut self) -> io::Result<()> {
-        self.stream.get_mut().shutdown().await
+        wake_reader(self.stream.get_mut()).await
     }
 }
 

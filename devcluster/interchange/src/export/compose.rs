@@ -144,21 +144,27 @@ fn provide_stores(
     let mut files = StoreFiles::default();
     let names_file = |key: &str| key.ends_with("store.location") || key.ends_with(KEY_SET_URL);
     for (_, value) in settings.iter_mut().filter(|(key, _)| names_file(key)) {
-        let path = value.strip_prefix("file://").or(value.strip_prefix("file:")).unwrap_or(value).to_owned();
+        let path = kr_text::file_url::to_path(value).unwrap_or(value).to_owned();
+        let scheme = if path == *value { "" } else { "file:" };
         let Ok(name) = Path::new(&path).strip_prefix(source.security()) else {
-            let path = literal(&path);
-            let mount = json!({ "type": "bind", "source": path, "target": path, "read_only": true });
+            let mut target = path.clone();
+            if Path::new(&path).is_absolute() && !path.starts_with('/') {
+                // A container has no drive letters.
+                target = format!("/host/{}", path.replace([':', '\\', '/', ' '], "-"));
+                *value = format!("{scheme}{target}");
+            }
+            let mount = json!({ "type": "bind", "source": literal(&path), "target": literal(&target), "read_only": true });
             if !files.bind_mounts.contains(&mount) {
                 files.bind_mounts.push(mount);
             }
             continue;
         };
 
-        let name = name.to_string_lossy().replace('/', "-");
+        let name = name.to_string_lossy().replace(std::path::is_separator, "-");
         let content =
             kr_text::file::read(Path::new(&path)).map_err(InterchangeError::at("read", Path::new(&path)))?;
         configs.insert(name.clone(), inline(&content));
-        *value = value.replace(&path, &format!("{SECRETS}/{name}"));
+        *value = format!("{scheme}{SECRETS}/{name}");
         files.config_names.push(name);
     }
     Ok(files)

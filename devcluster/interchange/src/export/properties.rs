@@ -9,7 +9,7 @@ use kr_kafka::features;
 use kr_log::layout;
 use kr_maps::CollectMap;
 use kr_metadata::{bootstrap, snapshot};
-use kr_text::shell;
+use kr_text::shell::{self, Shell};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
 use super::nodes::{Network, NodeSettings, java_option, to_text};
@@ -35,12 +35,7 @@ pub(super) fn write(source: &Source<'_>, transfer: Option<&Transfer>) -> Result<
         let settings =
             settings.of(node, &dirs.iter().map(|dir| dir.display().to_string()).collect::<Vec<_>>());
         let path = source.target.join(node.dir_name()).join("server.properties");
-        let option = java_option(&settings).map(|option| format!("KAFKA_OPTS={} ", shell::word(&option)));
-        exported.commands.push(format!(
-            "{}kafka-server-start.sh -daemon {}",
-            option.unwrap_or_default(),
-            word(&path)
-        ));
+        exported.commands.push(start_command(&path, java_option(&settings)));
         exported.write(path, to_text(&settings))?;
     }
     let file = cluster_file::write(source, &mut exported)?;
@@ -48,6 +43,21 @@ pub(super) fn write(source: &Source<'_>, transfer: Option<&Transfer>) -> Result<
         exported.commands.push(source.apply_command(&file));
     }
     Ok(exported)
+}
+
+/// Returns the command that starts a node in the background. Kafka's script for Windows needs a window of its own.
+fn start_command(properties: &std::path::Path, java_option: Option<String>) -> String {
+    let (variable, start) = match Shell::current() {
+        Shell::Posix => (
+            java_option.map(|option| format!("KAFKA_OPTS={} ", shell::word(&option))),
+            "kafka-server-start.sh -daemon",
+        ),
+        Shell::PowerShell => (
+            java_option.map(|option| Shell::PowerShell.export("KAFKA_OPTS", &option) + "; "),
+            "cmd /c start kafka-server-start.bat",
+        ),
+    };
+    format!("{}{start} {}", variable.unwrap_or_default(), word(properties))
 }
 
 fn log_dirs(source: &Source<'_>, node: &NodeState) -> Vec<PathBuf> {

@@ -3,11 +3,11 @@
 //! Strimzi manages addresses, certificates and the logins between nodes itself, so these are not exported.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
 use kr_node::{ListenerConfig, Roles};
 use kr_ops::manifest::Manifest;
 use kr_ops::manifest::write::config_value;
+use kr_os::refusals;
 use kr_text::yaml::{self, Layout};
 use serde_json::{Map, Value, json};
 
@@ -95,7 +95,8 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
 
     // Reading the source has written certificates and client files, which are of no use with Strimzi.
     if source.security().exists() {
-        fs::remove_dir_all(source.security()).map_err(InterchangeError::at("delete", &source.security()))?;
+        refusals::remove_dir_all(source.security())
+            .map_err(InterchangeError::at("delete", &source.security()))?;
     }
     Ok(exported)
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{RealDisk, layout};
+use kr_os::path::canonical;
 use kr_wire::ids::{DirectoryId, NodeId};
 
 use crate::copy::LogDir;
@@ -140,7 +141,7 @@ fn uses_zookeeper(path: &Path) -> InterchangeError {
 fn search(path: &Path, depth: usize) -> Result<Vec<PathBuf>, InterchangeError> {
     let failed = InterchangeError::at("read", path);
     if path.join(layout::META_PROPERTIES).try_exists().map_err(&failed)? {
-        return Ok(vec![path.canonicalize().map_err(failed)?]);
+        return Ok(vec![canonical(&path).map_err(failed)?]);
     }
     let mut found = Vec::new();
     if depth > 0 {

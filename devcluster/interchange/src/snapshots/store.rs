@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use kr_devcluster::{ClusterDir, State, is_valid_name};
 use kr_log::{Disk, RealDisk};
 use kr_os::lock::{DirLock, is_locked};
+use kr_os::refusals;
 
 use super::content::{self, INFO_FILE, Snapshot};
 use crate::copy::{Transfer, create_dir};
@@ -160,11 +161,11 @@ impl Snapshots {
     /// Deletes a directory if it exists. It loses its name first, so no part of it remains as a snapshot.
     fn discard(&self, dir: &Path) -> Result<(), InterchangeError> {
         let trash = self.temporary();
-        match fs::rename(dir, &trash) {
+        match refusals::rename(dir, &trash) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            renamed => {
-                renamed.and_then(|()| fs::remove_dir_all(trash)).map_err(InterchangeError::at("delete", dir))
-            }
+            renamed => renamed
+                .and_then(|()| refusals::remove_dir_all(trash))
+                .map_err(InterchangeError::at("delete", dir)),
         }
     }
 
@@ -219,9 +220,9 @@ impl SnapshotDraft {
         let failed = InterchangeError::at("write", &target);
         if target.exists() {
             snapshots.discard(&old)?;
-            fs::rename(&target, &old).map_err(&failed)?;
+            refusals::rename(&target, &old).map_err(&failed)?;
         }
-        fs::rename(&self.dir, &target).and_then(|()| disk.sync_dir(&snapshots.dir)).map_err(failed)?;
+        refusals::rename(&self.dir, &target).and_then(|()| disk.sync_dir(&snapshots.dir)).map_err(failed)?;
         snapshots.discard(&old)
     }
 }

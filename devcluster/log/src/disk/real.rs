@@ -7,21 +7,21 @@
 use std::collections::VecDeque;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
-use std::os::fd::BorrowedFd;
-use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::SystemTime;
+use std::time::Duration;
 
-use rustix::fs::{FlockOperation, fcntl_lock, statvfs};
-use rustix::io::Errno;
+use kr_os::errors::too_many_open_files;
+use kr_os::path::literal;
+use system::Identity;
 
-#[cfg(target_os = "linux")]
-use super::linux as system;
-#[cfg(not(target_os = "linux"))]
-use super::portable as system;
-use super::{DirEntry, Disk, DiskFile, FreeSpace};
+use super::refusals::Refusing;
+#[cfg(unix)]
+use super::unix as system;
+#[cfg(windows)]
+use super::windows as system;
+use super::{BorrowedSocket, DirEntry, Disk, DiskFile, FreeSpace};
 
 /// Disk of the operating system. Clones share the limit for open files.
 #[derive(Clone, Debug)]
@@ -39,12 +39,12 @@ impl RealDisk {
         Self { open: Arc::new(files) }
     }
 
-    /// Locks a log directory as Kafka does: with an fcntl lock on its `.lock` file, until the value is dropped.
+    /// Locks a log directory as Kafka does: with a lock on its `.lock` file, until the value is dropped.
     ///
-    /// The lock excludes other processes, including Apache Kafka, but not other nodes in this process.
+    /// The lock excludes other processes, including Apache Kafka.
     pub fn lock_dir(&self, dir: &Path) -> io::Result<DirLock> {
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(dir.join(".lock"))?;
-        fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive)?;
+        system::lock(&file)?;
         Ok(DirLock { _file: file })
     }
 }
@@ -76,9 +76,9 @@ impl Disk for RealDisk {
 
     fn list(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
         let mut entries = Vec::new();
-        for entry in fs::read_dir(dir)? {
+        for entry in fs::read_dir(literal(dir))? {
             let entry = entry?;
-            let metadata = match entry.metadata() {
+            let metadata = match system::metadata(&entry) {
                 Ok(metadata) => metadata,
                 // The file was deleted after the directory was listed.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
@@ -96,57 +96,53 @@ impl Disk for RealDisk {
     }
 
     fn create_dir(&self, path: &Path) -> io::Result<()> {
-        fs::create_dir_all(path)
+        self.open.insist(path, &[], || fs::create_dir_all(literal(path)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        fs::rename(from, to)
+        self.open.insist(to, &[from, to], || fs::rename(literal(from), literal(to)))
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        fs::remove_file(path)
+        self.open.insist(path, &[path], || fs::remove_file(literal(path)))
     }
 
     fn remove_dir_all(&self, path: &Path) -> io::Result<()> {
-        fs::remove_dir_all(path)
+        self.open.insist(path, &[path], || fs::remove_dir_all(literal(path)))
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
-        system::sync_dir(path)
+        system::sync_dir(&literal(path))
     }
 
     fn sync_all(&self, path: &Path) -> io::Result<()> {
-        system::sync_all(path)
+        self.open.insist(path, &[], || system::sync_all(path))
     }
 
     fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
-        fs::read(path)
+        self.open.insist(path, &[], || fs::read(literal(path)))
     }
 
     fn exists(&self, path: &Path) -> bool {
-        path.exists()
+        literal(path).exists()
     }
 
     fn put(&self, path: &Path, content: &[u8], sync: bool) -> io::Result<()> {
         let mut temporary = path.as_os_str().to_owned();
         temporary.push(".tmp");
+        let temporary = Path::new(&temporary);
         // This file is closed immediately, so it does not count towards the limit.
-        let mut file = File::create(&temporary)?;
+        let mut file = self.open.insist(path, &[], || File::create(literal(temporary)))?;
         file.write_all(content)?;
         if sync {
             system::sync(&file)?;
         }
         drop(file);
-        fs::rename(&temporary, path)
+        self.rename(temporary, path)
     }
 
     fn free_space(&self, path: &Path) -> io::Result<FreeSpace> {
-        let stat = statvfs(path)?;
-        let block = if stat.f_frsize == 0 { stat.f_bsize } else { stat.f_frsize };
-        Ok(FreeSpace {
-            usable: stat.f_bavail.saturating_mul(block),
-            total: stat.f_blocks.saturating_mul(block),
-        })
+        system::free_space(path)
     }
 }
 
@@ -165,21 +161,6 @@ struct Reopened {
     handle: Mutex<Option<Arc<File>>>,
     /// Set by each use, and cleared when the file is considered for closing (second chance).
     used: AtomicBool,
-}
-
-/// Identity of a file, which distinguishes it from a later one with the same name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Identity {
-    device: u64,
-    inode: u64,
-    created: Option<SystemTime>,
-}
-
-impl Identity {
-    fn of(file: &File) -> io::Result<Self> {
-        let metadata = file.metadata()?;
-        Ok(Self { device: metadata.dev(), inode: metadata.ino(), created: metadata.created().ok() })
-    }
 }
 
 impl RealFile {
@@ -207,7 +188,7 @@ impl DiskFile for RealFile {
         let file = self.handle()?;
         let mut read = 0;
         while read < buffer.len() {
-            match file.read_at(&mut buffer[read..], at + read as u64) {
+            match system::read_at(&file, &mut buffer[read..], at + read as u64) {
                 Ok(0) => break,
                 Ok(n) => read += n,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -217,16 +198,17 @@ impl DiskFile for RealFile {
         Ok(read)
     }
 
-    fn send_to(&self, socket: BorrowedFd<'_>, at: u64, len: usize) -> io::Result<usize> {
+    fn send_to(&self, socket: BorrowedSocket<'_>, at: u64, len: usize) -> io::Result<usize> {
         system::send(&*self.handle()?, socket, at, len)
     }
 
     fn write_at(&self, bytes: &[u8], at: u64) -> io::Result<()> {
-        self.handle()?.write_all_at(bytes, at)
+        system::write_all_at(&*self.handle()?, bytes, at)
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.handle()?.set_len(len)
+        let file = self.handle()?;
+        self.open.insist(&self.file.path, &[], || file.set_len(len))
     }
 
     fn reserve(&self, bytes: u64) -> io::Result<()> {
@@ -263,14 +245,15 @@ impl OpenFiles {
     fn open(&self, path: &Path, create: bool) -> io::Result<File> {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create(create).truncate(false);
-        match options.open(path) {
-            Err(error) if error.raw_os_error() == Some(Errno::MFILE.raw_os_error()) => {
+        let open = || self.insist(path, &[], || options.open(literal(path)));
+        match open() {
+            Err(error) if error.raw_os_error() == too_many_open_files().raw_os_error() => {
                 for file in locked(&self.ring).drain(..) {
                     if let Some(file) = file.upgrade() {
                         *locked(&file.handle) = None;
                     }
                 }
-                options.open(path)
+                open()
             }
             opened => opened,
         }
@@ -290,6 +273,27 @@ impl OpenFiles {
             }
         }
         ring.push_back(Arc::downgrade(file));
+    }
+}
+
+impl Refusing for OpenFiles {
+    fn may_pass(&self, error: &io::Error, path: &Path) -> bool {
+        kr_os::refusals::may_pass(error, &literal(path))
+    }
+
+    fn close_below(&self, path: &Path) {
+        locked(&self.ring).retain(|file| match file.upgrade() {
+            Some(file) if file.path.starts_with(path) => {
+                *locked(&file.handle) = None;
+                false
+            }
+            other => other.is_some(),
+        });
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the real disk waits for other programs")]
+    fn pause(&self, duration: Duration) {
+        std::thread::sleep(duration);
     }
 }
 

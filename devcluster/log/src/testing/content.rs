@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::Chance;
+use super::chance::Chance;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Content {

@@ -234,7 +234,7 @@ impl JwtRules {
             return Self::unsecured(properties);
         };
 
-        let path = url.strip_prefix("file://").or_else(|| url.strip_prefix("file:"));
+        let path = kr_text::file_url::to_path(url);
         let path = path.ok_or_else(|| ListenerError::of(JWKS, "download the keys and use a file: URL"))?;
         // The expected value of a claim must be set, unless its check is waived explicitly.
         let expected = |claim: &str| {

@@ -40,7 +40,7 @@ pub(crate) async fn accept(hub: Rc<Hub>, socket: TcpListener, listener: Listener
             }
             Err(error) => {
                 // A client that gives up early is no problem of the node.
-                if error.kind() != ErrorKind::ConnectionAborted {
+                if !matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) {
                     hub.warn(format!("cannot accept connections: {error}; {LIMIT_HINT}"));
                 }
                 tokio::time::sleep(ACCEPT_RETRY).await;

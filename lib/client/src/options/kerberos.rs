@@ -91,12 +91,7 @@ impl KerberosOptions {
 
 /// Returns the path in the name of a file, which may start with `FILE:` or be a `file:` URL.
 pub fn without_file_scheme(name: &str) -> &str {
-    match name.split_at_checked("file:".len()) {
-        Some((scheme, path)) if scheme.eq_ignore_ascii_case("file:") => {
-            path.strip_prefix("//").unwrap_or(path)
-        }
-        _ => name,
-    }
+    kr_text::file_url::to_path(name).unwrap_or(name)
 }
 
 #[cfg(test)]

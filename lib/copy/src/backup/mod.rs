@@ -15,7 +15,7 @@ use kr_client::admin::TopicPartition;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::Report;
-use kr_os::lock::LockedFile;
+use kr_os::lock::{LockedFile, truncate};
 use kr_os::private_file::{ExistingFile, open_private};
 
 pub use self::previous::find_previous;
@@ -137,10 +137,10 @@ impl ArchiveCopy {
             return written.map_err(|error| OpsError::failed("cannot write the archive").caused_by(error));
         };
         let written = async {
-            let mut file = open_private(&path, ExistingFile::Append)?;
-            let is_regular = file.metadata()?.is_file();
+            let mut file = open_private(&path, ExistingFile::Keep)?;
+            let is_regular = kr_os::file::is_regular(&file);
             match &self.earlier {
-                Some(earlier) => file.set_len(earlier.length)?,
+                Some(earlier) => truncate(&file, earlier.length)?,
                 None if is_regular => {
                     self.lock = LockedFile::try_lock(file.try_clone()?)?;
                     if self.lock.is_none() || file.metadata()?.len() > 0 {

@@ -309,7 +309,7 @@ impl ProgressFile {
     }
 
     fn lock(&mut self) -> io::Result<&File> {
-        let file = File::options().read(true).append(true).open(&self.path)?;
+        let file = File::options().read(true).write(true).open(&self.path)?;
         Ok(self.file.insert(LockedFile::try_lock(file)?.ok_or(io::ErrorKind::WouldBlock)?))
     }
 
@@ -408,6 +408,7 @@ impl ProgressFile {
         if std::mem::replace(&mut self.needs_truncation, true) {
             file.set_len(self.length)?;
         }
+        file.seek(io::SeekFrom::Start(self.length))?;
         file.write_all(&self.unwritten)?;
         (self.length, self.needs_truncation) = (self.length + self.unwritten.len() as u64, false);
         self.unwritten.clear();

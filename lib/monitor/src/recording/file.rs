@@ -5,8 +5,9 @@ use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use kr_os::lock::LockedFile;
+use kr_os::lock::{LockedFile, truncate};
 use kr_os::private_file::{ExistingFile, create_private_dir, open_private};
+use kr_os::refusals;
 
 use super::buffer::{Frame, FrameKind, RecordingBuffer};
 
@@ -172,23 +173,33 @@ impl RecordingFile {
         let mut file = create(&aside)?;
         file.write_all(&header())?;
         file.write_all(kept)?;
-        fs::rename(&aside, &self.path)?;
+        // The old file is closed first, because not every file system of Windows replaces an open one.
+        self.file = file;
+        if let Err(error) = refusals::rename(&aside, &self.path) {
+            self.file = open_at(&self.path, self.bytes)?;
+            return Err(error);
+        }
+
         let header_bytes = header().len() as u64;
         self.bytes = header_bytes + kept.len() as u64;
         self.bases.retain(|base| *base >= from);
         for base in &mut self.bases {
             *base = *base - from + header_bytes;
         }
-        self.file = file;
         Ok(())
     }
 }
 
 /// Creates a file that only its owner can read, and locks it, so that it is not removed while it is written.
 fn create(path: &Path) -> io::Result<LockedFile> {
-    let file = LockedFile::try_lock_or_warn(open_private(path, ExistingFile::Append)?, path);
+    open_at(path, 0)
+}
+
+/// Like [`create`], but keeps the first bytes of an existing file.
+fn open_at(path: &Path, length: u64) -> io::Result<LockedFile> {
+    let file = LockedFile::try_lock_or_warn(open_private(path, ExistingFile::Keep)?, path);
     let file = file.ok_or_else(|| io::Error::other("another process is writing it"))?;
-    file.set_len(0)?;
+    truncate(&file, length)?;
     Ok(file)
 }
 

@@ -19,6 +19,12 @@ pub fn too_many_open_files() -> io::Error {
     Errno::MFILE.into()
 }
 
+/// Returns true if an error may mean that a file is in use. A folder that Windows shares reports that as a lack of rights.
+pub(crate) fn may_be_in_use(error: &io::Error) -> bool {
+    use io::ErrorKind::{ExecutableFileBusy, PermissionDenied, ResourceBusy};
+    matches!(error.kind(), PermissionDenied | ResourceBusy | ExecutableFileBusy)
+}
+
 /// Returns advice if the system may have blocked a connection for lack of a permission.
 pub fn blocked_connection_hint(error: &io::Error) -> Option<&'static str> {
     blocked_connection_hint_on(std::env::consts::OS, error)

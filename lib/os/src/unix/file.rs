@@ -10,6 +10,8 @@ use rustix::fs::{Access, SeekFrom, access, seek};
 use rustix::io::Errno;
 use rustix::process::{Flock, FlockType, fcntl_getlk, geteuid};
 
+use crate::existing_file::ExistingFile;
+
 /// Identity of a file, which all its names and links share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileId {
@@ -33,17 +35,30 @@ impl FileId {
     }
 }
 
-/// Opens a file with these options. A new file can be read only by its owner.
-pub(crate) fn open_for_owner(path: &Path, options: &mut OpenOptions) -> io::Result<File> {
-    options.mode(0o600).open(path)
+/// Opens a file for writing. A new file can be read only by its owner.
+pub(crate) fn open_for_owner(path: &Path, existing: ExistingFile) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    match existing {
+        ExistingFile::Overwrite => options.create(true).truncate(true),
+        ExistingFile::Append => options.create(true).append(true),
+        ExistingFile::Keep => options.create(true).truncate(false),
+        ExistingFile::Refuse => options.create_new(true),
+    };
+    options.write(true).mode(0o600).open(path)
 }
 
-/// Returns a builder for directories that only their owner can enter.
-pub(crate) fn dirs_for_owner() -> DirBuilder {
-    let mut builder = DirBuilder::new();
-    builder.mode(0o700);
-    builder
+/// Returns false for a pipe or a device.
+pub fn is_regular(file: &File) -> bool {
+    file.metadata().map_or(true, |metadata| metadata.is_file())
 }
+
+/// Creates a directory and its missing parents. Only their owner can enter them.
+pub(crate) fn create_dirs_for_owner(dir: &Path) -> io::Result<()> {
+    DirBuilder::new().mode(0o700).recursive(true).create(dir)
+}
+
+/// Prepares an open file for the deletion of its directory. Only Windows needs this.
+pub fn release_name(_path: &Path, _spare_dir: &Path) {}
 
 /// Lets all users read a file.
 pub fn make_public(path: &Path) -> io::Result<()> {
@@ -122,7 +137,7 @@ mod tests {
         let shared = tempfile::tempdir().unwrap();
         let dir = user_dir_in(shared.path());
         assert!(!is_own_dir(&dir));
-        dirs_for_owner().create(&dir).unwrap();
+        create_dirs_for_owner(&dir).unwrap();
         assert!(is_own_dir(&dir));
 
         symlink(&dir, shared.path().join("link")).unwrap();

@@ -38,7 +38,7 @@ const REGULAR_INTERVAL: Duration = Duration::from_secs(20);
 const IDLE_CPU_MICROS: c_long = 100_000;
 
 /// Releases free memory whenever the process becomes idle, until `owner` is dropped.
-pub(super) async fn trim_when_idle<T>(owner: Weak<T>) {
+pub(crate) async fn trim_when_idle<T>(owner: Weak<T>) {
     mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
     mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
     let mut idle_intervals = 0_u64;
@@ -58,7 +58,7 @@ pub(super) async fn trim_when_idle<T>(owner: Weak<T>) {
 }
 
 /// Releases free memory regularly, for a process that is never idle.
-pub(super) async fn trim_regularly() {
+pub(crate) async fn trim_regularly() {
     mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
     tokio::time::sleep(REGULAR_INTERVAL).await;
     unmap_program();

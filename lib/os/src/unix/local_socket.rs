@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 use rustix::process::{Signal, getuid};
 use socket2::{Domain, SockAddr, Socket, Type};
+use tokio::io::AsyncWriteExt;
 use tokio::net::{UnixListener, UnixStream};
 
 use super::process::send;
@@ -31,7 +32,7 @@ pub struct LocalListener(UnixListener);
 
 impl LocalListener {
     /// Waits for the next connection.
-    pub async fn accept(&self) -> io::Result<LocalStream> {
+    pub async fn accept(&mut self) -> io::Result<LocalStream> {
         Ok(self.0.accept().await?.0)
     }
 }
@@ -63,6 +64,11 @@ pub async fn connect(path: &Path) -> io::Result<LocalStream> {
         Some(fallback) if belongs_to_user(&fallback) => UnixStream::connect(fallback).await,
         _ => Err(error),
     }
+}
+
+/// Ends a read of the other process, which can still write.
+pub async fn wake_reader(stream: &mut LocalStream) -> io::Result<()> {
+    stream.shutdown().await
 }
 
 /// Resumes the process that listens on a path if it is suspended, as after Ctrl-Z. The kernel names the process, so this

@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::fs::OpenOptions;
 use std::io;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 
 use rustix::process::{Pid, Signal};
@@ -24,6 +25,22 @@ pub fn shell(line: &str) -> Command {
     shell.args(["-c", line]);
     shell
 }
+
+/// Returns the command that runs a line like [`shell`], with a file as its last argument.
+pub fn shell_with_file(line: &str, file: &Path) -> Command {
+    let mut shell = shell(&format!("exec {line} \"$1\""));
+    shell.arg("sh").arg(file);
+    shell
+}
+
+/// Starts a process that outlives this one and its terminal, once it has called [`leave_session`].
+pub fn spawn_detached(command: &mut tokio::process::Command) -> io::Result<Child> {
+    command.spawn()
+}
+
+/// Prepares a command that must not use the terminal, or keep a pipe of this process open. On Unix, the process
+/// arranges that itself with [`leave_session`].
+pub fn run_in_background(_command: &mut Command) {}
 
 /// Makes a command the leader of a new process group. Ctrl-C does not reach it, and [`kill_group`] ends all of it.
 pub fn lead_new_group(command: &mut Command) {
@@ -58,11 +75,6 @@ impl GuardedGroup {
     }
 }
 
-/// Asks a process to end.
-pub fn terminate(id: u32) -> io::Result<()> {
-    send(id, Signal::TERM)
-}
-
 /// Ends a process immediately.
 pub fn kill(id: u32) -> io::Result<()> {
     send(id, Signal::KILL)
@@ -82,7 +94,7 @@ fn to_pid(id: u32) -> io::Result<Pid> {
     i32::try_from(id).ok().and_then(Pid::from_raw).ok_or_else(|| io::ErrorKind::InvalidInput.into())
 }
 
-/// Returns true if a process has ended by [`kill`].
+/// Returns true if a process has ended by SIGKILL.
 pub fn was_killed(status: ExitStatus) -> bool {
     status.signal() == Some(Signal::KILL.as_raw())
 }
@@ -93,7 +105,7 @@ pub fn exit_code(status: ExitStatus) -> Option<i32> {
 }
 
 /// Process that has started this one.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub struct Parent(Option<Pid>);
 
 impl Parent {
@@ -103,7 +115,7 @@ impl Parent {
     }
 
     /// Returns true until the parent has ended.
-    pub fn is_alive(self) -> bool {
+    pub fn is_alive(&self) -> bool {
         rustix::process::getppid() == self.0
     }
 }

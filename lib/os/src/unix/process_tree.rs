@@ -3,14 +3,17 @@
 //! Linux lists them in `/proc`. Other systems are asked with `ps`.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::process::Command;
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 use rustix::process::Signal;
+use tokio::process::Child;
 
 use super::process::send;
 
+/// Time between SIGTERM and SIGKILL.
+const GRACE_PERIOD: Duration = Duration::from_secs(2);
 /// Maximum time to wait for killed processes. One of another user, or one that waits for a disk, may not end.
 const END_TIMEOUT: Duration = Duration::from_secs(5);
 const END_POLL: Duration = Duration::from_millis(10);
@@ -18,11 +21,50 @@ const END_POLL: Duration = Duration::from_millis(10);
 /// Running process and its parent.
 type Link = (u32, u32);
 
-/// Kills a process, all others that have a variable, and all their descendants at once, as a crash of their machine
-/// would. Returns when they have ended. `variable` has the form `NAME=VALUE`.
+/// Commands with all their descendants. They outlive this process, and another one finds them by their variable.
+#[derive(Debug)]
+pub struct ProcessTree {
+    variable: &'static str,
+    value: String,
+}
+
+impl ProcessTree {
+    /// Returns the tree whose processes have this environment variable.
+    pub fn new(variable: &'static str, value: String) -> Self {
+        Self { variable, value }
+    }
+
+    /// Starts a command as the root. An earlier one must have been killed.
+    pub fn spawn(&mut self, command: &mut tokio::process::Command) -> io::Result<Child> {
+        command.env(self.variable, &self.value).spawn()
+    }
+
+    /// Kills all processes at once, as a crash of their machine would. Returns when they have ended.
+    pub async fn kill(&self, root: u32) {
+        kill_tree(root, &self.assignment()).await;
+    }
+
+    /// Ends the processes with SIGTERM, and two seconds later with SIGKILL.
+    pub async fn end(&self) {
+        let began = Instant::now();
+        let mut left = with_variable(&self.assignment());
+        send_to_all(&left, Signal::TERM);
+        while !left.is_empty() && began.elapsed() < GRACE_PERIOD {
+            tokio::time::sleep(END_POLL).await;
+            left = with_variable(&self.assignment());
+        }
+        send_to_all(&left, Signal::KILL);
+    }
+
+    fn assignment(&self) -> String {
+        format!("{}={}", self.variable, self.value)
+    }
+}
+
+/// Kills a process, all others that have a variable in the form `NAME=VALUE`, and all their descendants.
 ///
 /// The variable finds processes that have left their parents, and the parents find those without the variable.
-pub async fn kill_tree(root: u32, variable: &str) {
+async fn kill_tree(root: u32, variable: &str) {
     let began = Instant::now();
     let mut frozen = BTreeSet::new();
     let mut found = vec![root];
@@ -51,7 +93,7 @@ fn send_to_all(pids: &[u32], signal: Signal) {
 }
 
 /// Returns the processes of this user whose environment contains `variable`, in the form `NAME=VALUE`.
-pub fn with_variable(variable: &str) -> Vec<u32> {
+fn with_variable(variable: &str) -> Vec<u32> {
     if cfg!(target_os = "linux") { with_variable_in_proc(variable) } else { with_variable_by_ps(variable) }
 }
 

@@ -17,6 +17,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 
 use super::process::send;
+pub use crate::screen_signal::ScreenSignal;
 
 /// Receives Ctrl-C, SIGTERM and SIGHUP, for a command that waits for them in its own loop.
 #[derive(Debug)]
@@ -59,19 +60,6 @@ impl Signals {
             _ = hang_up => ScreenSignal::End,
         }
     }
-}
-
-/// Meaning of a signal for a program that owns the screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ScreenSignal {
-    /// The program must end.
-    End,
-    /// Ctrl-C, which may be meant for a child that has the terminal.
-    Interrupt,
-    /// The program must restore the terminal, and call [`suspend`].
-    Suspend,
-    /// The program continues after a suspension.
-    Resume,
 }
 
 /// Receives the signals for a program that owns the screen. It ends with its terminal, also under `nohup`.

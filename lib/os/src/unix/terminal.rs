@@ -14,6 +14,11 @@ pub fn unbuffered_stdout() -> io::Result<File> {
     io::stdout().as_fd().try_clone_to_owned().map(File::from)
 }
 
+/// Returns standard input as a file, to find out what it is.
+pub fn stdin_file() -> io::Result<File> {
+    io::stdin().as_fd().try_clone_to_owned().map(File::from)
+}
+
 /// Returns true if this process may read the keys of a terminal, wherever its standard input comes from. A job in the
 /// background would be stopped for trying.
 pub fn is_in_foreground() -> bool {
@@ -27,11 +32,7 @@ pub fn is_in_foreground() -> bool {
 /// # Errors
 /// Fails with `Interrupted` for Ctrl-C. That key raises no signal, which would leave the echo off.
 pub fn read_hidden_line(show_prompt: impl FnOnce() -> io::Result<()>) -> io::Result<String> {
-    let input = if io::stdin().is_terminal() {
-        File::from(io::stdin().as_fd().try_clone_to_owned()?)
-    } else {
-        File::open("/dev/tty")?
-    };
+    let input = if io::stdin().is_terminal() { stdin_file()? } else { File::open("/dev/tty")? };
     let original = tcgetattr(&input)?;
 
     let mut hidden = original.clone();

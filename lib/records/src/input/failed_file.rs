@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use kr_os::lock::LockedFile;
+use kr_os::lock::{LockedFile, truncate};
 use kr_text::stream::TextStream;
 
 use super::{Cut, InputRules, Origin, READ_BYTES};
@@ -202,14 +202,14 @@ impl RecordFile {
         let length = self.length;
         let file = self.open()?;
         // Half a record must not be sent again.
-        file.write_all(&buffer).inspect_err(|_| drop(file.set_len(length)))?;
+        file.write_all(&buffer).inspect_err(|_| drop(truncate(file, length)))?;
         self.length += buffer.len() as u64;
         Ok(())
     }
 
     fn clear(&mut self) -> io::Result<()> {
         (self.buffer, self.separator, self.length) = (Vec::new(), Vec::new(), 0);
-        self.open()?.set_len(0)
+        truncate(self.open()?, 0)
     }
 }
 
@@ -219,7 +219,7 @@ fn open_empty(path: &Path) -> io::Result<LockedFile> {
     if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return Err(io::Error::other("it is not a regular file"));
     }
-    let file = File::options().create(true).append(true).open(path)?;
+    let file = File::options().create(true).truncate(false).write(true).open(path)?;
     let taken = |reason| Err(io::Error::new(io::ErrorKind::AlreadyExists, reason));
     match LockedFile::try_lock_or_warn(file, path) {
         None => taken("another process is using it"),

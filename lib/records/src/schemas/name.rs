@@ -31,7 +31,9 @@ impl FromStr for SchemaName {
         let path = Path::new(text);
         let has_extension =
             |known: &&str| path.extension().is_some_and(|found| found.eq_ignore_ascii_case(known));
-        if text == "-" || EXTENSIONS.iter().any(has_extension) || (text.contains('/') && !text.contains('@'))
+        if text == "-"
+            || EXTENSIONS.iter().any(has_extension)
+            || (text.contains(std::path::is_separator) && !text.contains('@'))
         {
             return Ok(Self::File(path.to_owned()));
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use kr_kafka::image::Vendor;
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::{ComposeDocument, Service};
-use kr_text::shell::{option, word};
+use kr_text::shell::posix::{option, word};
 
 use super::change::Round;
 use super::{

@@ -19,7 +19,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr dev fault add --api Produce --topic orders --close after --once
   kr dev fault add --api Produce --topic orders --partition 0 --error NOT_ENOUGH_REPLICAS --times 3
-  kr dev fault add --node @leader:orders-0 --delay 2s --for 1m
+  kr dev fault add --node '@leader:orders-0' --delay 2s --for 1m
   kr dev fault add --api OffsetCommit --group billing --error NOT_COORDINATOR --chance 20% --seed 7
   kr dev fault add --client-id 'billing-*' --api Fetch --throttle 500ms
   kr dev fault add --schema-registry='GET /schemas/*' --error 503 --times 2";

@@ -15,6 +15,7 @@ use kr_migrate::config::Stage;
 use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources};
 use kr_migrate::inputs::FolderInputs;
 use kr_migrate::model::Model;
+use kr_os::path::canonical;
 use kr_text::causes::with_causes;
 use serde::Deserialize;
 
@@ -247,7 +248,7 @@ impl Folder {
                 .hint("use the release of kr that prepared the folder"));
         }
         let mut stored: Stored = toml_edit::de::from_str(&text).map_err(damaged)?;
-        if let Ok(directory) = path.canonicalize() {
+        if let Ok(directory) = canonical(&path) {
             stored.options.relocate(&stored.directory, &directory);
             stored.addresses.relocate(&stored.directory, &directory);
         }
@@ -258,7 +259,7 @@ impl Folder {
     pub fn absolute(&self, context: &Context) -> PathBuf {
         let path =
             options::absolute(&self.path, PathBase { environment: &context.environment, beside: None });
-        path.canonicalize().unwrap_or(path)
+        canonical(&path).unwrap_or(path)
     }
 
     /// Returns an error if ZooKeeper belongs to another cluster than the folder.

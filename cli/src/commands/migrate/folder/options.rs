@@ -3,7 +3,7 @@
 //! The options are those that [`FolderOptions`] declares. There is no second list of them.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR_STR, Path, PathBuf};
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, CommandFactory as _, Parser};
@@ -180,8 +180,10 @@ impl OptionValues {
 
     /// Makes the paths into a folder that was moved or copied refer to its new place.
     pub fn relocate(&mut self, from: &Path, to: &Path) {
-        let [from, to] = [from, to].map(|directory| format!("{}/", directory.display()));
-        for (_, values) in self.0.iter_mut().filter(|(name, _)| *name != REMOTE_DIRECTORY && from != "/") {
+        let [from, to] = [from, to].map(|directory| format!("{}{MAIN_SEPARATOR_STR}", directory.display()));
+        for (_, values) in
+            self.0.iter_mut().filter(|(name, _)| *name != REMOTE_DIRECTORY && from != MAIN_SEPARATOR_STR)
+        {
             for value in values {
                 let path = value.strip_prefix("file:").unwrap_or(split_node_id(value).1);
                 let scheme = &value[..value.len() - path.len()];

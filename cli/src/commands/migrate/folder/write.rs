@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use kr_kafka::finding::Symptom;
 use kr_migrate::config::Stage;
 use kr_migrate::folder::{Fingerprints, fingerprint};
+use kr_os::refusals;
 
 use super::{FILE, Folder, VERSION};
 use crate::commands::prelude::*;
@@ -53,7 +54,7 @@ impl Folder {
         let done = match (fingerprint_of(&path)?, self.stored.files.remove(name)) {
             (None, _) => Ok(()),
             (existing, recorded) if existing == recorded => fs::remove_file(&path),
-            _ => fs::rename(&path, with_ending(&path, "old")),
+            _ => refusals::rename(&path, with_ending(&path, "old")),
         };
         done.map_err(|error| CliError::failed(format!("cannot remove {}", path.display())).caused_by(error))
     }

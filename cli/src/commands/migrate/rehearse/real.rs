@@ -16,6 +16,7 @@ use kr_os::signal::Signals;
 /// Runs the migration forward, back, and to the end, with the distribution in `kafka`. Exits with [`Exit::CONDITION`] if it
 /// does not finish or a check blocks it.
 pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context) -> Result<Exit, CliError> {
+    crate::error::require_unix("a rehearsal with --kafka", "run it in WSL, or rehearse without --kafka")?;
     let kafka = Distribution::open(kafka).map_err(rehearsal_error)?;
     if args.port == Some(0) {
         return Err(CliError::usage("--port 0 cannot be used with --kafka: specify the first port"));

@@ -70,3 +70,36 @@ fn file_system_of_a_directory_is_synced() {
     assert!(RealDisk::default().sync_all(dir.path()).is_ok());
     assert!(RealDisk::default().sync_all(&dir.path().join("missing")).is_err());
 }
+
+#[test]
+fn refusal_closes_only_the_displaced_files() {
+    let root = tempfile::tempdir().unwrap();
+    let disk = RealDisk::default();
+    let dirs = ["t-1", "t-10"].map(|name| root.path().join(name));
+    let files = dirs
+        .each_ref()
+        .map(|dir| disk.create_dir(dir).and_then(|()| disk.open(&dir.join("0.log"), true)).unwrap());
+
+    let as_windows =
+        || if open_count(&disk) == 2 { Err(io::ErrorKind::PermissionDenied.into()) } else { Ok(()) };
+    disk.open.insist(&dirs[0], &[&dirs[0]], as_windows).unwrap();
+    assert_eq!(open_count(&disk), 1);
+    files[0].write_at(b"reopened", 0).unwrap();
+}
+
+#[test]
+fn partition_with_the_name_of_a_device_and_an_open_file_can_be_deleted() {
+    let root = tempfile::tempdir().unwrap();
+    let disk = RealDisk::default();
+    let [dir, deleted] = ["aux.events-0", "aux.events-0.1-delete"].map(|name| root.path().join(name));
+    disk.create_dir(&dir).unwrap();
+    let segment = disk.open(&dir.join("0.log"), true).unwrap();
+    segment.write_at(b"records", 0).unwrap();
+    disk.sync_all(root.path()).unwrap();
+    assert_eq!(disk.list(&dir).unwrap()[0].len, 7);
+
+    disk.rename(&dir, &deleted).unwrap();
+    drop(segment);
+    disk.remove_dir_all(&deleted).unwrap();
+    assert_eq!(disk.list(root.path()).unwrap(), []);
+}

@@ -74,7 +74,7 @@ async fn tcp(address: &Address) -> io::Result<TcpStream> {
     let found: Vec<SocketAddr> =
         tokio::net::lookup_host((address.host.as_str(), address.port)).await?.collect();
     let stream = match found[..] {
-        [only] => TcpStream::connect(only).await?,
+        [only] => kr_os::tcp::connect(only).await?,
         _ => first_to_accept(found).await?,
     };
     stream.set_nodelay(true)?;
@@ -88,7 +88,7 @@ async fn first_to_accept(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     let mut last = io::Error::new(io::ErrorKind::NotFound, "the host has no address");
     loop {
         if let Some(address) = untried.next() {
-            attempts.spawn(TcpStream::connect(address));
+            attempts.spawn(kr_os::tcp::connect(address));
         }
         let attempt = tokio::select! {
             attempt = attempts.join_next() => attempt,

@@ -29,7 +29,7 @@ pub(super) async fn connect(server: &Address, target: &Address, tunnel: &Tunnel)
     let Err(error) = negotiate(&mut stream, target, tunnel).await else { return Ok(stream) };
     let reason = match error.kind() {
         // This is how `ssh -D` reports every failure.
-        ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset => {
+        ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::ConnectionAborted => {
             "it closed the connection, probably because it cannot reach this address".to_owned()
         }
         _ => error.to_string(),

@@ -135,10 +135,8 @@ impl TokenSource {
         // Without a handler class, Java creates an unsecured token even if there is an endpoint.
         let is_unsecured = options.handler == LoginHandler::Unset && options.unsecured_subject.is_some();
         if !is_unsecured && let Some(url) = &options.endpoint {
-            if let Some(file) = url.strip_prefix("file:") {
-                // `file:/x` and `file:///x` mean the same file.
-                let file = file.strip_prefix("//").unwrap_or(file);
-                return Ok(From::File(PathBuf::from(file)));
+            if let Some(file) = kr_text::file_url::to_path(url) {
+                return Ok(From::File(file.into()));
             }
             let (url, tls) = locate("sasl.oauthbearer.token.endpoint.url", url, &options.endpoint_tls)?;
             return Ok(From::Endpoint(Endpoint {

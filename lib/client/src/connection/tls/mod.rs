@@ -85,7 +85,10 @@ impl Tls {
     /// Explains an error of a TLS stream, during the handshake or later. The original message of the library is logged.
     pub fn explain(&self, error: &io::Error, during_handshake: bool) -> SecurityError {
         tracing::debug!(%error, during_handshake, "TLS failed");
-        let is_closed = matches!(error.kind(), io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset);
+        let is_closed = matches!(
+            error.kind(),
+            io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset | io::ErrorKind::ConnectionAborted
+        );
         match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
             Some(tls) => verify::explained(tls).unwrap_or_else(|| self.cause(tls, during_handshake)),
             None if is_closed && during_handshake => SecurityError::ClosedDuringTls,

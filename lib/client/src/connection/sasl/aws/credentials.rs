@@ -8,6 +8,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use jiff::{SignedDuration, Timestamp};
+use kr_os::process::{shell, user_command};
 use kr_text::duration::show_duration;
 use serde_json::Value;
 use tokio::process::Command;
@@ -107,10 +108,10 @@ async fn own_credentials(options: &AwsOptions) -> Result<Credentials, String> {
         }
         if let Some(line) = profile.get("credential_process") {
             let what = format!("the credential_process of profile \"{}\"", profile.name);
-            return run(program("/bin/sh", options).args(["-c", line]), &what).await;
+            return run(&mut program(shell(line), options), &what).await;
         }
     }
-    let mut aws = program("aws", options);
+    let mut aws = program(user_command("aws"), options);
     aws.args(["configure", "export-credentials", "--format=process"]);
     aws.args(configured_profile.map(|name| format!("--profile={name}")));
     let found = run(&mut aws, "`aws configure export-credentials`").await;
@@ -118,7 +119,7 @@ async fn own_credentials(options: &AwsOptions) -> Result<Credentials, String> {
 }
 
 async fn assume_role(role: &str, options: &AwsOptions) -> Result<Credentials, String> {
-    let mut aws = program("aws", options);
+    let mut aws = program(user_command("aws"), options);
     let session = options.option("awsRoleSessionName").unwrap_or("aws-msk-iam-auth");
     aws.args(["sts", "assume-role", "--output=json"]);
     aws.args([format!("--role-arn={role}"), format!("--role-session-name={session}")]);
@@ -135,8 +136,8 @@ async fn assume_role(role: &str, options: &AwsOptions) -> Result<Credentials, St
     run(&mut aws, "`aws sts assume-role`").await
 }
 
-fn program(name: &str, options: &AwsOptions) -> Command {
-    let mut program = Command::new(name);
+fn program(command: std::process::Command, options: &AwsOptions) -> Command {
+    let mut program = Command::from(command);
     // Without a PATH, the directories of the system would be searched.
     program.env_clear().env("PATH", "/nonexistent");
     program.envs(options.variables.iter().map(|(name, value)| (name, value.expose())));

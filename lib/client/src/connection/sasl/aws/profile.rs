@@ -55,7 +55,7 @@ impl Profile {
 fn locate(options: &AwsOptions, variable: &str, file: &str) -> Option<PathBuf> {
     let path = options.variable(variable).map_or_else(|| format!("~/.aws/{file}"), str::to_owned);
     match path.strip_prefix("~/") {
-        Some(below_home) => Some(Path::new(options.variable("HOME")?).join(below_home)),
+        Some(below_home) => Some(Path::new(options.variable(kr_os::habits::HOME_VARIABLE)?).join(below_home)),
         None => Some(path.into()),
     }
 }

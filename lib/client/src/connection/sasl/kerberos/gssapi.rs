@@ -9,6 +9,8 @@ use std::ptr::{null, null_mut};
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use kr_os::library::SharedLibrary;
+
 /// Libraries in the order in which they are tried. That of macOS cannot use keytabs, so Homebrew's comes first.
 const LIBRARIES: &[&CStr] = if cfg!(target_os = "macos") {
     &[
@@ -25,7 +27,6 @@ const KERBEROS: &[u8] = b"\x2a\x86\x48\x86\xf7\x12\x01\x02\x02";
 const PRINCIPAL_NAME: &[u8] = b"\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x01";
 const HOST_BASED_NAME: &[u8] = b"\x2a\x86\x48\x86\xf7\x12\x01\x02\x01\x04";
 
-const RTLD_NOW: c_int = 2;
 /// Use of credentials by a client.
 const INITIATE: c_int = 1;
 /// Flags that RFC 4752 asks for: mutual authentication, sequence checks, integrity.
@@ -39,11 +40,6 @@ pub(super) const NO_CREDENTIALS: u32 = 7 << 16;
 pub(super) const CREDENTIALS_EXPIRED: u32 = 11 << 16;
 /// Major status if the library lacks a function.
 pub(super) const UNAVAILABLE: u32 = 16 << 16;
-
-unsafe extern "C" {
-    fn dlopen(file: *const c_char, mode: c_int) -> *mut c_void;
-    fn dlsym(library: *mut c_void, name: *const c_char) -> *mut c_void;
-}
 
 type Raw = *mut c_void;
 type Release = unsafe extern "C" fn(*mut u32, *mut Raw) -> u32;
@@ -98,12 +94,11 @@ macro_rules! functions {
         }
 
         impl $table {
-            fn find(library: Raw) -> Option<Self> {
+            fn find(library: SharedLibrary) -> Option<Self> {
                 Some(Self {$(
-                    // SAFETY: `library` stays open, the name ends with a zero byte, and the signature is that of the
-                    // C header. A null pointer becomes `None`.
+                    // SAFETY: the signature is that of the C header. A null pointer becomes `None`.
                     $name: unsafe {
-                        let address = dlsym(library, concat!(stringify!($name), "\0").as_ptr().cast());
+                        let address = library.symbol(&CString::new(stringify!($name)).ok()?);
                         std::mem::transmute::<Raw, Option<unsafe extern "C" fn($($argument),*) -> $result>>(address)
                     }?,
                 )*})
@@ -199,15 +194,12 @@ impl Library {
     /// Returns the library of the system, or `None` if there is none.
     pub(super) fn system() -> Option<&'static Self> {
         static LIBRARY: OnceLock<Option<Library>> = OnceLock::new();
-        // A static program crashes if it loads a library for another version of the C library.
-        let names = if cfg!(target_feature = "crt-static") { &[] } else { LIBRARIES };
-        LIBRARY.get_or_init(|| names.iter().find_map(|name| Self::open(name))).as_ref()
+        LIBRARY.get_or_init(|| LIBRARIES.iter().find_map(|name| Self::open(name))).as_ref()
     }
 
     fn open(name: &CStr) -> Option<Self> {
-        // SAFETY: the name ends with a zero byte, and these libraries may be loaded at any time.
-        let library =
-            Some(unsafe { dlopen(name.as_ptr(), RTLD_NOW) }).filter(|library| !library.is_null())?;
+        // SAFETY: these libraries may be loaded at any time.
+        let library = unsafe { SharedLibrary::open(name) }?;
         Some(Self {
             standard: Standard::find(library)?,
             stores: Stores::find(library),

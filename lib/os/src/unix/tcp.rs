@@ -1,10 +1,27 @@
-//! Finds the process that uses a port, for error messages. Works only on Linux, and only for processes that `/proc`
-//! shows to this user.
+//! Opens TCP connections, and finds the process that uses a port.
 
-use std::fs;
+use std::net::{SocketAddr, TcpListener};
+use std::{fs, io};
 
-/// Returns name and pid of the process that listens on a local port, for example `java (pid 4711)`.
-pub fn find(port: u16) -> Option<String> {
+use tokio::net::TcpStream;
+
+/// Number of connections that the kernel completes before they are accepted. The kernel silently lowers it to its own
+/// limit, which is 128 by default on macOS.
+pub const BACKLOG: i32 = 1024;
+
+/// Returns a duplicated socket in a state in which child processes do not inherit it. On Unix, it already is.
+pub fn without_inheritance(listener: TcpListener) -> TcpListener {
+    listener
+}
+
+/// Opens a connection.
+pub async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
+    TcpStream::connect(address).await
+}
+
+/// Returns name and pid of the process that listens on a local port, for example `java (pid 4711)`. Works only on Linux,
+/// and only for processes that `/proc` shows to this user.
+pub fn port_holder(port: u16) -> Option<String> {
     let inodes: Vec<String> =
         ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().flat_map(|table| inodes(table, port)).collect();
     if inodes.is_empty() {

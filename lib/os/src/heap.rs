@@ -5,13 +5,13 @@ use std::sync::Weak;
 /// Releases free memory regularly, for commands that run for days and are never idle.
 pub fn release_regularly() {
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    tokio::spawn(super::glibc_heap::trim_regularly());
+    tokio::spawn(crate::unix::glibc_heap::trim_regularly());
 }
 
 /// Releases free memory whenever the process becomes idle, until `owner` is dropped.
 pub fn release_when_idle<T: Send + Sync + 'static>(owner: Weak<T>) {
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    tokio::spawn(super::glibc_heap::trim_when_idle(owner));
+    tokio::spawn(crate::unix::glibc_heap::trim_when_idle(owner));
     #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
     drop(owner);
 }
