@@ -1,11 +1,11 @@
-"""The tarball and the .deb: the program, completion for bash, zsh and fish, and the manual pages."""
+"""The tarball and the .deb, with completion for bash, zsh and fish and the manual pages, and the zip file for Windows."""
 
 import gzip
 import os
 import tempfile
 from pathlib import Path
 
-from .files import ROOT, VERSION, File, Files, below, epoch, read_tree, run, write_tar, write_tree
+from .files import ROOT, VERSION, File, Files, below, epoch, read_tree, run, write_tar, write_tree, write_zip
 from .program import Program
 
 DEBIAN_MACHINES = {"x86_64": "amd64", "aarch64": "arm64"}
@@ -53,6 +53,11 @@ def installation(program: Program, licences: Files, zsh_directory: str) -> Files
 def build_tarball(program: Program, licences: Files, output: Path) -> Path:
     name = f"kr-{VERSION}-{program.platform}"
     return write_tar(output / f"{name}.tar.gz", below(name, installation(program, licences, "site-functions")))
+
+
+def build_zip(program: Program, licences: Files, output: Path) -> Path:
+    files = {program.name: program.file()} | read_tree(ROOT, "README.md") | licences
+    return write_zip(output / f"kr-{VERSION}-{program.platform}.zip", files)
 
 
 def build_deb(program: Program, licences: Files, output: Path) -> Path:

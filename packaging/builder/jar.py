@@ -25,7 +25,7 @@ def build(programs: list[Program], licences: Files, output: Path) -> list[Path]:
     }
     for program in programs:
         digest = File(hashlib.sha256(program.content).hexdigest().encode())
-        files |= below(f"kr/kafka/programs/{program.platform}", {"kr": program.file(), "sha256": digest})
+        files |= below(f"kr/kafka/programs/{program.platform}", {program.name: program.file(), "sha256": digest})
     name = f"kr-kafka-{VERSION}"
     write_tree(output, {f"{name}.pom": pom})
     return [write_zip(output / f"{name}.jar", files), output / f"{name}.pom"]

@@ -17,6 +17,8 @@ The program kr contains the Rust crates below, and Rust's standard library (Apac
 RUST-NOTICES.html if the compiler came with them. Programs for Linux may contain parts of the runtime libraries of
 zig (MIT, Copyright (c) Zig contributors) and of LLVM (Apache-2.0 WITH LLVM-exception). The static program for Linux
 also contains the C library musl (MIT, Copyright (c) Rich Felker and others). The other programs use the system's.
+The program for Windows contains parts of the runtimes of mingw-w64 (ZPL-2.1 and public domain, Copyright (c) the
+mingw-w64 project) and of GCC (GPL-3.0-or-later WITH GCC-exception-3.1).
 """
 RULE = "=" * 79
 

@@ -22,6 +22,6 @@ def build(programs: list[Program], licences: Files, output: Path) -> Path:
         **read_tree(SOURCES, "*.js", "*.mjs", "*.d.ts", "*.d.mts"),
         "README.md": File(readme.for_registries()),
         **licences,
-        **{f"programs/{program.platform}/kr": program.file() for program in programs},
+        **{f"programs/{program.platform}/{program.name}": program.file() for program in programs},
     }
     return write_tar(output / f"kr-kafka-{VERSION}.tgz", below("package", files))

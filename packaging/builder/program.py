@@ -16,8 +16,10 @@ OLDEST_GLIBC = 17
 
 MACHINES = ["x86_64", "aarch64"]
 # The system `linux` has glibc. The program for `linux-musl` is static, so it runs on any Linux.
-SYSTEMS = {"linux": "unknown-linux-gnu", "linux-musl": "unknown-linux-musl", "macos": "apple-darwin"}
-TARGETS = [f"{machine}-{system}" for system in SYSTEMS.values() for machine in MACHINES]
+SYSTEMS = {"linux": "unknown-linux-gnu", "linux-musl": "unknown-linux-musl", "macos": "apple-darwin", "windows": "pc-windows-gnu"}
+# Windows on Arm runs the program for x86-64.
+WINDOWS = "x86_64-pc-windows-gnu"
+TARGETS = [f"{machine}-{system}" for name, system in SYSTEMS.items() if name != "windows" for machine in MACHINES] + [WINDOWS]
 
 # Magic number of a format, and the offset of the processor type with its values for `MACHINES`.
 FORMATS = {"linux": (b"\x7fELF", 18, [0x3E, 0xB7]), "macos": (b"\xcf\xfa\xed\xfe", 4, [0x07, 0x0C])}
@@ -40,6 +42,8 @@ class Program:
     @staticmethod
     def read(path: Path) -> "Program":
         content = path.read_bytes()
+        if is_windows_program(content):
+            return Program(path, content, "windows", "x86_64")
         for system, (magic, offset, types) in FORMATS.items():
             if content.startswith(magic) and content[offset] in types:
                 program = Program(path, content, system, MACHINES[types.index(content[offset])])
@@ -47,7 +51,7 @@ class Program:
                     program.system = "linux-musl"
                 program.strip()
                 return program
-        raise BuildError(f"{path} is not a program for Linux or macOS on x86-64 or ARM")
+        raise BuildError(f"{path} is not a program for Linux or macOS on x86-64 or ARM, or for Windows on x86-64")
 
     def strip(self) -> None:
         """Removes the symbols, which only a debug build has. The tool knows only programs for this machine."""
@@ -55,6 +59,10 @@ class Program:
             with tempfile.TemporaryDirectory() as work:
                 run("strip", "-o", Path(work, "kr"), self.path.absolute())
                 self.content = Path(work, "kr").read_bytes()
+
+    @property
+    def name(self) -> str:
+        return "kr.exe" if self.system == "windows" else "kr"
 
     @property
     def target(self) -> str:
@@ -82,6 +90,12 @@ class Program:
         return File(self.content, 0o755)
 
 
+def is_windows_program(content: bytes) -> bool:
+    """Returns true for a PE file for x86-64. Its DOS header has the position of the signature and the processor type."""
+    start = int.from_bytes(content[0x3C:0x40], "little")
+    return content.startswith(b"MZ") and content.startswith(b"PE\0\0\x64\x86", start)
+
+
 def has_interpreter(elf: bytes) -> bool:
     """Returns true if a 64-bit, little-endian ELF program needs a dynamic loader."""
     # The fields e_phoff, e_phentsize and e_phnum of the file header.
@@ -97,6 +111,8 @@ def host_system() -> str:
 
 
 def host_target() -> str:
+    if platform.system() == "Windows":
+        return WINDOWS
     machine = platform.machine().replace("arm64", "aarch64")
     return f"{machine}-{SYSTEMS[host_system()]}"
 
@@ -108,6 +124,8 @@ def build_native() -> Program:
 
 def build_portable(target: str) -> Program:
     """Builds a program for all machines of a target. For Linux, zig links it against the oldest glibc, or with musl."""
+    if target == WINDOWS:
+        return built_by(ROOT / "packaging/toolchain", target, "cargo", "build", *CARGO_OPTIONS, "--target", target)
     if "linux" not in target:
         return built_by("cargo", "build", *CARGO_OPTIONS, "--target", target)
     zigbuild = [ROOT / "packaging/toolchain", target, "cargo-zigbuild", "zigbuild"]

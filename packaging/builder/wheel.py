@@ -38,6 +38,8 @@ def distribution_name() -> str:
 
 
 def platform_tag(program: Program) -> str:
+    if program.system == "windows":
+        return "win_amd64"
     if program.system == "macos":
         return MACOS_TAGS[program.machine]
     if program.system == "linux-musl" and not program.is_dynamic_musl:
@@ -74,7 +76,7 @@ def build(program: Program, licences: Files, output: Path) -> Path:
     info = f"{name}.dist-info"
     files = {
         **read_tree(ROOT / "packaging/python", "kr_kafka/*.py", "kr_kafka/py.typed"),
-        f"{name}.data/scripts/kr": program.file(),
+        f"{name}.data/scripts/{program.name}": program.file(),
         **below(f"{info}/licenses", licences),
         f"{info}/METADATA": File(metadata(licences)),
         f"{info}/WHEEL": File(f"Wheel-Version: 1.0\nGenerator: kr\nRoot-Is-Purelib: false\nTag: {tag}\n".encode()),

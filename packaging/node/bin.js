@@ -5,7 +5,7 @@
 const { spawn } = require('node:child_process');
 const { constants } = require('node:os');
 const { isatty } = require('node:tty');
-const { findProgram } = require('./program.js');
+const { findProgram, IS_WINDOWS } = require('./program.js');
 
 /**
  * @param {string} message
@@ -26,8 +26,8 @@ try {
 const child = spawn(program, process.argv.slice(2), { stdio: 'inherit' });
 child.on('error', (error) => fail(`cannot run ${program}: ${error.message}; set KR_BIN to the path of a kr for this machine`));
 for (const signal of /** @type {const} */ (['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'])) {
-  // A terminal sends the signals of its keys to both processes.
-  const isSentToBoth = (signal === 'SIGINT' || signal === 'SIGQUIT') && [0, 1, 2].some(isatty);
+  // A terminal sends the signals of its keys to both processes. Windows has no others.
+  const isSentToBoth = IS_WINDOWS || ((signal === 'SIGINT' || signal === 'SIGQUIT') && [0, 1, 2].some(isatty));
   process.on(signal, () => isSentToBoth || child.kill(signal));
 }
 child.on('exit', (code, signal) => process.exit(signal ? 128 + constants.signals[signal] : code));

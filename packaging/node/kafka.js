@@ -4,7 +4,7 @@
 const { execFileSync, spawn } = require('node:child_process');
 const { randomUUID } = require('node:crypto');
 const { readFileSync } = require('node:fs');
-const { findProgram } = require('./program.js');
+const { findProgram, IS_WINDOWS } = require('./program.js');
 
 /** @import { Kafka, KafkaJsConfig, Options } from 'kr-kafka' */
 /** @import { ChildProcessWithoutNullStreams } from 'node:child_process' */
@@ -35,7 +35,8 @@ class Cluster {
 
   /** @param {Options} options */
   async start(options) {
-    const child = spawn(findProgram(), ['dev', 'fixture', 'start', ...toArguments(options)]);
+    // On Windows, other children are killed with this process, before they can clean up.
+    const child = spawn(findProgram(), ['dev', 'fixture', 'start', ...toArguments(options)], { detached: IS_WINDOWS });
     this.#process = child;
     let [line, messages] = ['', ''];
     child.stderr.setEncoding('utf8').on('data', (text) => (messages += text));
@@ -61,7 +62,9 @@ class Cluster {
 
   async stop() {
     const child = this.#process;
-    if (!child?.kill()) return;
+    if (!child?.pid || child.exitCode !== null || child.signalCode !== null) return;
+    // The cluster ends with its input. On Windows, a signal would skip its clean-up.
+    child.stdin.destroy();
     child.ref();
     await new Promise((resolve) => child.on('exit', resolve));
   }
@@ -82,7 +85,7 @@ class Cluster {
   config(user) {
     if (user === undefined) return { ...this.#description.client_properties.librdkafka };
     const words = ['dev', 'env', `--user=${user}`, '--output=jsonl'];
-    const line = execFileSync(findProgram(), words, { env: this.#krEnv, encoding: 'utf8', stdio: 'pipe' });
+    const line = execFileSync(findProgram(), words, { env: this.#krEnv, encoding: 'utf8', stdio: 'pipe', windowsHide: true });
     return JSON.parse(line).client_properties.librdkafka;
   }
 
@@ -158,7 +161,7 @@ class Cluster {
    */
   #run(words, input = '') {
     return new Promise((resolve, reject) => {
-      const child = spawn(findProgram(), words, { env: this.#krEnv });
+      const child = spawn(findProgram(), words, { env: this.#krEnv, windowsHide: true });
       let [output, messages] = ['', ''];
       child.stdout.setEncoding('utf8').on('data', (text) => (output += text));
       child.stderr.setEncoding('utf8').on('data', (text) => (messages += text));

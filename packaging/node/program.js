@@ -7,6 +7,8 @@ const { join } = require('node:path');
 /** @type {Record<string, string>} */
 const NAMES = { x64: 'x86_64', arm64: 'aarch64', darwin: 'macos' };
 
+const IS_WINDOWS = process.platform === 'win32';
+
 /** @type {Record<string, string>} */
 const GLIBC_LOADERS = { 'x86_64-linux': '/lib64/ld-linux-x86-64.so.2', 'aarch64-linux': '/lib/ld-linux-aarch64.so.1' };
 
@@ -23,6 +25,8 @@ function isGlibc(loader) {
  * @returns {string[]}
  */
 function usablePlatforms() {
+  // Windows on Arm runs this program too.
+  if (IS_WINDOWS) return ['x86_64-windows'];
   const platform = [process.arch, process.platform].map((name) => NAMES[name] ?? name).join('-');
   const loader = GLIBC_LOADERS[platform];
   if (!loader) return [platform];
@@ -33,11 +37,11 @@ function usablePlatforms() {
 function findProgram() {
   if (process.env.KR_BIN) return process.env.KR_BIN;
   const platforms = usablePlatforms();
-  const path = platforms.map((platform) => join(__dirname, 'programs', platform, 'kr')).find(existsSync);
+  const path = platforms.map((platform) => join(__dirname, 'programs', platform, IS_WINDOWS ? 'kr.exe' : 'kr')).find(existsSync);
   if (!path) {
     throw new Error(`this package of kr-kafka has no program for ${platforms[0]}; install kr, and set KR_BIN to its path`);
   }
   return path;
 }
 
-module.exports = { findProgram };
+module.exports = { findProgram, IS_WINDOWS };

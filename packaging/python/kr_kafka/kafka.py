@@ -178,4 +178,6 @@ def start(options: Options | None = None) -> Iterator[Kafka]:
                 warnings.warn(messages.strip(), stacklevel=3)
             yield Kafka(json.loads(line))
         finally:
-            process.terminate()
+            # On Windows, this would skip the clean-up. The cluster also ends with its input, unless a forked child has that.
+            if os.name != "nt":
+                process.terminate()

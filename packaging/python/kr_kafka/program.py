@@ -5,6 +5,8 @@ import os
 from importlib import metadata
 from pathlib import Path
 
+NAME = "kr.exe" if os.name == "nt" else "kr"
+
 
 class KrError(Exception):
     """`kr` has failed. The message is its own."""
@@ -17,9 +19,9 @@ def find_program() -> str:
 
 @functools.cache
 def installed_program() -> str:
-    recorded = [Path(file.locate()) for file in metadata.files("kr-kafka") or [] if file.name == "kr"]
+    recorded = [Path(file.locate()) for file in metadata.files("kr-kafka") or [] if file.name == NAME]
     # `pip install --target` records a path from before it has moved the file.
-    for path in [Path(__file__).parents[1] / "bin" / "kr", *recorded]:
+    for path in [Path(__file__).parents[1] / "bin" / NAME, *recorded]:
         if path.is_file():
             return str(path.resolve())
     raise KrError("the program kr is missing; install kr-kafka again, or set KR_BIN to its path")

@@ -164,7 +164,12 @@ public final class KrCluster implements AutoCloseable {
     /** Deletes the cluster. */
     @Override
     public void close() {
-        process.destroy();
+        try {
+            // The cluster ends with its input. On Windows, a signal would skip its clean-up.
+            process.getOutputStream().close();
+        } catch (IOException error) {
+            process.destroy();
+        }
         process.onExit().join();
     }
 

@@ -27,6 +27,8 @@ final class Program {
         Map.of("amd64", "x86_64", "arm64", "aarch64", "Linux", "linux", "Mac OS X", "macos");
     private static final Map<String, String> GLIBC_LOADERS =
         Map.of("x86_64-linux", "/lib64/ld-linux-x86-64.so.2", "aarch64-linux", "/lib/ld-linux-aarch64.so.1");
+    private static final boolean IS_WINDOWS = System.getProperty("os.name").startsWith("Windows");
+    private static final String FILE_NAME = IS_WINDOWS ? "kr.exe" : "kr";
 
     private static Path unpacked;
 
@@ -34,6 +36,10 @@ final class Program {
 
     static ProcessBuilder command(List<String> words) throws IOException {
         List<String> command = new ArrayList<>(words);
+        if (IS_WINDOWS && !"false".equalsIgnoreCase(System.getProperty("jdk.lang.Process.allowAmbiguousCommands"))) {
+            // Java joins the words to one line, and by default does not escape their quotes.
+            command.replaceAll(word -> word.replaceAll("(\\\\*)\"", "$1$1\\\\\""));
+        }
         Optional<String> chosen = variable("KR_BIN");
         command.add(0, chosen.isPresent() ? chosen.get() : unpack().toString());
         return new ProcessBuilder(command);
@@ -82,17 +88,18 @@ final class Program {
             return unpacked;
         }
         String resources = selectResources();
-        // The home of a user without an account is "?".
-        Path cache = variable("XDG_CACHE_HOME").map(Path::of).orElse(Path.of(System.getProperty("user.home"), ".cache"));
+        Path cache = variable("XDG_CACHE_HOME").or(() -> variable("LOCALAPPDATA").filter(path -> IS_WINDOWS))
+            .map(Path::of).orElse(Path.of(System.getProperty("user.home"), ".cache"));
         try (InputStream digest = Program.class.getResourceAsStream(resources + "/sha256")) {
             Path directory = cache.resolve("kr-kafka").resolve(new String(digest.readAllBytes(), UTF_8));
-            unpacked = cache.startsWith("?") ? null : unpackTo(directory, resources);
+            // The home of a user without an account is "?", which is no valid path on Windows.
+            unpacked = cache.toString().startsWith("?") ? null : unpackTo(directory, resources);
         } catch (IOException unwritable) {
             unpacked = null;
         }
         if (unpacked == null || !Files.isExecutable(unpacked)) {
             Path directory = Files.createTempDirectory("kr-kafka-");
-            List.of("", "lock", "kr").forEach(name -> directory.resolve(name).toFile().deleteOnExit());
+            List.of("", "lock", FILE_NAME).forEach(name -> directory.resolve(name).toFile().deleteOnExit());
             unpacked = unpackTo(directory, resources);
         }
         return unpacked;
@@ -112,6 +119,10 @@ final class Program {
 
     /** Returns the platforms whose programs run on this machine. The static program is last, because it lacks Kerberos. */
     private static List<String> usablePlatforms() throws IOException {
+        if (IS_WINDOWS) {
+            // Windows on Arm runs this program too.
+            return List.of("x86_64-windows");
+        }
         String platform = name("os.arch") + "-" + name("os.name");
         String loader = GLIBC_LOADERS.get(platform);
         if (loader == null) {
@@ -130,19 +141,21 @@ final class Program {
     }
 
     private static Path unpackTo(Path directory, String resources) throws IOException {
-        Path program = directory.resolve("kr");
+        Path program = directory.resolve(FILE_NAME);
         if (Files.exists(program)) {
             return program;
         }
         Path lockFile = Files.createDirectories(directory).resolve("lock");
         try (FileChannel lock = FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-            InputStream content = Program.class.getResourceAsStream(resources + "/kr")) {
+            InputStream content = Program.class.getResourceAsStream(resources + "/" + FILE_NAME)) {
             // Other JVMs may unpack it at the same time.
             lock.lock();
             if (!Files.exists(program)) {
                 Path partial = directory.resolve("kr.tmp");
                 Files.copy(content, partial, StandardCopyOption.REPLACE_EXISTING);
-                Files.setPosixFilePermissions(partial, PosixFilePermissions.fromString("rwxr-xr-x"));
+                if (!IS_WINDOWS) {
+                    Files.setPosixFilePermissions(partial, PosixFilePermissions.fromString("rwxr-xr-x"));
+                }
                 Files.move(partial, program, StandardCopyOption.ATOMIC_MOVE);
             }
         }
