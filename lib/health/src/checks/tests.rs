@@ -396,3 +396,14 @@ fn partitions_without_replica_lists_are_judged_only_by_their_leader() {
     orders(&mut facts).partitions[0].leader = None;
     assert_eq!(found(&facts), ["P01"]);
 }
+
+#[test]
+fn observer_with_a_new_disk_is_not_behind_for_its_old_one() {
+    let mut facts = healthy();
+    let long_ago = Some(NOW - 60_000);
+    let old_disk = QuorumReplica { last_fetch_ms: long_ago, last_caught_up_ms: long_ago, ..replica(3) };
+    facts.quorum.as_mut().unwrap().observers.push(old_disk);
+    assert!(found(&facts).contains(&"Q03"));
+    facts.quorum.as_mut().unwrap().observers.push(replica(3));
+    assert!(!found(&facts).contains(&"Q03"));
+}

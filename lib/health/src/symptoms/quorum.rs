@@ -211,6 +211,11 @@ fn behind(
     let Some(quorum) = facts.quorum.as_ref().filter(|quorum| quorum.leader.is_some()) else {
         return Vec::new();
     };
+    let has_new_disk = |replica: &QuorumReplica| {
+        replicas(quorum)
+            .iter()
+            .any(|other| other.id == replica.id && other.last_fetch_ms > replica.last_fetch_ms)
+    };
     let symptom = |replica: &QuorumReplica| {
         let progress = ReplicaProgress::of(quorum, replica);
         let seen = match progress.state() {
@@ -228,5 +233,5 @@ fn behind(
         Some(Symptom::about(role(replica.id), seen))
     };
     let followers = replicas(quorum).iter().filter(|replica| Some(replica.id) != quorum.leader);
-    followers.filter_map(symptom).collect()
+    followers.filter(|replica| !has_new_disk(replica)).filter_map(symptom).collect()
 }
