@@ -1,5 +1,7 @@
 //! The `kr` program: passes the arguments, environment and streams of the process to the library.
 
+use std::ffi::OsString;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 /// The allocator of musl is slow if several threads use it.
@@ -10,9 +12,18 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     kr_os::prepare_process();
     share_kerberos_config();
-    let exit = kr::run(std::env::args_os(), kr::Environment::of_process(), kr::Io::of_process());
+    let exit = kr::run(arguments(), kr::Environment::of_process(), kr::Io::of_process());
     warn_of_skipped_locks();
     exit.into()
+}
+
+/// Returns the command line. The program has no `.exe` in it, so that messages name it alike on all systems.
+fn arguments() -> impl Iterator<Item = OsString> {
+    let mut words = std::env::args_os();
+    let program = words
+        .next()
+        .map(|name| if cfg!(windows) { PathBuf::from(name).with_extension("").into() } else { name });
+    program.into_iter().chain(words)
 }
 
 /// Names the paths that the command has used without a lock. This comes last, so that `kr tui` does not draw over it.

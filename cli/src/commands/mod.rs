@@ -556,7 +556,8 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
 }
 
 /// Runs `kr decode`. For the topics that consumers can read, it stands for `kr consume --decode`.
-async fn run_decode(args: decode::DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
+async fn run_decode(mut args: decode::DecodeArgs, context: &mut Context) -> Result<Exit, CliError> {
+    args.expand_wildcards();
     let topic = match args.source()? {
         decode::Source::Files => return decode::files::run(&args, context).await,
         decode::Source::MetadataLog => return decode::metadata::run(&args, context).await,

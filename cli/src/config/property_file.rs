@@ -79,7 +79,7 @@ pub fn read(path: &Path) -> Result<String, CliError> {
 }
 
 /// Keeps the last value of each key, as Java and librdkafka do. Also returns a warning for each key that has different
-/// values.
+/// values, or a path that has lost its backslashes.
 pub fn last_values(pairs: Vec<(String, String)>) -> (Vec<(String, String)>, Vec<String>) {
     let mut last = BTreeMap::new();
     let mut repeated = BTreeSet::new();
@@ -97,7 +97,9 @@ pub fn last_values(pairs: Vec<(String, String)>) -> (Vec<(String, String)>, Vec<
     kept.reverse();
 
     let warning = |key| format!("{key} is set more than once; the last value applies");
-    (kept, repeated.into_iter().map(warning).collect())
+    let of_paths = kept.iter().filter_map(|(key, value)| properties::lost_backslashes(key, value));
+    let warnings = repeated.into_iter().map(warning).chain(of_paths).collect();
+    (kept, warnings)
 }
 
 /// Returns the key of an unknown property for a message. A line that is no property may be part of a secret, for

@@ -378,7 +378,7 @@ impl Store {
             std::fs::create_dir_all(dir).map_err(failed)?;
         }
         // Follow symbolic links, so that the link itself is not replaced.
-        let file = canonical(&file).unwrap_or_else(|_| file.to_path_buf());
+        let file = canonical(file).unwrap_or_else(|_| file.to_path_buf());
         // The file may contain the locations of secrets.
         secrets::write_private(&file, self.document.to_string()).map_err(failed)
     }

@@ -102,8 +102,7 @@ impl Script {
     /// Finds the script that a program is named after, with or without its extension.
     fn named(program: &OsStr) -> Option<Self> {
         let name = Path::new(program).file_name()?.to_str()?;
-        let name =
-            [".sh", ".bat", ".exe"].iter().find_map(|extension| name.strip_suffix(extension)).unwrap_or(name);
+        let name = [".sh", ".bat"].iter().find_map(|extension| name.strip_suffix(extension)).unwrap_or(name);
         SCRIPTS.into_iter().find(|script| script.name == name)
     }
 }

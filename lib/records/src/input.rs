@@ -14,7 +14,6 @@ mod unread;
 use std::cell::LazyCell;
 use std::collections::VecDeque;
 use std::fmt;
-use std::fs::File;
 use std::io::{self, Read};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -300,7 +299,7 @@ impl SourceReader {
                 if let Some(part) = recipe.file_key {
                     recipe.key = part.of(&path);
                 }
-                Box::new(File::open(&path)?)
+                Box::new(kr_text::file::open(&path)?)
             }
         };
         if self.rules.is_text() {

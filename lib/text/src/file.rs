@@ -161,12 +161,21 @@ pub fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
     read_at_most(path, MAX_BYTES)
 }
 
+/// Opens a file that the user has named.
+///
+/// # Errors
+/// The file cannot be opened. For a directory, Windows itself would only say that access is denied.
+pub fn open(path: &Path) -> io::Result<std::fs::File> {
+    std::fs::File::open(path)
+        .map_err(|error| if path.is_dir() { io::ErrorKind::IsADirectory.into() } else { error })
+}
+
 /// Reads a file of at most `max_bytes`. The limit also applies to pipes and devices, whose size is unknown.
 ///
 /// # Errors
 /// The file cannot be read, or is too large.
 pub fn read_at_most(path: &Path, max_bytes: u64) -> io::Result<Vec<u8>> {
-    let file = std::fs::File::open(path)?;
+    let file = open(path)?;
     if file.metadata()?.len() > max_bytes {
         return Err(too_large(max_bytes));
     }

@@ -69,6 +69,15 @@ pub fn escaped(c: char) -> String {
     text
 }
 
+/// Returns a warning if the value of a key for a path was written as `C:\certs`, which Java reads as `C:certs`.
+pub fn lost_backslashes(key: &str, value: &str) -> Option<String> {
+    let is_path = key.ends_with(".location");
+    let lacks_root = matches!(value.as_bytes(), [drive, b':', next, ..] if drive.is_ascii_alphabetic() && !b"/\\".contains(next));
+    (is_path && lacks_root).then(|| {
+        format!("{key} has lost its backslashes, which are escapes in this format; write the path with /")
+    })
+}
+
 /// Returns true if a logical line is a comment.
 pub fn is_comment(line: &str) -> bool {
     line.trim_start_matches(BLANKS).starts_with(['#', '!'])
@@ -227,5 +236,15 @@ mod tests {
             assert_eq!(to_latin1(bytes).unwrap(), b"a=\xe4\\u20AC\r\n");
         }
         assert_eq!(to_latin1(b"a=\xe4".to_vec()).unwrap(), b"a=\xe4");
+    }
+
+    #[test]
+    fn only_single_backslashes_in_a_path_cause_a_warning() {
+        let warns = |line| parse(line).iter().any(|(key, value)| lost_backslashes(key, value).is_some());
+        assert!(warns(r"ssl.ca.location=C:\temp\ca") && warns(r"ssl.keystore.location=d:\key"));
+        assert_eq!(
+            [r"ssl.ca.location=C:\\ca", "ssl.ca.location=C:/ca", "bootstrap.servers=a:1"].map(warns),
+            [false; 3]
+        );
     }
 }

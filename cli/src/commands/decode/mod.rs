@@ -15,6 +15,7 @@ use kr_records::decode::TOPICS;
 
 use self::log_file::FileKind;
 use crate::commands::prelude::*;
+use crate::inputs::files::expand_wildcards;
 use crate::inputs::record_options::schemas::RecordSchemaArgs;
 
 declare!("decode", selects: Cluster, needs: []);
@@ -91,6 +92,11 @@ pub(super) enum Source {
 }
 
 impl DecodeArgs {
+    pub(super) fn expand_wildcards(&mut self) {
+        self.sources =
+            expand_wildcards(&self.sources).iter().map(|path| path.display().to_string()).collect();
+    }
+
     /// Returns the origin of the data. The name of an internal topic is never taken for a file.
     pub(super) fn source(&self) -> Result<Source, CliError> {
         let is_path = |name: &String| {

@@ -16,6 +16,7 @@ use super::transfer::{interchange_error, with_progress};
 use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{remove_leftovers, root};
+use crate::inputs::files::expand_wildcards;
 
 declare!("dev import", selects: ConfigFile, needs: []);
 
@@ -81,7 +82,8 @@ pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, Cl
     let fresh = if args.replace { Some(args.name.naming(context)?) } else { None };
     let spec = Spec { port: args.port, fresh, ..shape.spec(args.name.as_str()) };
     remove_leftovers(context).await?;
-    let import = Import::check(&args.directories, &root(context)?, &spec, args.force).await;
+    let import =
+        Import::check(&expand_wildcards(&args.directories), &root(context)?, &spec, args.force).await;
     let import = import.map_err(interchange_error)?;
     let state = import.state().clone();
     let imported = with_progress(context, |transfer| import.run(transfer)).await?;

@@ -33,6 +33,7 @@ use kr_wire::ids::PartitionId;
 
 use crate::commands::prelude::*;
 use crate::declaration::{EverydayOptions, OwnProperties};
+use crate::inputs::files::expand_wildcards;
 use crate::inputs::record_options::compression::Compression;
 use crate::inputs::record_options::partitioner::PartitionerArg;
 use crate::inputs::record_options::producer::AcksArg;
@@ -168,11 +169,11 @@ pub struct ProduceArgs {
 const AFTER_HELP: &str = "\
 Examples:
   echo hello | kr produce orders --key order-17 -H region=eu
-  kr produce orders -K : < orders.txt
+  kr produce orders -K : orders.txt
   kr consume orders -J | kr produce orders-copy -J --ignore partition
   kr produce orders -f '%k\\t%T\\t%v\\n' --transactional-id import-1 orders.tsv
   kr produce orders orders.txt --failed unwritten.txt
-  kr produce orders --encode < orders.jsonl
+  kr produce orders --encode orders.jsonl
   kr produce images --file-per-record --file-key logo.png icon.png";
 
 fn after_long_help() -> String {
@@ -370,6 +371,7 @@ fn unescape(text: &str) -> Vec<u8> {
 /// Runs `kr produce`: connects, sends the input, accounts for the input that was not sent, and prints the report.
 pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
+    args.files = expand_wildcards(&args.files);
     args.encoding.stored = args.stored_format(context);
     console::apply(&mut args, context)?;
 

@@ -18,7 +18,7 @@ declare!("user set", selects: Cluster, needs: []);
 const EXAMPLES: &str = "\
 Examples:
   kr user set audit --generate
-  kr user set audit --mechanism scram-sha-256 --iterations 8192 --password-stdin < password.txt
+  cat password.txt | kr user set audit --mechanism scram-sha-256 --iterations 8192 --password-stdin
   kr user set audit --dry-run --generate";
 
 /// Number of random bytes in a generated password.

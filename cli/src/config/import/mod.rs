@@ -184,7 +184,7 @@ pub fn place_secrets(
         let key = &secret.property;
         let reference = match (to, &secret.location) {
             (SecretDestination::Stay(file), Some(pointer)) if can_refer_to(file) => {
-                format!("file:{}#{pointer}", canonical(&file).unwrap_or_else(|_| file.clone()).display())
+                format!("file:{}#{pointer}", canonical(file).unwrap_or_else(|_| file.clone()).display())
             }
             (SecretDestination::Stay(file), _) => {
                 let message = format!("context \"{name}\" cannot refer to {key} in {}", file.display());
@@ -214,7 +214,7 @@ pub fn place_secrets(
 
 /// Returns false for a pipe, and for a path in which `#` would be read as the start of the key.
 fn can_refer_to(file: &Path) -> bool {
-    canonical(&file).is_ok_and(|file| file.is_file() && !file.to_string_lossy().contains('#'))
+    canonical(file).is_ok_and(|file| file.is_file() && !file.to_string_lossy().contains('#'))
 }
 
 /// Returns the file name of a secret. Special characters in the context's name are replaced.

@@ -141,7 +141,7 @@ fn uses_zookeeper(path: &Path) -> InterchangeError {
 fn search(path: &Path, depth: usize) -> Result<Vec<PathBuf>, InterchangeError> {
     let failed = InterchangeError::at("read", path);
     if path.join(layout::META_PROPERTIES).try_exists().map_err(&failed)? {
-        return Ok(vec![canonical(&path).map_err(failed)?]);
+        return Ok(vec![canonical(path).map_err(failed)?]);
     }
     let mut found = Vec::new();
     if depth > 0 {

@@ -146,7 +146,7 @@ fn has_user(log: &MetadataLog, name: &str) -> bool {
 
 /// Refuses an import that would delete a source or write into it.
 fn check_apart(directories: &Directories, cluster_dir: &ClusterDir) -> Result<(), InterchangeError> {
-    let existing = cluster_dir.dir().ancestors().find_map(|dir| Some((dir, canonical(&dir).ok()?)));
+    let existing = cluster_dir.dir().ancestors().find_map(|dir| Some((dir, canonical(dir).ok()?)));
     let Some((dir, real)) = existing else { return Ok(()) };
     let target = real.join(cluster_dir.dir().strip_prefix(dir).unwrap_or(Path::new("")));
     match directories.all().find(|dir| dir.path.starts_with(&target) || target.starts_with(&dir.path)) {

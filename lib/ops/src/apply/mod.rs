@@ -32,8 +32,7 @@ pub fn note_omissions(plan: &ChangePlan, observer: &mut dyn Observer) {
     let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
     if !objects.is_empty() {
         let objects = count_objects(&objects);
-        observer
-            .note(format!("in the scope but not in the files: {objects}; to delete, run `kr apply --prune`"));
+        observer.note(format!("in the scope but not in the files: {objects}; to delete, add --prune"));
     }
 }
 

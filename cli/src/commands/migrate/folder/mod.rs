@@ -248,7 +248,7 @@ impl Folder {
                 .hint("use the release of kr that prepared the folder"));
         }
         let mut stored: Stored = toml_edit::de::from_str(&text).map_err(damaged)?;
-        if let Ok(directory) = canonical(&path) {
+        if let Ok(directory) = canonical(path) {
             stored.options.relocate(&stored.directory, &directory);
             stored.addresses.relocate(&stored.directory, &directory);
         }
