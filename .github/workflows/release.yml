@@ -22,6 +22,7 @@ jobs:
           - { runner: ubuntu-24.04, target: aarch64-unknown-linux-gnu }
           - { runner: ubuntu-24.04, target: x86_64-unknown-linux-musl }
           - { runner: ubuntu-24.04, target: aarch64-unknown-linux-musl }
+          - { runner: ubuntu-24.04, target: x86_64-pc-windows-gnu }
           - { runner: macos-15, target: x86_64-apple-darwin }
           - { runner: macos-15, target: aarch64-apple-darwin }
     runs-on: ${{ matrix.runner }}
@@ -30,6 +31,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
+      - run: sudo apt-get update && sudo apt-get install --yes gcc-mingw-w64-x86-64-win32
+        if: contains(matrix.target, 'windows')
       - run: packaging/build --target "$TARGET" --only program
       - uses: actions/upload-artifact@v4
         with:
@@ -95,6 +98,10 @@ jobs:
           path: target/packages/*
           overwrite: true
 
+  windows:
+    needs: packages
+    uses: ./.github/workflows/windows.yml
+
   # An image takes its tools from the package sources of the machine, and Ubuntu has other ones for ARM.
   image:
     needs: program
@@ -119,7 +126,7 @@ jobs:
           overwrite: true
 
   release:
-    needs: [start, packages, image]
+    needs: [start, packages, windows, image]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -25,7 +25,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The weekly jobs and the job `promises` are together `.ci/run --full`.
+        # The weekly jobs and the jobs below are together `.ci/run --full`.
         parts: ${{ fromJSON(github.event_name == 'schedule' && '["--quick macos rust-clients random", "nights simulator mutants", "matrices", "interop"]' || '[""]') }}
     steps:
       - uses: actions/checkout@v4
@@ -65,3 +65,31 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: cargo test --workspace --locked --no-fail-fast
+
+  windows-packages:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target x86_64-pc-windows-gnu
+      - run: sudo apt-get update && sudo apt-get install --yes gcc-mingw-w64-x86-64-win32
+      - run: packaging/build --target x86_64-pc-windows-gnu
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages
+          path: target/packages/*
+          overwrite: true
+
+  windows:
+    needs: windows-packages
+    uses: ./.github/workflows/windows.yml
+
+  # The tests of other crates need a shell and a terminal of Unix.
+  windows-crates:
+    runs-on: windows-2022
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install $env:RUSTUP_TOOLCHAIN --profile minimal --component clippy
+      - run: cargo clippy --locked -- -D warnings
+      - run: cargo test --locked -p kr-os -p kr-log --lib
