@@ -76,7 +76,7 @@ fn show_with_man(name: &str, roff: &[u8]) -> std::io::Result<bool> {
 
 /// Writes all manual pages to a directory, by default `~/.local/share/man/man1`, and explains how `man` finds them.
 fn install(directory: Option<&Path>, context: &mut Context) -> Result<Exit, CliError> {
-    crate::error::require_unix("`kr man --install`", "`kr COMMAND --help` has the same texts")?;
+    crate::error::require_unix("`kr man --install`", "--help shows the same texts")?;
     let directory = match directory {
         Some(directory) => directory.to_owned(),
         None => {

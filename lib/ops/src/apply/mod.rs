@@ -27,12 +27,16 @@ pub fn note_omissions(plan: &ChangePlan, observer: &mut dyn Observer) {
     crate::observer::warn_each(observer, plan.scope_warnings.iter().cloned());
     if plan.uncompared_passwords > 0 {
         let users = counted(plan.uncompared_passwords, "user");
-        observer.note(format!("not compared: the password of {users}; `kr apply --reset-passwords` sets it"));
+        observer.note(format!(
+            "not compared: the password of {users}; `kr apply FILE --reset-passwords` sets it"
+        ));
     }
     let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
     if !objects.is_empty() {
         let objects = count_objects(&objects);
-        observer.note(format!("in the scope but not in the files: {objects}; to delete, add --prune"));
+        observer.note(format!(
+            "in the scope but not in the files: {objects}; to delete, run `kr apply FILE --prune`"
+        ));
     }
 }
 
