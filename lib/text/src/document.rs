@@ -7,7 +7,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use serde::de::{DeserializeOwned, DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde::de::{
+    DeserializeOwned, DeserializeSeed, EnumAccess, Error, IgnoredAny, MapAccess, SeqAccess, Unexpected,
+    VariantAccess, Visitor,
+};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
@@ -38,6 +41,7 @@ const VALUE_BYTES: usize = 16;
 
 /// Key whose mappings provide the keys that a YAML mapping lacks.
 const MERGE_KEY: &str = "<<";
+pub(crate) const NOT_MERGEABLE: &str = "<< needs a mapping or a list of mappings";
 
 /// Error in a YAML text.
 pub type YamlError = serde_norway::Error;
@@ -60,7 +64,7 @@ pub fn json_sequence<T: DeserializeOwned>(text: &str) -> serde_json::Result<Vec<
 
 /// Parses all documents of a YAML text that are not empty.
 pub fn yaml<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
-    let outline = Outline::of_yaml(text)?;
+    let outline = Outline::of_yaml(text, &[])?;
     if outline.has_merge_key {
         let typed = |value| serde_json::from_value(value).map_err(YamlError::custom);
         return outline.values(text)?.into_iter().map(typed).collect();
@@ -73,7 +77,12 @@ pub fn yaml<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
 /// Parses all documents of a YAML text that are not empty. Scalars are strings as written, so that the password `1.10`
 /// does not become a number.
 pub fn yaml_values(text: &str) -> Result<Vec<Value>, YamlError> {
-    Outline::of_yaml(text)?.values(text)
+    Outline::of_yaml(text, &[])?.values(text)
+}
+
+/// Checks the syntax, the keys and the size of a YAML text that may have these tags.
+pub(crate) fn check_yaml(text: &str, tags: &'static [&'static str]) -> Result<(), YamlError> {
+    Outline::of_yaml(text, tags).map(drop)
 }
 
 /// Kind of a value.
@@ -94,6 +103,7 @@ struct Outline {
     values: usize,
     max_values: usize,
     has_merge_key: bool,
+    known_tags: &'static [&'static str],
 }
 
 impl Outline {
@@ -105,10 +115,11 @@ impl Outline {
             values: 0,
             max_values: JSON_MAX_VALUES,
             has_merge_key: false,
+            known_tags: &[],
         }
     }
 
-    fn of_yaml(text: &str) -> Result<Self, YamlError> {
+    fn of_yaml(text: &str, known_tags: &'static [&'static str]) -> Result<Self, YamlError> {
         if text.len() > YAML_MAX_BYTES {
             return Err(YamlError::custom(format!("YAML is limited to {} MiB", YAML_MAX_BYTES >> 20)));
         }
@@ -125,7 +136,7 @@ impl Outline {
                 "YAML is limited to {YAML_MAX_INDICATORS} keys and list items"
             )));
         }
-        let mut outline = Self { max_values: YAML_MAX_VALUES, ..Self::of_text(text) };
+        let mut outline = Self { max_values: YAML_MAX_VALUES, known_tags, ..Self::of_text(text) };
         serde_norway::Deserializer::from_str(text).try_for_each(|document| outline.deserialize(document))?;
         Ok(outline)
     }
@@ -193,6 +204,14 @@ impl<'de> Visitor<'de> for &mut Outline {
 
     fn visit_none<E: Error>(self) -> Result<(), E> {
         self.add(Kind::Null)
+    }
+
+    fn visit_enum<A: EnumAccess<'de>>(self, tagged: A) -> Result<(), A::Error> {
+        let (tag, value) = tagged.variant::<String>()?;
+        if !self.known_tags.contains(&format!("!{tag}").as_str()) {
+            return Err(A::Error::invalid_type(Unexpected::Enum, &self));
+        }
+        value.newtype_variant_seed(self)
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
@@ -282,7 +301,7 @@ impl<'de> Visitor<'de> for &mut Builder {
         };
         for base in bases {
             let Value::Object(base) = base else {
-                return Err(A::Error::custom("<< needs a mapping or a list of mappings"));
+                return Err(A::Error::custom(NOT_MERGEABLE));
             };
             for (key, value) in base {
                 values.entry(key).or_insert(value);

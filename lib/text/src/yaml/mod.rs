@@ -3,6 +3,7 @@
 //! In every [`Layout`], parsers of YAML 1.1 and 1.2 read each text back as the same text, and characters that could
 //! manipulate a terminal are escaped. [`crate::document`] reads YAML, and [`tree`] reads it with positions.
 
+mod events;
 mod scalar;
 pub mod tree;
 

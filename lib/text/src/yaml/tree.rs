@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-use libyaml_safer::{Event, EventData, MappingStyle, Parser, ScalarStyle, SequenceStyle};
 use serde_json::{Map, Number, Value};
+
+use super::events::{Event, EventKind, Parser};
+use crate::document::{NOT_MERGEABLE, check_yaml};
 
 /// Tag that removes an inherited value.
 pub const RESET: &str = "!reset";
@@ -69,73 +71,51 @@ impl NodeEntry {
 /// # Errors
 /// The text is malformed, or exceeds the limits of [`crate::document`].
 pub fn parse(text: &str) -> Result<Vec<Rc<Node>>, String> {
-    // That reader enforces the limits, but knows no tags.
-    let mut untagged = text.to_owned();
-    for tag in [RESET, OVERRIDE] {
-        for blank in [' ', '\r', '\n'] {
-            untagged =
-                untagged.replace(&format!("{tag}{blank}"), &format!("{}{blank}", " ".repeat(tag.len())));
-        }
-    }
-    crate::document::yaml_values(&untagged).map_err(|error| error.to_string())?;
-
-    // The parser panics if the text ends within a block scalar, or if a comma follows a tag.
-    let terminated = format!("{text}\n");
-    let parse_all = || {
-        let mut parser = Parser::new();
-        parser.set_input(terminated.as_bytes());
-        TreeBuilder { text, parser, anchors: BTreeMap::new() }.documents()
-    };
-    std::panic::catch_unwind(parse_all).unwrap_or_else(|_| Err("it is not valid YAML".to_owned()))
+    check_yaml(text, &[RESET, OVERRIDE]).map_err(|error| error.to_string())?;
+    TreeBuilder { text, parser: Parser::new(text), anchors: BTreeMap::new() }.documents()
 }
 
 struct TreeBuilder<'a> {
     text: &'a str,
-    parser: Parser<&'a [u8]>,
+    parser: Parser<'a>,
     anchors: BTreeMap<String, Rc<Node>>,
 }
 
 impl TreeBuilder<'_> {
     fn next(&mut self) -> Result<Event, String> {
-        self.parser.parse().map_err(|error| error.to_string())
+        self.parser.next_event().ok_or_else(|| "it is not valid YAML".to_owned())
     }
 
     fn documents(&mut self) -> Result<Vec<Rc<Node>>, String> {
         let mut documents = Vec::new();
         loop {
-            match self.next()?.data {
-                EventData::StreamEnd => return Ok(documents),
-                EventData::DocumentStart { .. } => {
-                    let first = self.next()?;
-                    documents.extend(Some(self.node(first)?).filter(|root| !root.range.is_empty()));
-                }
-                _ => {}
+            let event = self.next()?;
+            match event.kind {
+                EventKind::EndOfText => return Ok(documents),
+                EventKind::Boundary => {}
+                _ => documents.extend(Some(self.node(event)?).filter(|root| !root.range.is_empty())),
             }
         }
     }
 
     /// Reads the node that starts with an event.
     fn node(&mut self, event: Event) -> Result<Rc<Node>, String> {
-        let start = self.text.len().min(event.start_mark.index as usize);
-        let mut end = event.end_mark.index as usize;
-        let (anchor, tag, content) = match event.data {
-            EventData::Alias { anchor } => {
-                let target = self.anchors.get(&anchor).ok_or_else(|| format!("unknown anchor {anchor}"))?;
-                (None, None, NodeContent::Alias(Rc::clone(target)))
+        let Event { range: Range { start, mut end }, mut anchor, tag, kind } = event;
+        let content = match kind {
+            EventKind::Alias => {
+                let name = anchor.take().unwrap_or_default();
+                NodeContent::Alias(Rc::clone(
+                    self.anchors.get(&name).ok_or_else(|| format!("unknown anchor {name}"))?,
+                ))
             }
-            EventData::Scalar { anchor, tag, value, style, .. } => {
-                (anchor, tag, NodeContent::Scalar { text: value, is_plain: style == ScalarStyle::Plain })
-            }
-            EventData::SequenceStart { anchor, tag, style, .. } => {
-                (anchor, tag, self.collection(false, style == SequenceStyle::Flow, &mut end)?)
-            }
-            EventData::MappingStart { anchor, tag, style, .. } => {
-                (anchor, tag, self.collection(true, style == MappingStyle::Flow, &mut end)?)
+            EventKind::Scalar { text, is_plain } => NodeContent::Scalar { text, is_plain },
+            EventKind::CollectionStart { is_mapping, is_flow } => {
+                self.collection(is_mapping, is_flow, &mut end)?
             }
             _ => return Err("a value is missing".to_owned()),
         };
 
-        let written = self.text.get(start..end.min(self.text.len())).unwrap_or_default();
+        let written = self.text.get(start..end).unwrap_or_default();
         let node = Rc::new(Node { range: start..start + written.trim_end().len(), anchor, tag, content });
         self.anchors.extend(node.anchor.clone().map(|name| (name, Rc::clone(&node))));
         Ok(node)
@@ -151,10 +131,10 @@ impl TreeBuilder<'_> {
         let mut entries = Vec::new();
         loop {
             let mut event = self.next()?;
-            if matches!(event.data, EventData::SequenceEnd | EventData::MappingEnd) {
+            if matches!(event.kind, EventKind::CollectionEnd) {
                 // In block style, this event comes only after the comments that follow.
                 if is_flow {
-                    *end = event.end_mark.index as usize;
+                    *end = event.range.end;
                 }
                 return Ok(NodeContent::Collection { entries, is_mapping, is_flow });
             }
@@ -166,7 +146,12 @@ impl TreeBuilder<'_> {
             }
             let value = self.node(event)?;
             *end = value.range.end;
-            entries.push(NodeEntry { key, value });
+            let entry = NodeEntry { key, value };
+            if is_mapping && entry.name() == Some(MERGE_KEY) && !entry.value.can_be_merged() {
+                let line = self.text[..entry.range().start].matches('\n').count() + 1;
+                return Err(format!("{NOT_MERGEABLE} at line {line}"));
+            }
+            entries.push(entry);
         }
     }
 }
@@ -183,6 +168,13 @@ impl Node {
     /// Returns true for a mapping, or an alias of one.
     pub fn is_mapping(&self) -> bool {
         matches!(self.target().content, NodeContent::Collection { is_mapping: true, .. })
+    }
+
+    fn can_be_merged(&self) -> bool {
+        let NodeContent::Collection { entries, is_mapping, .. } = &self.target().content else {
+            return false;
+        };
+        *is_mapping || entries.iter().all(|entry| entry.value.is_mapping())
     }
 
     /// Returns the entries that are written in this node. An alias has none.
@@ -307,6 +299,17 @@ mod tests {
     fn own_keys_precede_merged_ones_and_reset_removes_a_key() {
         let text = "a: &a {x: 1, y: 1}\nb: {<<: [*a, {x: 3, z: 3}], y: !override 2, w: !reset null}";
         assert_eq!(parse(text).unwrap()[0].to_value()["b"], json!({"x": 1, "y": 2, "z": 3}));
+    }
+
+    #[test]
+    fn only_the_tags_of_compose_are_known_and_only_mappings_are_merged() {
+        assert_eq!(
+            parse("[!!str, a, !reset, !override [b]]").unwrap()[0].to_value(),
+            json!(["", "a", ["b"]])
+        );
+        for text in ["a: 1\nb: !vault c", "a: 1\n<<: [2]", "a: !override\n  {b: 1, b: 2}"] {
+            assert!(parse(text).unwrap_err().contains("at line 2"), "{text}");
+        }
     }
 
     proptest::proptest! {
