@@ -112,14 +112,16 @@ impl BrokerDriver<'_> {
     fn run_replicas(&mut self) -> bool {
         let touched = self.broker.replicas.take_touched();
         let mut moved = !touched.is_empty();
-        for key in touched {
+        for &key in &touched {
             for (owner, code) in self.broker.replicas.examine(key) {
                 self.append_decided(owner, code);
             }
             self.replica_driver().wake_fetches(key);
-            self.replica_driver().wake_delete_records(key);
             self.share_driver().partition_moved_for_shares(key);
         }
+        self.replica_driver().answer_woken_fetches();
+        self.replica_driver().wake_delete_records(touched.iter().copied());
+
         // A follower could truncate its log and write checkpoints, which would lack the logs that are not open yet.
         if !self.broker.is_serving {
             return moved;

@@ -69,9 +69,11 @@ impl DeleteRecordsWaits {
 }
 
 impl ReplicaDriver<'_> {
-    /// Checks the requests that wait for the low watermark of a partition again, because the partition has changed.
-    pub(crate) fn wake_delete_records(&mut self, key: PartitionKey) {
-        for token in self.replicas.deletions.watching(key) {
+    /// Checks the requests that wait for the low watermark of these changed partitions again, each once.
+    pub(crate) fn wake_delete_records(&mut self, keys: impl Iterator<Item = PartitionKey>) {
+        let mut woken = BTreeSet::new();
+        woken.extend(keys.flat_map(|key| self.replicas.deletions.watching(key)));
+        for token in woken {
             self.retry_delete_records(token, false);
         }
     }

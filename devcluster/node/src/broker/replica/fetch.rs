@@ -114,17 +114,15 @@ pub(crate) fn complete_fetch(
     for target in &wait.targets {
         let at_least_one = bytes == 0;
         let answer = fetch_within_throttle(view, replicas, &wait, target, left, at_least_one);
-        let size = answer.records.as_ref().map_or(0, Piece::len);
+        let size = record_bytes(&answer);
         bytes += size;
         left = left.saturating_sub(size);
-        must_answer |= !answer.error.is_ok()
-            || answer.diverging_epoch.is_some()
-            || answer.preferred_read_replica.is_some();
+        must_answer |= ends_wait(&answer);
         answers.push(answer);
     }
 
     if !must_answer && bytes < wait.min_bytes {
-        replicas.fetches.add(token, wait);
+        replicas.fetches.add(token, wait, answers.iter().map(record_bytes));
         return Answer::Later;
     }
 
@@ -137,6 +135,25 @@ pub(crate) fn complete_fetch(
 
     let response = fetch_response(view, replicas, &wait, answers);
     encode(&response, wait.correlation_id, wait.version)
+}
+
+/// Returns the size of the records that one partition has for a fetch, or `None` if the fetch must be answered now.
+pub(super) fn available_bytes(
+    view: &ClusterView<'_>,
+    replicas: &Replicas,
+    wait: &FetchWait,
+    target: &Target,
+) -> Option<usize> {
+    let answer = fetch_partition(view, replicas, wait, target, wait.max_bytes, true);
+    (!ends_wait(&answer)).then(|| record_bytes(&answer))
+}
+
+fn ends_wait(answer: &FetchPartitionResponse<Piece>) -> bool {
+    !answer.error.is_ok() || answer.diverging_epoch.is_some() || answer.preferred_read_replica.is_some()
+}
+
+fn record_bytes(answer: &FetchPartitionResponse<Piece>) -> usize {
+    answer.records.as_ref().map_or(0, Piece::len)
 }
 
 /// Answers a fetch that exceeds its quota. As in Kafka, the response has no partitions and opens no session.
@@ -169,7 +186,7 @@ fn fetch_within_throttle(
 
     let allowed = replicas.leader_throttle.allowance(view, partition, follower).unwrap_or(usize::MAX);
     let answer = fetch_partition(view, replicas, wait, target, left.min(allowed), first && allowed > 0);
-    replicas.leader_throttle.record(view, partition, follower, answer.records.as_ref().map_or(0, Piece::len));
+    replicas.leader_throttle.record(view, partition, follower, record_bytes(&answer));
     answer
 }
 

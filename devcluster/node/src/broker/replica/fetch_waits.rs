@@ -13,7 +13,7 @@ use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
 use super::ReplicaDriver;
-use super::fetch::complete_fetch;
+use super::fetch::{available_bytes, complete_fetch};
 use super::partition::Partition;
 use crate::event::ConnId;
 use crate::partition_key::PartitionKey;
@@ -99,10 +99,32 @@ pub(crate) struct FetchWaits {
     /// Requests that wait for each partition, with the index of the partition in the request.
     watchers: BTreeMap<PartitionKey, BTreeSet<(Token, usize)>>,
     deadlines: BTreeSet<(Mono, Token)>,
+    /// Records that are ready for the requests that want more than one byte.
+    available: BTreeMap<Token, AvailableBytes>,
+    /// Requests to read again after all changes of this turn.
+    woken: BTreeSet<Token>,
+}
+
+/// Size of the records for a request, so that a change of one partition does not read all others.
+#[derive(Debug, Default)]
+struct AvailableBytes {
+    by_position: BTreeMap<usize, usize>,
+    total: usize,
+}
+
+impl AvailableBytes {
+    fn set(&mut self, position: usize, bytes: usize) {
+        self.total += bytes;
+        self.total -= self.by_position.insert(position, bytes).unwrap_or(0);
+    }
 }
 
 impl FetchWaits {
-    pub(crate) fn add(&mut self, token: Token, wait: FetchWait) {
+    /// Lets a request wait. `sizes` has the size of the records that each of its partitions already has.
+    pub(crate) fn add(&mut self, token: Token, wait: FetchWait, sizes: impl Iterator<Item = usize>) {
+        for (position, bytes) in sizes.enumerate().filter(|(_, bytes)| *bytes > 0) {
+            self.available.entry(token).or_default().set(position, bytes);
+        }
         for (key, position) in wait.keys() {
             self.watchers.entry(key).or_default().insert((token, position));
         }
@@ -129,6 +151,7 @@ impl FetchWaits {
 
     pub(crate) fn remove(&mut self, token: Token) -> Option<FetchWait> {
         let wait = self.waits.remove(&token)?;
+        self.available.remove(&token);
         for (key, position) in wait.keys() {
             if let Some(watchers) = self.watchers.get_mut(&key) {
                 watchers.remove(&(token, position));
@@ -159,25 +182,45 @@ impl ReplicaDriver<'_> {
                 partition.follower_was_caught_up(due.follower, due.fetched_at);
             }
             if let Some(token) = self.replicas.fetches.extend(due.session_id, target) {
-                self.retry_fetch(token, false);
+                self.replicas.fetches.woken.insert(token);
             }
         }
     }
 
-    /// Checks the fetches that wait for a partition again.
+    /// Notes the fetches that a change of a partition may complete, for [`Self::answer_woken_fetches`].
     pub(crate) fn wake_fetches(&mut self, key: PartitionKey) {
         self.include_in_fetches(key);
-        let fetches = &self.replicas.fetches;
-        let Some(watchers) = fetches.watchers.get(&key) else { return };
-        let partition = self.replicas.get(key);
-        let woken: Vec<Token> = watchers
-            .iter()
-            .filter(|(token, position)| {
-                fetches.waits.get(token).is_some_and(|wait| wait.concerns(*position, partition))
-            })
-            .map(|(token, _)| *token)
-            .collect();
-        for token in woken {
+        let Some(watchers) = self.replicas.fetches.watchers.get(&key) else { return };
+        for (token, position) in Vec::from_iter(watchers.iter().copied()) {
+            if !self.replicas.fetches.woken.contains(&token) && self.may_be_complete(token, key, position) {
+                self.replicas.fetches.woken.insert(token);
+            }
+        }
+    }
+
+    /// Returns true if a fetch may have its answer after a change of one partition. Reads at most that one.
+    fn may_be_complete(&mut self, token: Token, key: PartitionKey, position: usize) -> bool {
+        let wait = self.replicas.fetches.waits.get(&token);
+        let Some(wait) = wait.filter(|wait| wait.concerns(position, self.replicas.get(key))) else {
+            return false;
+        };
+        let min_bytes = wait.min_bytes;
+        if min_bytes <= 1 {
+            return true;
+        }
+
+        let view = self.quorum.view(self.env);
+        let Some(bytes) = available_bytes(&view, self.replicas, wait, &wait.targets[position]) else {
+            return true;
+        };
+        let available = self.replicas.fetches.available.entry(token).or_default();
+        available.set(position, bytes);
+        available.total >= min_bytes
+    }
+
+    /// Reads each woken fetch once, however many of its partitions have changed.
+    pub(crate) fn answer_woken_fetches(&mut self) {
+        while let Some(token) = self.replicas.fetches.woken.pop_first() {
             self.retry_fetch(token, false);
         }
     }

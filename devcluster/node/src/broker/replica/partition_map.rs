@@ -1,7 +1,7 @@
 //! Ordered map for the tables that have an entry for most partitions of a broker.
 //!
 //! Requests and metadata list partitions by topic, and each step looks its partition up again. The map therefore remembers
-//! the last topic that it has found, which saves most searches of a tree with 100,000 entries.
+//! the last block that it has found, which saves most searches of a tree with 100,000 entries.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
@@ -10,25 +10,35 @@ use kr_wire::ids::{PartitionId, TopicId};
 
 use crate::partition_key::PartitionKey;
 
+/// Number of consecutive partitions that share a block. An insertion moves at most half as many entries.
+const BLOCK_PARTITIONS: i32 = 128;
+
+/// Topic of a block, and its number within the topic.
+type BlockId<T> = (T, i32);
+
+fn block_number(partition: PartitionId) -> i32 {
+    partition.0.div_euclid(BLOCK_PARTITIONS)
+}
+
 /// Map that behaves like a `BTreeMap<PartitionKey<T>, V>`.
 #[derive(Debug)]
 pub(super) struct PartitionMap<V, T = TopicId> {
-    /// Topics with at least one entry, in no particular order.
-    topics: Vec<TopicEntries<V, T>>,
-    /// Position of each topic in `topics`.
-    positions: BTreeMap<T, usize>,
+    /// Blocks with at least one entry, in no particular order.
+    blocks: Vec<Block<V, T>>,
+    /// Position of each block in `blocks`.
+    positions: BTreeMap<BlockId<T>, usize>,
     /// Position to try first. It may be outdated.
     last_found: Cell<usize>,
 }
 
 #[derive(Debug)]
-struct TopicEntries<V, T> {
-    topic: T,
+struct Block<V, T> {
+    id: BlockId<T>,
     /// Entries in ascending order, in which they are usually added and removed too.
     entries: VecDeque<(PartitionId, V)>,
 }
 
-impl<V, T> TopicEntries<V, T> {
+impl<V, T> Block<V, T> {
     fn search(&self, partition: PartitionId) -> Result<usize, usize> {
         self.entries.binary_search_by_key(&partition, |(partition, _)| *partition)
     }
@@ -36,17 +46,17 @@ impl<V, T> TopicEntries<V, T> {
 
 impl<V, T> Default for PartitionMap<V, T> {
     fn default() -> Self {
-        Self { topics: Vec::new(), positions: BTreeMap::new(), last_found: Cell::new(0) }
+        Self { blocks: Vec::new(), positions: BTreeMap::new(), last_found: Cell::new(0) }
     }
 }
 
 impl<V, T: Clone + Ord> PartitionMap<V, T> {
     pub(super) fn len(&self) -> usize {
-        self.topics.iter().map(|topic| topic.entries.len()).sum()
+        self.blocks.iter().map(|block| block.entries.len()).sum()
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.topics.is_empty()
+        self.blocks.is_empty()
     }
 
     pub(super) fn contains_key(&self, key: &PartitionKey<T>) -> bool {
@@ -54,46 +64,47 @@ impl<V, T: Clone + Ord> PartitionMap<V, T> {
     }
 
     pub(super) fn get(&self, key: &PartitionKey<T>) -> Option<&V> {
-        let topic = &self.topics[self.position(&key.topic)?];
-        Some(&topic.entries[topic.search(key.partition).ok()?].1)
+        let block = &self.blocks[self.position(key)?];
+        Some(&block.entries[block.search(key.partition).ok()?].1)
     }
 
     pub(super) fn get_mut(&mut self, key: &PartitionKey<T>) -> Option<&mut V> {
-        let position = self.position(&key.topic)?;
-        let topic = &mut self.topics[position];
-        let index = topic.search(key.partition).ok()?;
-        Some(&mut topic.entries[index].1)
+        let position = self.position(key)?;
+        let block = &mut self.blocks[position];
+        let index = block.search(key.partition).ok()?;
+        Some(&mut block.entries[index].1)
     }
 
     /// Sets the value of a partition, and returns the previous one.
     pub(super) fn insert(&mut self, key: PartitionKey<T>, value: V) -> Option<V> {
-        let Some(position) = self.position(&key.topic) else {
-            self.last_found.set(self.topics.len());
-            self.positions.insert(key.topic.clone(), self.topics.len());
-            self.topics.push(TopicEntries { topic: key.topic, entries: [(key.partition, value)].into() });
+        let Some(position) = self.position(&key) else {
+            self.last_found.set(self.blocks.len());
+            let id = (key.topic, block_number(key.partition));
+            self.positions.insert(id.clone(), self.blocks.len());
+            self.blocks.push(Block { id, entries: [(key.partition, value)].into() });
             return None;
         };
 
-        let topic = &mut self.topics[position];
-        match topic.search(key.partition) {
-            Ok(index) => Some(std::mem::replace(&mut topic.entries[index].1, value)),
+        let block = &mut self.blocks[position];
+        match block.search(key.partition) {
+            Ok(index) => Some(std::mem::replace(&mut block.entries[index].1, value)),
             Err(index) => {
-                topic.entries.insert(index, (key.partition, value));
+                block.entries.insert(index, (key.partition, value));
                 None
             }
         }
     }
 
     pub(super) fn remove(&mut self, key: &PartitionKey<T>) -> Option<V> {
-        let position = self.position(&key.topic)?;
-        let topic = &mut self.topics[position];
-        let (_, value) = topic.entries.remove(topic.search(key.partition).ok()?)?;
+        let position = self.position(key)?;
+        let block = &mut self.blocks[position];
+        let (_, value) = block.entries.remove(block.search(key.partition).ok()?)?;
 
-        if topic.entries.is_empty() {
-            self.positions.remove(&key.topic);
-            self.topics.swap_remove(position);
-            if let Some(moved) = self.topics.get(position) {
-                self.positions.insert(moved.topic.clone(), position);
+        if block.entries.is_empty() {
+            self.positions.remove(&block.id);
+            self.blocks.swap_remove(position);
+            if let Some(moved) = self.blocks.get(position) {
+                self.positions.insert(moved.id.clone(), position);
             }
         }
         Some(value)
@@ -101,8 +112,8 @@ impl<V, T: Clone + Ord> PartitionMap<V, T> {
 
     /// Returns the entries in ascending order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (PartitionKey<T>, &V)> {
-        self.positions.iter().flat_map(|(topic, position)| {
-            let entries = self.topics[*position].entries.iter();
+        self.positions.iter().flat_map(|((topic, _), position)| {
+            let entries = self.blocks[*position].entries.iter();
             entries.map(|(partition, value)| {
                 (PartitionKey { topic: topic.clone(), partition: *partition }, value)
             })
@@ -114,14 +125,18 @@ impl<V, T: Clone + Ord> PartitionMap<V, T> {
     }
 
     pub(super) fn into_values(mut self) -> impl Iterator<Item = V> {
-        let take = move |position: usize| std::mem::take(&mut self.topics[position].entries);
+        let take = move |position: usize| std::mem::take(&mut self.blocks[position].entries);
         self.positions.into_values().flat_map(take).map(|(_, value)| value)
     }
 
-    fn position(&self, topic: &T) -> Option<usize> {
-        let is_last_found = self.topics.get(self.last_found.get()).is_some_and(|last| last.topic == *topic);
+    fn position(&self, key: &PartitionKey<T>) -> Option<usize> {
+        let number = block_number(key.partition);
+        let is_last_found = self
+            .blocks
+            .get(self.last_found.get())
+            .is_some_and(|last| last.id.1 == number && last.id.0 == key.topic);
         if !is_last_found {
-            self.last_found.set(*self.positions.get(topic)?);
+            self.last_found.set(*self.positions.get(&(key.topic.clone(), number))?);
         }
         Some(self.last_found.get())
     }
@@ -140,7 +155,9 @@ mod tests {
         let mut map = PartitionMap::default();
         let mut tree = BTreeMap::new();
         for step in 0..5000 {
-            let partition = PartitionId((rng.next_u32() % 4) as i32 - 1);
+            let partition = PartitionId(
+                [-1, 0, 1, BLOCK_PARTITIONS - 1, BLOCK_PARTITIONS, i32::MAX][rng.next_u32() as usize % 6],
+            );
             let key = PartitionKey { topic: rng.next_u32() % 4, partition };
             match rng.next_u32() % 5 {
                 0 => assert_eq!(map.insert(key, step), tree.insert(key, step)),

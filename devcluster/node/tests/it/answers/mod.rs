@@ -28,3 +28,4 @@ mod solo;
 mod streams_groups;
 mod transactions;
 mod versions;
+mod waiting_fetches;

@@ -19,21 +19,25 @@ use kr_wire::time::Mono;
 
 use crate::answers::solo::Solo;
 
-const BROKER: (Listener, u16) = (Listener::Broker, 9092);
+pub(super) const BROKER: (Listener, u16) = (Listener::Broker, 9092);
 
 /// Starts a node with the topic `t`, and opens a connection.
 fn start(rules: &FaultRules) -> (Solo, ConnId) {
+    start_with_partitions(rules, 1)
+}
+
+pub(super) fn start_with_partitions(rules: &FaultRules, count: i32) -> (Solo, ConnId) {
     let mut solo = Solo::start_with(&[], |config| config.fault_rules = rules.clone());
     let topic = create_topics_request::CreatableTopic::default().with_name(TopicName("t".into()));
-    let topic = topic.with_num_partitions(1).with_replication_factor(1);
+    let topic = topic.with_num_partitions(count).with_replication_factor(1);
     solo.call(Listener::Broker, 7, &CreateTopicsRequest::default().with_topics(vec![topic]).into());
-    solo.run_until("the partition exists", |solo| solo.hosted() == 1);
+    solo.run_until("the partitions exist", |solo| solo.hosted() == count as usize);
     solo.node().observe(ObservedDetail::Trace);
     let conn = solo.open(BROKER);
     (solo, conn)
 }
 
-fn send(solo: &mut Solo, conn: ConnId, version: i16, request: impl Into<RequestKind>) {
+pub(super) fn send(solo: &mut Solo, conn: ConnId, version: i16, request: impl Into<RequestKind>) {
     let request = request.into();
     let header = RequestHeader {
         api_key: request.key() as i16,
@@ -52,11 +56,11 @@ fn served(solo: &mut Solo) -> Vec<ServedRequest> {
         .collect()
 }
 
-fn endings(solo: &mut Solo) -> Vec<(RequestOutcome, Vec<ErrorCode>)> {
+pub(super) fn endings(solo: &mut Solo) -> Vec<(RequestOutcome, Vec<ErrorCode>)> {
     served(solo).into_iter().map(|served| (served.outcome, served.errors)).collect()
 }
 
-fn produce(acks: i16, partitions: &[i32]) -> ProduceRequest {
+pub(super) fn produce(acks: i16, partitions: &[i32]) -> ProduceRequest {
     let mut batch = BatchBuilder::new(Offset::ZERO);
     batch.push(0, None, Some(&[7; 2000]), &[]);
     let partition = PartitionProduceData::default().with_records(Some(batch.build()));
@@ -65,7 +69,7 @@ fn produce(acks: i16, partitions: &[i32]) -> ProduceRequest {
     ProduceRequest::default().with_acks(acks).with_timeout_ms(1000).with_topic_data(vec![topic])
 }
 
-fn fetch(partitions: &[i32]) -> FetchRequest {
+pub(super) fn fetch(partitions: &[i32]) -> FetchRequest {
     let partition =
         |index: &i32| FetchPartition::default().with_partition(*index).with_partition_max_bytes(1 << 20);
     let topic = FetchTopic::default().with_topic(TopicName("t".into()));
