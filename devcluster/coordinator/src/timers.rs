@@ -43,6 +43,11 @@ impl<T: Clone + Ord> Timers<T> {
         }
     }
 
+    /// Returns the deadline of a timer that is set.
+    pub(crate) fn deadline(&self, timer: &T) -> Option<Mono> {
+        self.by_timer.get(timer).copied()
+    }
+
     /// Cancels a timer.
     pub(crate) fn cancel(&mut self, timer: &T) {
         self.parked.remove(timer);

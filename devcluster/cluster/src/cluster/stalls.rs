@@ -3,7 +3,7 @@
 use std::sync::Weak;
 use std::time::Duration;
 
-use kr_node::{FAILURE_TIMEOUTS, Level, Profile};
+use kr_node::{FAILURE_TIMEOUTS, GroupAction, Level, Profile};
 use kr_server::StallWatch;
 
 use crate::cluster::{Cluster, Inner};
@@ -16,15 +16,22 @@ const LOGGED_STALL: Duration = Duration::from_millis(500);
 pub(crate) fn watch(state: &State, inner: Weak<Inner>) -> impl Future<Output = ()> + use<> {
     let skips = skips_stalls(state);
     let mut watch = StallWatch::new(skips);
-    let consequence = if skips { "this time does not count for timeouts" } else { "timeouts may expire" };
+    let consequence =
+        if skips { "this time does not count for timeouts of nodes" } else { "timeouts may expire" };
     async move {
         loop {
             tokio::time::sleep(StallWatch::INTERVAL).await;
             let Some(cluster) = Cluster::upgrade(&inner) else { return };
-            if let Some(seconds) =
-                watch.poll().filter(|time| *time >= LOGGED_STALL).map(|time| time.as_secs_f64())
-            {
-                cluster.log(Level::Warn, &format!("the machine stalled for {seconds:.1} s; {consequence}"));
+            let Some(stall) = watch.poll().filter(|time| *time >= LOGGED_STALL) else { continue };
+            cluster.log(
+                Level::Warn,
+                &format!("the machine stalled for {:.1} s; {consequence}", stall.as_secs_f64()),
+            );
+            if skips {
+                // Waiting for the nodes here would look like another stall.
+                tokio::spawn(
+                    async move { cluster.force_on_groups(GroupAction::ShortenSessions(stall)).await },
+                );
             }
         }
     }

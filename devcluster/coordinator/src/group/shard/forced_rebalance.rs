@@ -30,6 +30,8 @@ pub enum GroupAction {
     EndEviction,
     /// All members are removed, as after their session timeouts.
     ExpireSessions,
+    /// The sessions lose a time that the clock has left out. Clients have counted it, and may have given up their membership.
+    ShortenSessions(Duration),
 }
 
 /// Group on which a rebalance was forced.
@@ -73,9 +75,19 @@ impl GroupShard {
                 GroupAction::Evict => group.evicts = self.start_eviction(&id, now),
                 GroupAction::EndEviction => self.end_eviction(&id, now),
                 GroupAction::ExpireSessions => self.expire_sessions(&id, now),
+                GroupAction::ShortenSessions(time) => self.shorten_sessions(&id, time, now),
             }
         }
         Some(forced)
+    }
+
+    fn shorten_sessions(&mut self, id: &Arc<str>, time: Duration, now: Now) {
+        for member in self.groups.get(id).map(Group::member_ids).unwrap_or_default() {
+            let timer = Timer::Session { group: id.clone(), member };
+            if let Some(deadline) = self.fx.timers.deadline(&timer).filter(|deadline| *deadline > now.mono) {
+                self.fx.timers.set(timer, now.mono + (deadline - now.mono).saturating_sub(time));
+            }
+        }
     }
 
     fn expire_sessions(&mut self, id: &Arc<str>, now: Now) {

@@ -103,3 +103,14 @@ fn expired_sessions_include_members_that_wait_and_ids_that_have_not_joined() {
     rig.force(GroupAction::ExpireSessions);
     assert_eq!(rig.state(), "Empty");
 }
+
+#[test]
+fn stall_ends_only_the_sessions_that_it_has_outlasted() {
+    for (stall_ms, state) in [(super::SESSION_MS / 2, "Stable"), (super::SESSION_MS, "Empty")] {
+        let mut rig = Rig::new();
+        rig.stable_pair();
+        rig.force(GroupAction::ShortenSessions(std::time::Duration::from_millis(stall_ms as u64)));
+        rig.advance(0);
+        assert_eq!(rig.state(), state);
+    }
+}
