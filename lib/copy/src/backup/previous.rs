@@ -1,6 +1,7 @@
 //! Finds and opens the file that precedes an archive in a series, such as that of the week before. It is only read.
 
 use std::fs::File;
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
 use kr_ops::error::{Kind, OpsError};
@@ -9,6 +10,12 @@ use kr_text::shell::option;
 
 use crate::archive::{Archive, first_run, is_archive};
 use crate::contents::Contents;
+
+/// Pairs of digits in a date. The years are few, so that hardly any number of a ticket fits.
+const CENTURY: RangeInclusive<u8> = 20..=20;
+const YEAR: RangeInclusive<u8> = 25..=49;
+const MONTH: RangeInclusive<u8> = 1..=12;
+const DAY: RangeInclusive<u8> = 1..=31;
 
 /// Finds the previous file of the archive at `path`, to which `run` is about to be added. Of the archives whose names differ
 /// only in their numbers, it is the one that was started last. Times of files would not survive a download.
@@ -51,14 +58,38 @@ pub fn find_previous(
     None
 }
 
-/// Returns true if a name has a year beside a month or week, as in `2027-W04`, or a date such as `20270131`.
+/// Returns true if a name has a date in a usual form, or the seconds since 1970.
 fn has_date(name: &str) -> bool {
     let numbers: Vec<&str> =
         name.split(|c: char| !c.is_ascii_digit()).filter(|part| !part.is_empty()).collect();
-    let has_month_or_week = numbers.iter().any(|number| number.len() == "MM".len());
-    let mut from_year = numbers.iter().filter(|number| number.starts_with("20"));
-    from_year
-        .any(|number| number.len() >= "YYYYMMDD".len() || (number.len() == "YYYY".len() && has_month_or_week))
+    let is_year = |number: &&str| number.len() == "YYYY".len() && number.starts_with("20");
+    let is_part_of_year = |number: &&str| number.len() <= "DDD".len();
+    // In `27-01-31`, no number is a date by itself.
+    let mut joined = numbers.windows(3).map(<[&str]>::concat).filter(|digits| digits.len() == "YYMMDD".len());
+
+    (numbers.iter().any(is_year) && numbers.iter().any(|number| number.len() == "MM".len()))
+        || numbers.windows(2).any(|pair| is_year(&pair[0]) && is_part_of_year(&pair[1]))
+        || numbers.iter().any(|digits| is_date(digits))
+        || joined.any(|digits| is_date(&digits))
+}
+
+/// Returns true for digits that are a date without separators, possibly with a time.
+fn is_date(digits: &str) -> bool {
+    let fits = |ranges: &[RangeInclusive<u8>]| {
+        let pair = |index: usize| digits.get(2 * index..2 * index + 2)?.parse::<u8>().ok();
+        ranges.iter().enumerate().all(|(index, range)| pair(index).is_some_and(|pair| range.contains(&pair)))
+    };
+    let is_epoch = matches!(digits.len(), 10 | 13) && fits(&[17..=21]);
+    let has_year_first =
+        digits.starts_with("20") && (digits.len() >= "YYYYMMDD".len() || fits(&[CENTURY, YEAR, 0..=53]));
+    let orders: [&[_]; 5] = [
+        &[YEAR, MONTH, DAY],
+        &[DAY, MONTH, YEAR],
+        &[MONTH, DAY, YEAR],
+        &[DAY, MONTH, CENTURY, YEAR],
+        &[MONTH, DAY, CENTURY, YEAR],
+    ];
+    is_epoch || has_year_first || (digits.len().is_multiple_of(2) && orders.into_iter().any(fits))
 }
 
 /// Lists the other files in the directory of `path` that have content, and a name that differs only in its numbers.
@@ -116,4 +147,20 @@ pub(super) async fn open(
     observer.note(format!("the previous backup is {name}"));
     warn_each(observer, archive.damage().into_iter().map(|failure| failure.message));
     Ok(archive)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn usual_dates_are_told_from_numbers_of_tickets() {
+        let dates = "1798761600 1798761600123 270131 2701310230 2027-031 2027031 202701 2027-W04 2027-1-5 20270131T0230 31-01-2027 27-01-31 31.01.27 01312027";
+        for date in dates.split(' ') {
+            assert!(has_date(&format!("s3-orders-{date}.kra")), "{date}");
+        }
+        for ticket in ["7", "2030", "4711", "20311", "123456", "INC0012345", "1.2.3", "48213977"] {
+            assert!(!has_date(&format!("s3-orders-{ticket}.kra")), "{ticket}");
+        }
+    }
 }
