@@ -342,7 +342,8 @@ module completions {
   export extern "kr dev fixture reset" [
     --topic: string           # Delete this topic if it exists; may be repeated
     --rule: string            # Remove this fault rule, and fail if it never fired; may be repeated
-    --heal                    # If nodes, links or disks have faults, undo all faults and wait until the cluster is ready
+    --heal                    # Undo the faults of nodes, links and disks, and wait until the cluster is ready
+    --since-ms: string        # Keep the faults that began before this time, in milliseconds since 1970
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated

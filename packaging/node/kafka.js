@@ -4,6 +4,7 @@
 const { execFileSync, spawn } = require('node:child_process');
 const { randomUUID } = require('node:crypto');
 const { readFileSync } = require('node:fs');
+const { performance } = require('node:perf_hooks');
 const { findProgram, IS_WINDOWS } = require('./program.js');
 
 /** @import { Kafka, KafkaJsConfig, Options } from 'kr-kafka' */
@@ -21,6 +22,9 @@ const { findProgram, IS_WINDOWS } = require('./program.js');
 
 // Number of lines of the cluster's log that `log` returns.
 const LOG_LINES = 100;
+
+// Tests may replace the clock.
+const realNow = () => Math.floor(performance.timeOrigin + performance.now());
 
 const OPTIONS = ['nodes', 'settings', 'secure', 'schemaRegistry', 'snapshot', 'topics', 'fresh', 'args'];
 
@@ -121,7 +125,7 @@ class Cluster {
   /** @type {Kafka['kr']} */
   kr(command, input) {
     const words = toWords(command);
-    if (words[0] === 'dev') this.#added.add('--heal');
+    if (words[0] === 'dev' && !this.#added.has('--heal')) this.#added.add('--heal').add(`--since-ms=${realNow()}`);
     return this.#run(words, input);
   }
 

@@ -170,6 +170,23 @@ fn reset_heals_nodes_and_deletes_topics() {
 }
 
 #[test]
+fn reset_keeps_the_rules_and_node_faults_of_a_module() {
+    let user = User::new();
+    let fixture = Fixture::start(&user, "dev fixture start");
+    fixture.done(&user, "dev fault add --api Produce --delay 1s");
+    fixture.done(&user, "dev kill 3");
+    let faults = || super::first_item(&fixture.done(&user, "dev status -o json"))["faults"].clone();
+    let of_module = faults();
+
+    let since_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis();
+    fixture.done(&user, "dev kill 2");
+    assert_ne!(faults(), of_module);
+    fixture.done(&user, &format!("dev fixture reset --heal --since-ms {since_ms}"));
+    assert_eq!(faults(), of_module);
+    fixture.end();
+}
+
+#[test]
 fn reset_keeps_the_topics_of_a_permanent_cluster() {
     let user = User::new();
     user.done(&words("dev up -d -n 1 --port 0 --topic orders"));

@@ -120,7 +120,7 @@ class Kafka:
     def reset(self) -> None:
         """Like `check_faults`, but also brings back nodes and deletes the topics."""
         added = [f"--rule={rule}" for rule in self._rules] + [f"--topic={topic}" for topic in self._topics]
-        heal = ["--heal"] if self._may_have_faults else []
+        heal = ["--heal", f"--since-ms={self._since_ms}"] if self._may_have_faults else []
         self._rules, self._topics, self._may_have_faults = [], [], False
         self._reset(added + heal)
 

@@ -73,6 +73,11 @@ pub enum Request {
     },
     /// End all faults.
     Heal,
+    /// End the newer faults of nodes, links and disks.
+    HealNodes {
+        /// Time in milliseconds since 1970 before which faults stay.
+        since_ms: i64,
+    },
     /// Return the ids of the nodes that these targets select now.
     Resolve {
         /// Targets to look up.
@@ -130,7 +135,7 @@ pub enum Request {
 pub enum Reply {
     /// Reply to `Status`.
     Status(Box<ClusterStatus>),
-    /// Reply to `Act`, `Inject` and `Heal`.
+    /// Reply to `Act`, `Inject`, `Heal` and `HealNodes`.
     Reports(Vec<NodeReport>),
     /// Reply to `Rebalance` and `Evict`.
     Rebalanced(Vec<RebalancedGroup>),
@@ -212,15 +217,21 @@ impl Remote {
 
     /// Applies a fault to the targets, or ends one.
     pub async fn act(&self, action: Action, targets: Vec<String>) -> Result<Vec<NodeReport>, RemoteError> {
-        match self.call(&Request::Act { action, targets }, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
-            Reply::Reports(reports) => Ok(reports),
-            other => Err(invalid_response(&other)),
-        }
+        self.reports_for(&Request::Act { action, targets }).await
     }
 
     /// Ends all faults.
     pub async fn heal(&self) -> Result<Vec<NodeReport>, RemoteError> {
-        match self.call(&Request::Heal, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
+        self.reports_for(&Request::Heal).await
+    }
+
+    /// Ends the faults of nodes, links and disks that have begun since a time in milliseconds since 1970.
+    pub async fn heal_nodes(&self, since_ms: i64) -> Result<Vec<NodeReport>, RemoteError> {
+        self.reports_for(&Request::HealNodes { since_ms }).await
+    }
+
+    async fn reports_for(&self, request: &Request) -> Result<Vec<NodeReport>, RemoteError> {
+        match self.call(request, self.action_timeout()).await? {
             Reply::Reports(reports) => Ok(reports),
             other => Err(invalid_response(&other)),
         }
@@ -378,6 +389,7 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
         Request::Rebalance { group } => rebalance(cluster, group, GroupAction::Rebalance).await,
         Request::Evict { group } => rebalance(cluster, group, GroupAction::Evict).await,
         Request::Heal => Reply::Reports(cluster.heal().await),
+        Request::HealNodes { since_ms } => Reply::Reports(cluster.heal_nodes(since_ms).await),
         Request::Resolve { targets } => match cluster.resolve(&targets).await {
             Ok(nodes) => Reply::Resolved(nodes.into_iter().collect()),
             Err(error) => fault_failure(&error.into()),

@@ -79,7 +79,15 @@ impl Cluster {
     /// Evicted members may join their groups again. Returns one report per node.
     pub async fn heal(&self) -> Vec<NodeReport> {
         self.remove_all_rules().await;
-        let reports = self.ask(|reply| Command::Fault(FaultCommand::Heal(reply))).await.unwrap_or_default();
+        self.heal_nodes(i64::MIN).await
+    }
+
+    /// Like [`Cluster::heal`], but keeps the fault rules, and the faults from before a time in milliseconds since 1970.
+    pub(crate) async fn heal_nodes(&self, since_ms: i64) -> Vec<NodeReport> {
+        let reports = self
+            .ask(|reply| Command::Fault(FaultCommand::Heal { since_ms, reply }))
+            .await
+            .unwrap_or_default();
         self.force_on_groups(GroupAction::EndEviction).await;
         reports
     }

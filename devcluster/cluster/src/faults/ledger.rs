@@ -80,6 +80,8 @@ struct Entry {
     effect: Effect,
     /// `None` if it lasts until it is undone.
     until: Option<Instant>,
+    /// Time at which it began, in milliseconds since 1970.
+    began_ms: i64,
 }
 
 /// Active faults, oldest first.
@@ -98,7 +100,7 @@ impl Ledger {
                 false
             }
             None => {
-                self.0.push(Entry { effect, until });
+                self.0.push(Entry { effect, until, began_ms: kr_server::Clock::now().wall_ms });
                 true
             }
         }
@@ -124,6 +126,11 @@ impl Ledger {
     /// Removes the faults that `is_undone` selects, and returns them.
     pub(crate) fn remove(&mut self, is_undone: impl Fn(&Effect) -> bool) -> Vec<Effect> {
         self.0.extract_if(.., |entry| is_undone(&entry.effect)).map(|entry| entry.effect).collect()
+    }
+
+    /// Removes the faults that have begun since a time, and returns them.
+    pub(crate) fn remove_since(&mut self, since_ms: i64) -> Vec<Effect> {
+        self.0.extract_if(.., |entry| entry.began_ms >= since_ms).map(|entry| entry.effect).collect()
     }
 
     /// Removes the faults whose time is up, and returns them.

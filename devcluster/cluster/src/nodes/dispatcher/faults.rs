@@ -24,8 +24,8 @@ pub(crate) enum FaultCommand {
     Add { effects: Vec<Effect>, duration: Option<Duration>, reply: oneshot::Sender<Vec<NodeReport>> },
     /// End the faults whose time is up.
     Expire,
-    /// End all faults, and start all nodes. The reply comes when they are started.
-    Heal(oneshot::Sender<Vec<NodeReport>>),
+    /// End the faults since a time, and start the nodes that no other one holds. The reply comes when they are started.
+    Heal { since_ms: i64, reply: oneshot::Sender<Vec<NodeReport>> },
     /// End all faults but leave the nodes that are down, because the cluster shuts down.
     Clear(oneshot::Sender<()>),
     /// A fault rule was added or removed.
@@ -67,7 +67,7 @@ impl Dispatcher {
                 self.end_faults(&ended);
                 self.restart_nodes();
             }
-            FaultCommand::Heal(reply) => self.heal(reply),
+            FaultCommand::Heal { since_ms, reply } => self.heal(since_ms, reply),
             FaultCommand::Clear(reply) => {
                 let ended = self.faults.ledger.remove(|_| true);
                 self.end_faults(&ended);
@@ -135,12 +135,14 @@ impl Dispatcher {
         }
     }
 
-    fn heal(&mut self, reply: oneshot::Sender<Vec<NodeReport>>) {
-        let ended = self.faults.ledger.remove(|_| true);
+    fn heal(&mut self, since_ms: i64, reply: oneshot::Sender<Vec<NodeReport>>) {
+        let ended = self.faults.ledger.remove_since(since_ms);
         self.end_faults(&ended);
 
         let down = self.hosts.values().filter(|host| !matches!(host.state, HostState::Running(_)));
-        self.faults.restarts.extend(down.map(|host| host.node.id));
+        self.faults
+            .restarts
+            .extend(down.map(|host| host.node.id).filter(|node| !self.faults.ledger.holds(*node)));
         let mut changed: BTreeSet<i32> = ended.iter().flat_map(Effect::nodes).collect();
         changed.extend(&self.faults.restarts);
         self.restart_nodes();
@@ -150,7 +152,8 @@ impl Dispatcher {
             ..NodeReport::new(*node, self.state_of(*node), changed.contains(node))
         });
         let reports = reports.collect();
-        let nodes = self.faults.restarts.clone();
+        let mut nodes = self.faults.restarts.clone();
+        nodes.retain(|node| !self.faults.ledger.holds(*node));
         if nodes.is_empty() {
             let _ = reply.send(reports);
         } else {

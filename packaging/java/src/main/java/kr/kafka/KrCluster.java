@@ -121,7 +121,7 @@ public final class KrCluster implements AutoCloseable {
     public String krWithInput(String input, String command, String... more) {
         List<String> words = words(command, more);
         if (words.get(0).equals("dev")) {
-            remember("--heal");
+            rememberFaults();
         }
         return run(words, input);
     }
@@ -176,6 +176,12 @@ public final class KrCluster implements AutoCloseable {
     /** Returns the same cluster without remembered topics and faults. */
     KrCluster forTest() {
         return new KrCluster(process, description);
+    }
+
+    private synchronized void rememberFaults() {
+        if (!added.contains("--heal")) {
+            added.addAll(List.of("--heal", "--since-ms=" + System.currentTimeMillis()));
+        }
     }
 
     private synchronized void remember(String option) {
