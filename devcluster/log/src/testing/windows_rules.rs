@@ -8,27 +8,35 @@ use super::chance::Chance;
 
 /// A virus scanner is in the way of one in this many renames and deletions.
 const SCANNED: usize = 8;
+/// A stalled consumer reads one in this many segments.
+const STALLED: usize = 4;
 
 /// Open files of a disk, and its virus scanner.
 #[derive(Clone, Debug)]
 pub(super) struct WindowsRules {
     /// Paths that the handles own.
     open: Vec<Weak<PathBuf>>,
+    /// Segments that responses to stalled consumers keep open. The simulator itself sends each response at once.
+    being_sent: Vec<Arc<PathBuf>>,
     chance: Chance,
 }
 
 impl WindowsRules {
     pub(super) fn new(seed: u64) -> Self {
-        Self { open: Vec::new(), chance: Chance(seed) }
+        Self { open: Vec::new(), being_sent: Vec::new(), chance: Chance(seed) }
     }
 
     /// Notes that a file is open, until the path is dropped.
     pub(super) fn add_handle(&mut self, path: &Arc<PathBuf>) {
         self.open.retain(|open| open.strong_count() > 0);
         self.open.push(Arc::downgrade(path));
+        if path.extension().is_some_and(|extension| extension == "log") && self.chance.below(STALLED) == 0 {
+            self.being_sent.push(Arc::clone(path));
+        }
     }
 
     pub(super) fn close_below(&mut self, path: &Path) {
+        self.being_sent.retain(|segment| !segment.starts_with(path));
         self.open.retain(|open| open.upgrade().is_some_and(|open| !open.starts_with(path)));
     }
 
@@ -56,7 +64,7 @@ mod tests {
         let deletes = |seed, is_read: bool| {
             let disk = MemDisk::with_windows_rules(seed);
             disk.create_dir(Path::new("/t-0")).unwrap();
-            let _response = is_read.then_some(disk.open(Path::new("/t-0/0.log"), true).unwrap());
+            let _response = is_read.then(|| disk.open(Path::new("/t-0/0.log"), true).unwrap());
             disk.rename(Path::new("/t-0"), Path::new("/t-0.delete")).is_ok()
         };
         let always_deletes = |mutant| {
