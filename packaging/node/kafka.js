@@ -39,7 +39,7 @@ class Cluster {
 
   /** @param {Options} options */
   async start(options) {
-    // On Windows, other children are killed with this process, before they can clean up.
+    // On Windows, Node.js would kill an attached child at its own end, before the cluster is deleted.
     const child = spawn(findProgram(), ['dev', 'fixture', 'start', ...toArguments(options)], { detached: IS_WINDOWS });
     this.#process = child;
     let [line, messages] = ['', ''];
