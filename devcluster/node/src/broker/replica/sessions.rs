@@ -400,6 +400,12 @@ impl Session {
         }
         let request = FetchPosition::of(request);
         if let Some(cached) = self.partitions.get_mut(&key) {
+            // A follower drops a response that arrives after it has learnt of a new leader epoch. Without a repetition,
+            // it would hide the last records from its consumers until the next write.
+            if self.follower.is_some() && cached.request.current_leader_epoch != request.current_leader_epoch
+            {
+                cached.offsets = [-1; 3];
+            }
             cached.request = request;
         } else {
             self.partitions
@@ -520,6 +526,29 @@ mod tests {
         assert!(s.remember(id, false, &topic, &at(3)));
         assert!(!s.remember(id, true, &topic, &at(3)));
         assert!(s.remember(id, true, &topic, &at(4)));
+    }
+
+    #[test]
+    fn follower_gets_the_high_watermark_again_in_a_new_leader_epoch() {
+        let mut s = sessions(10);
+        let topic = TopicRef::Id(TopicId(Uuid::from_u128(7 << 64)));
+        let answer =
+            FetchPartitionResponse::<bytes::Bytes> { high_watermark: Some(Offset(70)), ..Default::default() };
+
+        let mut id = 0;
+        let sent = [(0, 4), (1, 4), (2, 5), (3, 5)].map(|(session_epoch, leader_epoch)| {
+            let asked =
+                FetchPartition { current_leader_epoch: Some(LeaderEpoch(leader_epoch)), ..partition(0, 70) };
+            let fetch = FetchRequest {
+                replica: Some(FetchReplica { id: NodeId(2), epoch: None }),
+                topics: vec![FetchTopic { topic: topic.clone(), partitions: vec![asked] }],
+                ..request(id, session_epoch, Vec::new())
+            };
+            let plan = s.plan(&fetch, true, Mono(0)).expect("the epoch is the next one");
+            id = plan.session_id;
+            s.remember(id, plan.incremental, &topic, &answer)
+        });
+        assert_eq!(sent, [true, false, true, false]);
     }
 
     #[test]
