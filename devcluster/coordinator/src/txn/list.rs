@@ -1,5 +1,7 @@
 //! DescribeTransactions and ListTransactions requests (KIP-664, KIP-994, KIP-1152).
 
+use std::collections::BTreeSet;
+
 use kr_kafka::re2;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::StrBytes;
@@ -48,12 +50,12 @@ impl TxnShard {
             Some(text) => Some(re2::compile(text).map_err(|_| ErrorCode::INVALID_REGULAR_EXPRESSION)?),
             None => None,
         };
+        let states: BTreeSet<&str> = request.state_filters.iter().map(|state| state.as_str()).collect();
+        let producers: BTreeSet<i64> = request.producer_id_filters.iter().map(|id| id.0).collect();
         let passes = |id: &str, current: &Transaction| {
-            let states = &request.state_filters;
-            let producers = &request.producer_id_filters;
             let age = now.wall_ms.saturating_sub(current.started_ms.unwrap_or(-1));
-            (states.is_empty() || states.iter().any(|state| state.as_str() == current.state.name()))
-                && (producers.is_empty() || producers.iter().any(|id| id.0 == current.producer.id.0))
+            (states.is_empty() || states.contains(current.state.name()))
+                && (producers.is_empty() || producers.contains(&current.producer.id.0))
                 && (request.duration_filter < 0 || age > request.duration_filter)
                 && pattern.as_ref().is_none_or(|pattern| pattern.is_match(id))
         };

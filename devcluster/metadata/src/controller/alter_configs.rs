@@ -358,14 +358,13 @@ fn edit_list(old: &str, elements: &str, append: bool) -> String {
     let mut result: Vec<&str> = list(old).collect();
     if !append {
         // Kafka does not trim these elements, so one with blanks removes nothing.
-        result.retain(|present| elements.split(',').all(|element| element != *present));
+        let removed: BTreeSet<&str> = elements.split(',').collect();
+        result.retain(|present| !removed.contains(present));
         return result.join(",");
     }
-    for element in list(elements) {
-        if !result.contains(&element) {
-            result.push(element);
-        }
-    }
+
+    let mut present: BTreeSet<&str> = result.iter().copied().collect();
+    result.extend(list(elements).filter(|element| present.insert(element)));
     result.join(",")
 }
 

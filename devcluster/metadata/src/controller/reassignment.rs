@@ -3,6 +3,8 @@
 //! During a reassignment, the replicas are the new ones plus those that will be removed. The election rules complete it
 //! when all new replicas are in sync.
 
+use std::collections::BTreeSet;
+
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::messages::alter_partition_reassignments_request::ReassignablePartition;
@@ -152,7 +154,8 @@ impl Controller {
         _call: Call,
     ) -> Outcome<ListPartitionReassignmentsResponse> {
         let ongoing = |topic: &Topic, indexes: Option<&[i32]>| {
-            let listed = |index: &PartitionId| indexes.is_none_or(|all| all.contains(&index.0));
+            let indexes = indexes.map(BTreeSet::from_iter);
+            let listed = |index: &PartitionId| indexes.as_ref().is_none_or(|all| all.contains(&index.0));
             let partitions: Vec<OngoingPartitionReassignment> = topic
                 .partitions
                 .iter()

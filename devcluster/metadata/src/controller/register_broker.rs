@@ -2,6 +2,8 @@
 //!
 //! Also UnregisterBroker (64), ControllerRegistration (70) and UnregisterController (94).
 
+use std::collections::BTreeSet;
+
 use kr_kafka::features::{self, METADATA_VERSION, gate};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId};
@@ -129,11 +131,12 @@ impl Controller {
         if request.log_dirs.is_empty() {
             return invalid(format!("broker {id} registers no log directory"));
         }
-        for (index, directory) in request.log_dirs.iter().copied().map(DirectoryId).enumerate() {
+        let mut seen = BTreeSet::new();
+        for directory in request.log_dirs.iter().copied().map(DirectoryId) {
             if directory.is_reserved() {
                 return invalid(format!("broker {id} registers the reserved directory id {directory}"));
             }
-            if request.log_dirs[..index].contains(&directory.0) {
+            if !seen.insert(directory) {
                 return invalid(format!("broker {id} registers directory {directory} twice"));
             }
             let owner = self.image.brokers().find(|b| b.id != id && b.directories.contains(&directory));

@@ -120,6 +120,7 @@ impl BrokerDriver<'_> {
             self.share_driver().partition_moved_for_shares(key);
         }
         self.replica_driver().answer_woken_fetches();
+        self.share_driver().answer_woken_share_fetches();
         self.replica_driver().wake_delete_records(touched.iter().copied());
 
         // A follower could truncate its log and write checkpoints, which would lack the logs that are not open yet.

@@ -21,7 +21,7 @@ impl ShareStateShard {
     }
 
     /// Deletes the states of topics that were deleted.
-    pub fn topics_deleted(&mut self, topics: &[TopicId], now: Now) {
+    pub fn topics_deleted(&mut self, topics: &BTreeSet<TopicId>, now: Now) {
         let deleted = self.entries.keys().filter(|key| topics.contains(&key.topic_id));
         for key in deleted.cloned().collect::<Vec<_>>() {
             if let Some(entry) = self.entries.get_mut(&key) {

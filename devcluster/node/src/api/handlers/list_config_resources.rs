@@ -6,6 +6,8 @@
 //! kips: 714, 1142
 //! left out: loggers, which a node does not have
 
+use std::collections::BTreeSet;
+
 use kr_metadata::Image;
 use kr_metadata::image::ResourceType;
 use kr_wire::error_code::ErrorCode;
@@ -32,7 +34,11 @@ pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &ListConfig
     };
     let response = match asked {
         Some(kinds) => {
-            let found = kinds.iter().flat_map(|kind| resources(view.image, *kind));
+            let mut listed = BTreeSet::new();
+            let found = kinds
+                .iter()
+                .filter(|kind| listed.insert(**kind))
+                .flat_map(|kind| resources(view.image, *kind));
             ListConfigResourcesResponse::default().with_config_resources(found.collect())
         }
         None => ListConfigResourcesResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.0),

@@ -9,6 +9,7 @@
 //! kips: 932, 1191, 1206, 1222
 //! left out: nothing
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -120,7 +121,7 @@ fn sent_acknowledgements(request: &ShareFetchRequest) -> Vec<Asked> {
 /// Returns the partitions that a change adds to a session with the partitions `before`. The response names them even
 /// without records.
 fn newly_added(change: &SessionChange, before: &[PartitionKey]) -> Vec<PartitionKey> {
-    let known = if change.epoch == BEGINS { &[] } else { before };
+    let known: BTreeSet<_> = before.iter().filter(|_| change.epoch != BEGINS).collect();
     let is_new = |key: &PartitionKey| !known.contains(key) && !change.forgotten.contains(key);
     change.added.iter().copied().filter(is_new).collect()
 }
@@ -224,15 +225,10 @@ pub(crate) fn implied_partitions(broker: &Broker, request: &ShareFetchRequest) -
         return Vec::new();
     }
 
-    let is_implied = |key: &PartitionKey| {
-        let id = key.topic.0;
-        let index = key.partition.0;
-        let mut named = request.topics.iter().filter(|t| t.topic_id == id).flat_map(|t| &t.partitions);
-        let mut forgotten = request.forgotten_topics_data.iter().filter(|t| t.topic_id == id);
-        !named.any(|p| p.partition_index == index) && !forgotten.any(|t| t.partitions.contains(&index))
-    };
+    let SessionChange { added, forgotten: mut named, .. } = session_change(request, false);
+    named.extend(added);
     let member = ShareMember { group: Arc::from(group.as_str()), member: Arc::from(member.as_str()) };
-    broker.shares.sessions.partitions(&member).iter().copied().filter(is_implied).collect()
+    broker.shares.sessions.partitions(&member).iter().copied().filter(|key| !named.contains(key)).collect()
 }
 
 /// Returns the size of the records in a response.

@@ -4,6 +4,7 @@
 //! added to the responses of the coordinators.
 
 use kr_coordinator::{GroupRequest, GroupResponse, join_offset_fetch};
+use kr_maps::CollectMap;
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
@@ -192,14 +193,12 @@ impl RefusedOffsets {
 
 /// Adds the results for topics that the broker rejected to the response of the coordinator.
 fn add_refused(topics: &mut Vec<OffsetCommitResponseTopic>, refused: Vec<OffsetCommitResponseTopic>) {
-    for topic in refused {
-        let is_same =
-            |t: &&mut OffsetCommitResponseTopic| t.name == topic.name && t.topic_id == topic.topic_id;
-        match topics.iter_mut().find(is_same) {
-            Some(known) => known.partitions.extend(topic.partitions),
-            None => topics.push(topic),
-        }
-    }
+    merge_topics(
+        topics,
+        refused,
+        |topic| (topic.name.clone(), topic.topic_id),
+        |known, topic| known.partitions.extend(topic.partitions),
+    );
 }
 
 /// Like [`add_refused`], for deleted offsets.
@@ -207,9 +206,26 @@ fn add_refused_deletions(
     topics: &mut Vec<OffsetDeleteResponseTopic>,
     refused: Vec<OffsetDeleteResponseTopic>,
 ) {
-    for topic in refused {
-        match topics.iter_mut().find(|t| t.name == topic.name) {
-            Some(known) => known.partitions.extend(topic.partitions),
+    merge_topics(
+        topics,
+        refused,
+        |topic| topic.name.clone(),
+        |known, topic| known.partitions.extend(topic.partitions),
+    );
+}
+
+/// Joins each added topic to the first one with its key, or appends it.
+fn merge_topics<T, K: Ord>(topics: &mut Vec<T>, added: Vec<T>, key: fn(&T) -> K, join: fn(&mut T, T)) {
+    if added.is_empty() {
+        return;
+    }
+
+    let mut positions =
+        topics.iter().enumerate().rev().map(|(position, topic)| (key(topic), position)).collect_map();
+    for topic in added {
+        let position = *positions.entry(key(&topic)).or_insert(topics.len());
+        match topics.get_mut(position) {
+            Some(known) => join(known, topic),
             None => topics.push(topic),
         }
     }

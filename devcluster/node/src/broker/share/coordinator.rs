@@ -3,6 +3,8 @@
 //!
 //! To send a request to the share coordinator of a share partition, wherever it is, use `state_calls`.
 
+use std::collections::BTreeSet;
+
 use kr_coordinator::{
     AppendId, Replayed, ShareStateConfig, ShareStateOutput, ShareStateRequest, ShareStateShard, partition_for,
 };
@@ -56,7 +58,7 @@ impl CoordinatorDriver for ShareDriver<'_> {
         // Topics may have been deleted while their states had no coordinator.
         let image = self.quorum.image();
         let is_gone = |topic: &TopicId| image.topic(*topic).is_none();
-        let gone: Vec<TopicId> = shard.topics().into_iter().filter(is_gone).collect();
+        let gone: BTreeSet<TopicId> = shard.topics().into_iter().filter(is_gone).collect();
         shard.topics_deleted(&gone, self.env.now);
     }
 
@@ -148,7 +150,7 @@ impl ShareDriver<'_> {
     pub(crate) fn publish_to_share_states(&mut self, delta: &Delta) {
         self.move_coordinators(delta);
         if !delta.deleted.is_empty() {
-            let deleted: Vec<TopicId> = delta.deleted.iter().map(|topic| topic.id).collect();
+            let deleted: BTreeSet<TopicId> = delta.deleted.iter().map(|topic| topic.id).collect();
             let now = self.env.now;
             self.change_shards(|_: &ShareStateShard| true, |shard| shard.topics_deleted(&deleted, now));
         }

@@ -1,5 +1,7 @@
 //! Reading records for a member of a share group, and acquiring them.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use kr_coordinator::{AcquireRequest, AcquiredRecords, FetchedBatch};
 use kr_log::{AbortedTransaction, Span};
@@ -73,8 +75,9 @@ impl ShareDriver<'_> {
         }
 
         // Partitions that are new in the session are named even without records.
+        let mut named: BTreeSet<_> = fetched.iter().map(|partition| partition.key).collect();
         for key in &wait.added {
-            if fetched.iter().all(|other| other.key != *key) {
+            if named.insert(*key) {
                 fetched.push(FetchedPartition::without_records(*key, ErrorCode::NONE));
             }
         }

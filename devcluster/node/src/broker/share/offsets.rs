@@ -3,7 +3,7 @@
 //! This takes three steps: the group coordinator returns the partitions, the share coordinators their start offsets, and
 //! the partition leaders their end offsets.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_coordinator::{
     GroupResponse, ShareStateAction, ShareStateRequest, ShareStateResponse, ShareStateSummary,
@@ -170,7 +170,9 @@ impl ShareDriver<'_> {
         let Some(wait) = self.shares.offsets_waits.get(&token) else {
             return requests;
         };
-        for (name, partition) in wait.groups.iter().flat_map(GroupOffsets::with_lag) {
+        // Two groups can read the same partition.
+        let partitions: BTreeSet<_> = wait.groups.iter().flat_map(GroupOffsets::with_lag).collect();
+        for (name, partition) in partitions {
             let at = self.quorum.image().partition_by_name(name, PartitionId(partition));
             let Some(leader) = at.and_then(|at| at.leader) else { continue };
             let request = requests
@@ -180,9 +182,7 @@ impl ShareDriver<'_> {
                 .with_partition_index(partition)
                 .with_current_leader_epoch(-1)
                 .with_timestamp(LATEST);
-            match request.topics.iter_mut().find(|topic| topic.name.as_str() == name) {
-                // Two groups can read the same partition.
-                Some(topic) if topic.partitions.iter().any(|p| p.partition_index == partition) => {}
+            match request.topics.last_mut().filter(|topic| topic.name.as_str() == name) {
                 Some(topic) => topic.partitions.push(asked),
                 None => request.topics.push(
                     ListOffsetsTopic::default()

@@ -189,6 +189,7 @@ impl ShareDriver<'_> {
             self.copy_dead_letters(key);
             self.wake_share_fetches(key.partition);
         }
+        self.answer_woken_share_fetches();
         !changed.is_empty()
     }
 
@@ -249,7 +250,7 @@ impl ShareDriver<'_> {
         if !code.is_ok() && (!is_usable || !is_retriable(code)) {
             self.drop_share_partition(key, code_for_members(code));
         }
-        self.drop_unused_share_partitions(&key.group);
+        self.drop_if_unused(key);
     }
 
     /// Begins to copy the records that the group has given up.
@@ -268,7 +269,7 @@ impl ShareDriver<'_> {
         let Stage::Open { partition, .. } = &mut led.stage else { return };
         partition.archive_dead_letters(letters);
         self.shares.partitions.touch(key);
-        self.drop_unused_share_partitions(&key.group);
+        self.drop_if_unused(key);
     }
 
     /// Forgets a share partition. Acknowledgements that are not saved fail; the next fetch loads the state again.
@@ -279,18 +280,14 @@ impl ShareDriver<'_> {
         }
     }
 
-    /// Forgets the share partitions of a group without members, whose offsets an administrator may change.
-    fn drop_unused_share_partitions(&mut self, group: &str) {
-        if self.shares.sessions.has_members(group) {
-            return;
-        }
-        for key in self.shares.partitions.of_group(group) {
-            let is_busy = |partition: &mut SharePartition| {
-                partition.has_unsaved_changes() || partition.has_dead_letters()
-            };
-            if !self.shares.partitions.open(&key).is_some_and(is_busy) {
-                self.shares.partitions.partitions.remove(&key);
-            }
+    /// Forgets a share partition of a group without members, whose offsets an administrator may change.
+    fn drop_if_unused(&mut self, key: &ShareKey) {
+        let is_busy =
+            |partition: &mut SharePartition| partition.has_unsaved_changes() || partition.has_dead_letters();
+        if !self.shares.sessions.has_members(&key.group)
+            && !self.shares.partitions.open(key).is_some_and(is_busy)
+        {
+            self.shares.partitions.partitions.remove(key);
         }
     }
 
@@ -304,8 +301,8 @@ impl ShareDriver<'_> {
             {
                 self.shares.partitions.touch(&key);
             }
+            self.drop_if_unused(&key);
         }
-        self.drop_unused_share_partitions(&member.group);
     }
 }
 

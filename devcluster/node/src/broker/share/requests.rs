@@ -74,6 +74,8 @@ pub(crate) struct ShareRequests {
     /// Fetches that wait for records of a partition.
     watchers: BTreeMap<PartitionKey, BTreeSet<Token>>,
     deadlines: BTreeSet<(Mono, Token)>,
+    /// Fetches to retry after all changes of this turn.
+    woken: BTreeSet<Token>,
     pub(super) unsaved: UnsavedAcknowledgements,
 }
 
@@ -166,10 +168,15 @@ impl ShareDriver<'_> {
         self.env.respond(token, response);
     }
 
-    /// Retries the fetches that wait for records of a partition.
+    /// Notes the fetches that wait for records of a partition, for [`Self::answer_woken_share_fetches`].
     pub(super) fn wake_share_fetches(&mut self, key: PartitionKey) {
-        let watchers = self.shares.requests.watchers.get(&key);
-        for token in watchers.cloned().unwrap_or_default() {
+        let ShareRequests { watchers, woken, .. } = &mut self.shares.requests;
+        woken.extend(watchers.get(&key).into_iter().flatten());
+    }
+
+    /// Retries each woken fetch once, however many of its partitions have changed.
+    pub(crate) fn answer_woken_share_fetches(&mut self) {
+        while let Some(token) = self.shares.requests.woken.pop_first() {
             self.retry_share_request(token, false);
         }
     }

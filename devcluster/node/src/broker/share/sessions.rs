@@ -3,7 +3,7 @@
 //! A session belongs to a connection and ends with it, which releases the member's records (Kafka:
 //! `ShareSessionCache`). A request with epoch 0 begins a session, and epoch -1 ends it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
@@ -41,7 +41,7 @@ struct Session {
 pub(crate) struct SessionChange {
     pub(crate) epoch: i32,
     pub(crate) added: Vec<PartitionKey>,
-    pub(crate) forgotten: Vec<PartitionKey>,
+    pub(crate) forgotten: BTreeSet<PartitionKey>,
     pub(crate) has_acknowledgements: bool,
 }
 
@@ -64,11 +64,8 @@ impl ShareSessions {
                 return Ok(Vec::new());
             }
 
-            for key in change.added {
-                if !session.partitions.contains(&key) {
-                    session.partitions.push(key);
-                }
-            }
+            let mut known: BTreeSet<_> = session.partitions.iter().copied().collect();
+            session.partitions.extend(change.added.into_iter().filter(|key| known.insert(*key)));
             session.partitions.retain(|key| !change.forgotten.contains(key));
 
             // The epoch grows with each request, so each partition gets its turn to be first.
@@ -154,7 +151,7 @@ mod tests {
 
     fn change(epoch: i32, added: &[i32]) -> SessionChange {
         let added = added.iter().map(|partition| key(*partition)).collect();
-        SessionChange { epoch, added, forgotten: Vec::new(), has_acknowledgements: false }
+        SessionChange { epoch, added, forgotten: BTreeSet::new(), has_acknowledgements: false }
     }
 
     fn fetch(sessions: &mut ShareSessions, name: &str, change: SessionChange) -> Result<Vec<i32>, ErrorCode> {
@@ -167,7 +164,7 @@ mod tests {
         let mut sessions = ShareSessions::default();
         assert_eq!(fetch(&mut sessions, "a", change(0, &[0, 1])), Ok(vec![0, 1]));
         assert_eq!(fetch(&mut sessions, "a", change(1, &[2])), Ok(vec![1, 2, 0]));
-        let forget = SessionChange { forgotten: vec![key(1)], ..change(2, &[]) };
+        let forget = SessionChange { forgotten: [key(1)].into(), ..change(2, &[]) };
         assert_eq!(fetch(&mut sessions, "a", forget), Ok(vec![0, 2]));
         assert_eq!(fetch(&mut sessions, "a", change(-1, &[])), Ok(vec![]));
     }

@@ -341,3 +341,14 @@ fn consumer_beyond_the_log_end_gets_no_offsets() {
     let partition = &answer.topics[0].partitions[0];
     assert_eq!((partition.error, partition.high_watermark), (ErrorCode::OFFSET_OUT_OF_RANGE, None));
 }
+
+#[test]
+fn repeated_type_of_config_resources_is_listed_once() {
+    let mut solo = Solo::start(&[]);
+    created(&mut solo, "orders");
+    let request = kr_wire::messages::ListConfigResourcesRequest::default().with_resource_types(vec![2, 4, 2]);
+    let ResponseKind::ListConfigResources(answer) = solo.call(Listener::Broker, 1, &request.into()) else {
+        panic!("unexpected answer")
+    };
+    assert_eq!(Vec::from_iter(answer.config_resources.iter().map(|found| found.resource_type)), [2, 4]);
+}

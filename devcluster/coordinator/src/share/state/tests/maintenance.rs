@@ -40,7 +40,7 @@ fn state_of_a_deleted_topic_is_deleted_after_its_pending_change() {
     let mut rig = Rig::new();
     rig.ask(initialize(0, 0)).expect("accepted");
     rig.send(0, write(5, &[]));
-    rig.shard.topics_deleted(&[TopicId(Uuid::from_u128(1)), TOPIC], rig.now);
+    rig.shard.topics_deleted(&[TopicId(Uuid::from_u128(1)), TOPIC].into(), rig.now);
     rig.drain();
     assert_eq!(rig.appends.len(), 1);
     rig.replicate();
