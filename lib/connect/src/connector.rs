@@ -165,7 +165,12 @@ impl Connector {
         let any = |state: &str| self.instances().any(|instance| instance.state == state);
         let all = |state: &str| self.instances().all(|instance| instance.state == state);
         if self.instance.state == "STOPPED" {
-            if self.tasks.is_empty() { State::Stopped } else { State::Changing }
+            // A worker can report the end of a task after the leader has removed it, and that status stays.
+            if self.tasks.iter().all(|task| task.state == "UNASSIGNED") {
+                State::Stopped
+            } else {
+                State::Changing
+            }
         } else if any("FAILED") {
             State::Failed
         } else if any("UNASSIGNED") {
@@ -279,6 +284,7 @@ mod tests {
             ("PAUSED", &["PAUSED"], State::Paused),
             ("STOPPED", &["FAILED"], State::Changing),
             ("STOPPED", &[], State::Stopped),
+            ("STOPPED", &["UNASSIGNED"], State::Stopped),
         ] {
             assert_eq!(connector(own, tasks).state(), state, "{own} {tasks:?}");
         }

@@ -98,8 +98,10 @@ async fn reset(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliError
     let connect = context.required_connect().await?;
     let connector = connect.connector(&args.name).await?;
     // An old worker must say that it lacks offsets, and not advise a stop that it lacks too.
+    connect.offsets(&args.name).await?;
+    require_stopped(&connect, &connector).await?;
+    // A task may have committed while it stopped.
     let offsets = connect.offsets(&args.name).await?;
-    require_stopped(&connector)?;
 
     let mut plan = Plan::default();
     plan.add(

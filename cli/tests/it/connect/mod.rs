@@ -236,6 +236,7 @@ fn old_worker_restores_a_paused_connector_but_refuses_an_initial_state() {
 fn reset_of_no_offsets_can_be_undone() {
     let project = Project::new();
     project.expect("connect stop mirror", 0, "stopped");
+    project.worker.state().connectors["mirror"].stale_statuses.set(3);
     project.expect("connect offset reset mirror --yes", 0, "reset");
     project.expect("undo apply last --yes", 0, "0 offsets");
 }

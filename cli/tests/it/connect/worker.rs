@@ -2,6 +2,7 @@
 //!
 //! `tests/data/connect/exchanges.json` has requests with answers that this worker and real ones must both give.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -47,6 +48,8 @@ pub struct FakeConnector {
     pub state: &'static str,
     pub has_failed: bool,
     pub offsets: Vec<Value>,
+    /// Number of further statuses that list a task, although the connector is stopped.
+    pub stale_statuses: Cell<u32>,
 }
 
 impl FakeWorker {
@@ -155,8 +158,13 @@ impl State {
             .into_iter()
             .find(|state| body["initial_state"] == *state)
             .unwrap_or("RUNNING");
-        let mut connector =
-            FakeConnector { config: body["config"].clone(), state, has_failed: false, offsets: Vec::new() };
+        let mut connector = FakeConnector {
+            config: body["config"].clone(),
+            state,
+            has_failed: false,
+            offsets: Vec::new(),
+            stale_statuses: Cell::new(0),
+        };
         connector.config["name"] = name.into();
         connector.start_task(self.is_repaired);
         (201, self.connectors.entry(name.to_owned()).or_insert(connector).info())
@@ -230,7 +238,8 @@ impl FakeConnector {
             )
             .into();
         }
-        let tasks = Vec::from_iter((self.state != "STOPPED").then_some(task));
+        let is_stale = self.stale_statuses.replace(self.stale_statuses.get().saturating_sub(1)) > 0;
+        let tasks = Vec::from_iter((self.state != "STOPPED" || is_stale).then_some(task));
         json!({"connector": {"state": self.state, "worker_id": "worker:8083"}, "tasks": tasks})
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::undo::ConnectorChange;
-use kr_connect::{Config, Connect, Connector, State};
+use kr_connect::{Arrival, Config, Connect, Connector, State, TargetState};
 use kr_text::count::counted;
 use kr_text::shell::operand;
 
@@ -112,7 +112,7 @@ async fn restoration(
             }
         }
         ConnectorChange::OffsetsReset { before } => {
-            require_stopped(&current)?;
+            require_stopped(connect, &current).await?;
             let offset_count = connect.offsets(name).await?.len();
             Restoration {
                 now: counted(offset_count, "offset"),
@@ -155,11 +155,20 @@ fn restoration_of_absent(
 }
 
 /// Returns an error unless a connector is stopped, which a change of its offsets needs.
-pub fn require_stopped(connector: &Connector) -> Result<(), OpsError> {
+pub async fn require_stopped(connect: &Connect, connector: &Connector) -> Result<(), OpsError> {
     if connector.state() == State::Stopped {
         return Ok(());
     }
+
+    // After a stop, another worker may list the tasks a little longer.
     let name = &connector.name;
+    if connector.target() == TargetState::Stopped {
+        let results = connect.wait_for(&[(name.clone(), TargetState::Stopped)].into()).await?;
+        if results.values().all(|(arrival, _)| *arrival == Arrival::Reached) {
+            return Ok(());
+        }
+    }
+
     Err(OpsError::failed(format!(
         "cannot change the offsets of connector \"{name}\": {}",
         connector.summary().describe()
