@@ -4,8 +4,11 @@
 //! manipulate a terminal are escaped. [`crate::document`] reads YAML, and [`tree`] reads it with positions.
 
 mod events;
+mod hints;
 mod scalar;
 pub mod tree;
+
+pub use hints::{NO_BREAK_HINT, syntax_hint};
 
 use serde_json::{Map, Value};
 

@@ -9,6 +9,7 @@ use std::rc::Rc;
 use serde_json::{Map, Number, Value};
 
 use super::events::{Event, EventKind, Parser};
+use super::hints::syntax_hint;
 use crate::document::{NOT_MERGEABLE, check_yaml};
 
 /// Tag that removes an inherited value.
@@ -71,7 +72,10 @@ impl NodeEntry {
 /// # Errors
 /// The text is malformed, or exceeds the limits of [`crate::document`].
 pub fn parse(text: &str) -> Result<Vec<Rc<Node>>, String> {
-    check_yaml(text, &[RESET, OVERRIDE]).map_err(|error| error.to_string())?;
+    check_yaml(text, &[RESET, OVERRIDE]).map_err(|error| match syntax_hint(text, &error) {
+        Some(hint) => format!("{error}; {hint}"),
+        None => error.to_string(),
+    })?;
     TreeBuilder { text, parser: Parser::new(text), anchors: BTreeMap::new() }.documents()
 }
 

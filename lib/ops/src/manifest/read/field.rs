@@ -15,9 +15,6 @@ use crate::manifest::origin::{FileError, Origin, Step};
 /// Result of reading a value.
 pub(super) type Parsed<T> = Result<T, FileError>;
 
-/// Advice for text that was copied from a web page or a chat.
-pub(super) const NO_BREAK_HINT: &str = "replace the non-breaking spaces (U+00A0) with plain ones";
-
 /// Value with its position.
 #[derive(Clone)]
 pub(super) struct Field<'a> {
@@ -70,7 +67,7 @@ impl<'a> Field<'a> {
                 continue;
             }
             let hint = match kr_text::spelling::nearest(&plain, known.iter().copied()) {
-                _ if key.contains('\u{a0}') => NO_BREAK_HINT.to_owned(),
+                _ if key.contains('\u{a0}') => kr_text::yaml::NO_BREAK_HINT.to_owned(),
                 Some(name) => format!("did you mean {name}?"),
                 None => format!("the fields here are {}", known.join(", ")),
             };

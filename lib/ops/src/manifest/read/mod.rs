@@ -29,7 +29,7 @@ use serde_json::Value;
 
 use self::budget::Limit;
 pub use self::budget::TEXT_BYTES_MAX;
-use self::field::{Field, NO_BREAK_HINT, Parsed};
+use self::field::{Field, Parsed};
 pub use self::folder::Folder;
 use self::loaded::Collector;
 pub use self::loaded::Loaded;
@@ -225,28 +225,7 @@ fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> 
 /// Converts an error of the parser, with advice for the usual causes.
 fn syntax_error(source: &Arc<Source>, error: &YamlError) -> FileError {
     let line = error.location().map(|location| location.line());
-    let text = line.and_then(|line| source.text.lines().nth(line.saturating_sub(1))).unwrap_or_default();
-    let message = error.to_string();
-    // The parser often notices a wrong key only in the next line.
-    let has_other_space = source
-        .text
-        .lines()
-        .take(line.unwrap_or(0))
-        .skip(line.unwrap_or(0).saturating_sub(3))
-        .any(|l| l.contains('\u{a0}'));
-    let hint = if text.trim_start_matches(' ').starts_with('\t') {
-        Some("indent with spaces: YAML does not allow tabs there")
-    } else if has_other_space {
-        Some(NO_BREAK_HINT)
-    } else if text.contains("{{") {
-        Some("the file is a template; render it first")
-    } else if text.contains('*') && (message.contains("alias") || message.contains("anchor")) {
-        Some("put a value that begins with * in quotes: \"*\"")
-    } else if source.text.lines().any(|line| line.starts_with("<<<<<<< ")) {
-        Some("the file contains the markers of a merge conflict")
-    } else {
-        None
-    };
+    let (message, hint) = (error.to_string(), kr_text::yaml::syntax_hint(&source.text, error));
     let mut error = Origin::of(source, None).error(message);
     (error.line, error.hint) = (line, hint.map(str::to_owned));
     error
