@@ -162,7 +162,7 @@ fn escape(quote: char, after: &str) -> (String, usize) {
 
 /// Formats a line of an env file.
 pub fn line(name: &str, value: &str, may_quote: bool) -> String {
-    if may_quote && value.contains(['$', '#', '"', '\'', ' ', ';', '\\', '\n']) {
+    if may_quote && value.contains(|c: char| c.is_whitespace() || "$#\"';\\".contains(c)) {
         if value.contains(['\'', '\n']) || value.ends_with('\\') {
             let escaped = value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
             return format!("{name}=\"{}\"\n", escaped.replace('$', "\\$"));
@@ -327,7 +327,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn quoted_value_is_read_back(value in "[a-c$#{}:'\"\\\\ ;\n\u{e9}]{0,10}") {
+        fn quoted_value_is_read_back(value in "[a-c$#{}:'\"\\\\ ;\n\t\u{a0}\u{e9}]{0,10}") {
             let text = line("A", &value, true);
             proptest::prop_assert_eq!(&parse_for_compose(&text, &Variables::new()).unwrap()["A"], &value);
             proptest::prop_assert_eq!(&parse(&text)["A"], &value);
