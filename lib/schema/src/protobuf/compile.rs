@@ -158,7 +158,8 @@ fn from_base64(name: &str, text: &str) -> Result<Option<File>, SchemaError> {
     editions::mark_descriptor(&mut bytes)?;
     // Importers know the file by the name of the reference. Of two values for field 1, the last one counts.
     prost::encoding::string::encode(1, &name.to_owned(), &mut bytes);
-    Ok(File::decode_file_descriptor_proto(bytes.as_slice()).ok())
+    // In a descriptor that is cut off, the name can become the rest of the last field.
+    Ok(File::decode_file_descriptor_proto(bytes.as_slice()).ok().filter(|file| file.name() == name))
 }
 
 /// Looks for an option that would overflow the stack of the library, which limits only the nesting of messages.

@@ -316,3 +316,9 @@ fn change_in_an_import_is_found() {
         "m.Money.cents: field 1 is int64 for the writer, but string for the reader"
     );
 }
+
+#[test]
+fn descriptor_that_ends_inside_a_field_is_invalid() {
+    let error = Schema::parse(Format::Protobuf, "sYne", &[]).unwrap_err();
+    assert!(matches!(error, SchemaError::Invalid(_)), "{error}");
+}
