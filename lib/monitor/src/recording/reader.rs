@@ -174,7 +174,12 @@ impl RecordingReader {
         while !input.is_empty() {
             let (since_previous_ms, mut entry) = stored::read_entry(&mut input)?;
             if let RecordedEntry::Base(state) = &mut entry {
-                state.cluster_state.rebuild_event_groups();
+                // Events are found by their distance from this count.
+                let cluster = &mut state.cluster_state;
+                if !(cluster.events.len() as u64..u64::MAX / 2).contains(&cluster.events_seen) {
+                    return Err(RecordingError::Bytes);
+                }
+                cluster.rebuild_event_groups();
             }
 
             // The first entry's time difference refers to the previous frame, so use the time of the frame instead.

@@ -77,7 +77,7 @@ impl GroupTrack {
             self.lag.push(now, total);
         }
         if let Some(since) = self.unread_since().filter(|since| since.is_exact) {
-            self.analysis.behind.push(now, (now.0 - since.at_ms).max(0));
+            self.analysis.behind.push(now, now.0.saturating_sub(since.at_ms).max(0));
         }
         if let Ok(offsets) = &self.latest.value.offsets {
             let ends = offsets.iter().filter_map(|offset| offset.end.as_ref().ok());
@@ -163,7 +163,8 @@ impl ClusterState {
             let report = track
                 .report()
                 .filter(|report| matches!(report.verdict, GroupVerdict::Stuck | GroupVerdict::Blocked))?;
-            let is_alarm = track.latest.as_of.0 - track.unread_since()?.at_ms > Limit::WithMembers.ms();
+            let is_alarm =
+                track.latest.as_of.0.saturating_sub(track.unread_since()?.at_ms) > Limit::WithMembers.ms();
             let evidence = report.findings.first()?.evidence.clone();
             Some(GroupProblem::new(CauseKind::StuckGroup, is_alarm, evidence))
         })?;

@@ -102,7 +102,7 @@ pub fn metadata_lag(cluster_state: &ClusterState, id: NodeId) -> Option<i64> {
     let applied = pulse.value.applied.as_ref().ok()?;
     // The broker reports the last applied offset, the high watermark is the first uncommitted one. A broker can be
     // ahead, because the two values were requested at different times.
-    Some((mark.0 - 1 - applied.0).max(0))
+    Some(mark.0.saturating_sub(applied.0).saturating_sub(1).max(0))
 }
 
 #[cfg(test)]

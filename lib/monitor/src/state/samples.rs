@@ -34,8 +34,8 @@ impl Samples {
     pub fn rate(&self) -> Option<f64> {
         let newest = self.points.back()?;
         let oldest = self.points.get(self.points.len().saturating_sub(RATE_OVER))?;
-        let millis = newest.0.0 - oldest.0.0;
-        (millis > 0).then(|| (newest.1 - oldest.1) as f64 * 1000.0 / millis as f64)
+        let millis = newest.0.since(oldest.0).as_millis();
+        (millis > 0).then(|| newest.1.saturating_sub(oldest.1) as f64 * 1000.0 / millis as f64)
     }
 
     /// Returns the samples that determine the rate, oldest first.
@@ -56,8 +56,8 @@ impl Samples {
         let Some((before, from)) = after.checked_sub(1).map(|index| self.points[index]) else {
             return (reached == value).then_some(time);
         };
-        let share = (value - from) as f64 / (reached - from).max(1) as f64;
-        Some(Time(before.0 + ((time.0 - before.0) as f64 * share) as i64))
+        let share = value.saturating_sub(from) as f64 / reached.saturating_sub(from).max(1) as f64;
+        Some(Time(before.0.saturating_add((time.0.saturating_sub(before.0) as f64 * share) as i64)))
     }
 
     /// Returns the values, oldest first.

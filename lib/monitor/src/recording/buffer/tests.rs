@@ -360,3 +360,15 @@ fn recording_without_external_inputs_says_what_it_lacks() {
 
     assert!(replayed.cluster_state.verdict_gaps().concat().contains("lacks connectors, declared groups"));
 }
+
+#[test]
+fn base_with_an_impossible_count_of_events_is_damage() {
+    for (events_seen, is_valid) in [(7, true), (u64::MAX, false)] {
+        let mut state = RecordedState::default();
+        state.cluster_state.events_seen = events_seen;
+        let mut buffer = RecordingBuffer::new(1 << 20, state);
+        buffer.record(Time(1), &RecordedMessage::Tick(Time(1)));
+        buffer.close();
+        assert_eq!(buffer.head().read(&buffer).is_ok(), is_valid, "{events_seen}");
+    }
+}
