@@ -213,7 +213,9 @@ pub fn parse_offset_file(name: &str) -> Option<OffsetFile> {
     ];
     let (digits, kind) =
         all.into_iter().find_map(|kind| rest.strip_suffix(kind.suffix()).map(|digits| (digits, kind)))?;
-    Some(OffsetFile { offset: Offset(parse_digits(digits, 20)?), kind, leftover })
+    // Indexes add 32 bits to this offset.
+    let offset = parse_digits(digits, 20).filter(|offset| *offset < i64::MAX - i64::from(u32::MAX))?;
+    Some(OffsetFile { offset: Offset(offset), kind, leftover })
 }
 
 /// Parsed name of a metadata snapshot.
@@ -339,5 +341,11 @@ mod tests {
             assert_eq!(read, SnapshotFile { end_offset: Offset(894), epoch: LeaderEpoch(2), state });
         }
         assert_eq!(parse_snapshot_file("bootstrap.checkpoint"), None);
+    }
+
+    #[test]
+    fn base_offset_leaves_room_for_the_entries_of_an_index() {
+        assert!(parse_offset_file("09000000000000000000.index").is_some());
+        assert!(parse_offset_file("09223372036854775807.index").is_none());
     }
 }

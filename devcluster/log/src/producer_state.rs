@@ -84,7 +84,7 @@ impl Sequenced {
     }
 
     fn base_offset(&self) -> Offset {
-        self.last_offset - i64::from(self.offset_delta)
+        Offset(self.last_offset.0.saturating_sub(self.offset_delta.into()))
     }
 }
 
