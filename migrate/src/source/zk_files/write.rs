@@ -41,7 +41,9 @@ pub fn write(tree: &Tree, chroot: &str, out: impl Write) -> io::Result<()> {
         jute.node(&chroot[..end], None, stat)?;
     }
     let is_kept = |(path, node): &(String, &Node)| {
-        path != "/" && !path.starts_with("/zookeeper") && node.stat.ephemeral_owner == 0
+        // Containers and nodes with a time to live also have an owner, and their children need them.
+        let is_ephemeral = node.stat.ephemeral_owner != 0 && tree.children_of(node).next().is_none();
+        path != "/" && !path.starts_with("/zookeeper") && !is_ephemeral
     };
     for (path, node) in tree.walk().filter(is_kept) {
         jute.node(&format!("{chroot}{path}"), node.data.as_deref(), node.stat)?;
@@ -99,6 +101,7 @@ impl<W: Write> JuteWriter<W> {
 mod tests {
     use super::super::ZkFiles;
     use super::*;
+    use crate::source::zk_files::snapshot::Snapshot;
     use crate::tree::Acl;
 
     #[test]
@@ -128,5 +131,19 @@ mod tests {
             let node = copy.get("/x").expect("it exists");
             assert_eq!((node.data.as_deref(), node.stat.version), (Some("ä".as_bytes()), 3));
         }
+    }
+
+    #[test]
+    fn container_stays_with_its_persistent_child() {
+        let mut tree = Tree::default();
+        for (path, ephemeral_owner) in [("/jobs", i64::MIN), ("/jobs/daily", 0), ("/jobs/lock", 7)] {
+            tree.create(path, None, Acl::open(), Stat { ephemeral_owner, ..Stat::default() })
+                .expect("it is new");
+        }
+
+        let mut bytes = Vec::new();
+        write(&tree, "/", &mut bytes).expect("it is writable");
+        let copy = Snapshot::read(&bytes[..]).expect("each node has its parent").tree;
+        assert_eq!(Vec::from_iter(copy.children("/jobs")), ["daily"]);
     }
 }
