@@ -1,13 +1,16 @@
 # shellcheck shell=sh
 # These functions read the systemd unit of a node. UNIT is its text, followed by its drop-ins.
 unit_of() { on "$2" systemctl cat "$(service "$1")" 2>/dev/null; }    # NODE HOST
-# Prints a unit without comments, with each setting on one line. As in systemd, a CR alone also ends a line.
+# Prints a unit without comments, with each setting on one line. As in systemd, a CR alone also ends a line,
+# and a backslash continues it only if it is the last character and is not escaped.
 unit_lines() {                                                        # UNIT
   printf '%s\n' "$1" | awk '{ sub(/\r$/, ""); gsub(/\r/, "\n"); print }' | awk '
-    { gsub(/^[ \t]+|[ \t]+$/, "") }
+    function finish() { gsub(/^[ \t]+|[ \t]+$/, "", line); sub(/[ \t]*=[ \t]*/, "=", line); print line; line = "" }
+    { sub(/^[ \t]+/, "") }
     /^[#;]/ { next }
-    sub(/\\$/, " ") { line = line $0; next }
-    { line = line $0; sub(/[ \t]*=[ \t]*/, "=", line); print line; line = "" }'
+    match($0, /\\+$/) && RLENGTH % 2 { line = line substr($0, 1, length($0) - 1) " "; next }
+    { line = line $0; finish() }
+    END { if (line != "") finish() }'
 }
 # Prints the values of a setting. An empty one discards those before it.
 unit_values() {                                                       # UNIT SETTING

@@ -51,6 +51,18 @@ fn stop_of_other_nodes_is_refused_until_the_printed_drop_in_exists() {
 }
 
 #[test]
+fn stray_backslash_hides_no_stop_command() {
+    for unit in [
+        "ExecStop=/bin/kafka-server-stop.sh \\",
+        "Description=Kafka \\ \nExecStop=/bin/kafka-server-stop.sh",
+        "Description=Kafka\\\\\nExecStop=/bin/kafka-server-stop.sh",
+    ] {
+        let refused = run_with_unit("brokers", unit, "");
+        assert!(refused.code == Some(1) && refused.output.contains("KillMode"), "{unit}: {}", refused.output);
+    }
+}
+
+#[test]
 fn stop_of_one_node_is_accepted() {
     let units = [
         "#ExecStop=/bin/kafka-server-stop.sh",
