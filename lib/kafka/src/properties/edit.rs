@@ -12,9 +12,8 @@ impl Properties {
         let entry = Some((key.to_owned(), value.to_owned()));
         if let Some(at) = self.last(key) {
             let line = &mut self.lines[at];
-            let end = if line.text.ends_with("\r\n") { "\r\n" } else { "\n" };
-            let is_ended = line.text.ends_with('\n');
-            *line = Line { text: if is_ended { text + end } else { text }, entry };
+            let end = ["\r\n", "\n", "\r"].into_iter().find(|end| line.text.ends_with(end));
+            *line = Line { text: text + end.unwrap_or_default(), entry };
             return;
         }
         let has_returns = self.lines.first().is_some_and(|line| line.text.ends_with("\r\n"));
@@ -100,6 +99,13 @@ mod tests {
         assert_eq!(edited("a=1\\", |p| p.set("c", "3", None)), "a=1\\\n\nc=3\n");
         assert_eq!(edited("a=1\\\n", |p| p.set("c", "3", None)), "a=1\\\n\nc=3\n");
         assert_eq!(edited("", |p| p.set("c", "3", None)), "c=3\n");
+    }
+
+    #[test]
+    fn changed_line_keeps_its_end() {
+        for end in ["\n", "\r\n", "\r"] {
+            assert_eq!(edited(&format!("a=1{end}b=2"), |p| p.set("a", "3", None)), format!("a=3{end}b=2"));
+        }
     }
 
     #[test]
