@@ -75,6 +75,9 @@ fn earlier_runs_and_the_intact_part_of_a_damaged_archive_are_restored() {
     assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
     assert_eq!(clusters.item("copy --from-archive cut.kra -c new --salvage")["records"], 2);
 
+    clusters.write("short.kra", &first[..first.len() - 40]);
+    clusters.says("copy --from-archive short.kra --list", 3, &["no intact record of orders-0"]);
+
     second[first.len() - 40] ^= 1;
     clusters.write("bad.kra", second);
     clusters.says("copy --from-archive bad.kra --list", 3, &["is damaged from byte"]);

@@ -74,7 +74,12 @@ impl Source {
 /// Returns the failure for a partition whose records end before the offset that the last run had planned.
 fn partly_stored(partition: &TopicPartition, archive: &Archive, selection: &Selection) -> Failure {
     let consequence = if archive.is_salvaged { "" } else { ", so its groups get no offsets" };
-    let message = format!("the archive has only a part of {partition}{consequence}");
+    let amount = if archive.stored(partition, &(0..i64::MAX)).records == 0 {
+        "no intact record"
+    } else {
+        "only a part"
+    };
+    let message = format!("the archive has {amount} of {partition}{consequence}");
     // For a verification, missing records are its finding, which has an exit code of its own.
     let kind = if selection.verifies { Kind::Condition } else { Kind::Failed };
     Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) }
