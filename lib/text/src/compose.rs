@@ -46,8 +46,15 @@ impl ComposeDocument {
     /// # Errors
     /// The text is malformed, or a file that it refers to cannot be read.
     pub fn services_with_text(&self, text: &str) -> Result<Vec<Service>, ReadError> {
+        Ok(self.parse_text(text)?.1)
+    }
+
+    /// Like [`Self::services_with_text`], but also returns the tree of the text.
+    pub fn parse_text(&self, text: &str) -> Result<(Rc<Node>, Vec<Service>), ReadError> {
         let reader = ProjectReader { outer: self.outer.clone(), references: References::default() };
-        reader.services(&ComposeFile::parse(&self.path, text.to_owned())?)
+        let file = ComposeFile::parse(&self.path, text.to_owned())?;
+        let services = reader.services(&file)?;
+        Ok((file.root, services))
     }
 
     /// Returns true if Compose finds the file without `-f`.

@@ -1,6 +1,7 @@
 //! Edits the services in the text of a Compose file, also through anchors, merge keys and `extends`.
 //!
 //! Each edit is parsed again. One that makes the file invalid is dropped, so the caller must check the result.
+//! [`FileEditor::edit_each`] spares most edits the parsing of the other services.
 
 use std::rc::Rc;
 
@@ -9,6 +10,7 @@ use kr_text::yaml::tree::{self, MERGE_KEY, Node, NodeContent, NodeEntry, OVERRID
 use kr_text::yaml::{self, Layout};
 use serde_json::{Value, json};
 
+use super::excerpts::Excerpts;
 use super::yaml_edit;
 use crate::deployment::service::{entries, names};
 
@@ -26,8 +28,7 @@ pub(super) struct FileEditor<'a> {
 impl<'a> FileEditor<'a> {
     /// Parses a text for a file. Returns `None` if it is invalid.
     pub(super) fn new(document: &'a ComposeDocument, text: String) -> Option<Self> {
-        let root = tree::parse(&text).ok()?.pop()?;
-        let services = document.services_with_text(&text).ok()?;
+        let (root, services) = document.parse_text(&text).ok()?;
         Some(Self { document, text, root, services })
     }
 
@@ -54,6 +55,42 @@ impl<'a> FileEditor<'a> {
                 .is_some_and(|new| new.fields == old.fields && new.variables == old.variables)
         });
         is_contained.then(|| *self = edited)
+    }
+
+    /// Edits services one after the other, and returns the results. `edit` gets the index of a service. It sees an excerpt
+    /// of the file, and is repeated with the whole file if it changes anything outside that service.
+    pub(super) fn edit_each<T>(&mut self, services: &[&str], edit: impl Fn(&mut Self, usize) -> T) -> Vec<T> {
+        self.edit_each_and(services, edit, |result, _| result)
+    }
+
+    /// Like [`Self::edit_each`], but `finish` gets each result, and can ask for the whole text at that point.
+    pub(super) fn edit_each_and<T, U>(
+        &mut self,
+        services: &[&str],
+        edit: impl Fn(&mut Self, usize) -> T,
+        finish: impl Fn(T, &dyn Fn() -> String) -> U,
+    ) -> Vec<U> {
+        let mut results = Vec::new();
+        while results.len() < services.len() {
+            let mut excerpts = Excerpts::new(&self.text, &self.root);
+            let local = Vec::from_iter((results.len()..services.len()).map_while(|index| {
+                let mut editor = Self::new(self.document, excerpts.of(services[index])?)?;
+                let result = edit(&mut editor, index);
+                excerpts
+                    .adopt(services[index], &editor.text, &editor.root)
+                    .then(|| finish(result, &|| excerpts.whole()))
+            }));
+
+            let text = excerpts.whole();
+            if text == self.text || self.apply(text).is_some() {
+                results.extend(local);
+            }
+            if results.len() < services.len() {
+                let result = edit(self, results.len());
+                results.push(finish(result, &|| self.text.clone()));
+            }
+        }
+        results
     }
 
     /// Adds a service or a volume.

@@ -250,3 +250,14 @@ fn every_file_that_compose_would_merge_is_noticed() {
         assert_eq!(nodes[0].service().unwrap().unmerged_file.is_some(), is_noticed, "{ending} {other:?}");
     }
 }
+
+#[test]
+fn work_for_the_final_file_grows_linearly() {
+    let [small, large] = [10, 100].map(|count| {
+        let users: String =
+            (0..count).map(|id| format!("  app-{id}:\n    depends_on: [zk, kafka]\n")).collect();
+        let prepared = Prepared::new(&format!("{HEAD}{ENVIRONMENT}{users}"), &[]);
+        allocation_counter::measure(|| assert!(!prepared.final_file().text.contains("zk"))).count_total
+    });
+    assert!(large < 15 * small, "{small} and {large} allocations");
+}

@@ -78,10 +78,10 @@ impl ComposeProject {
             .ok_or_else(|| io::Error::other(format!("cannot read {} again", self.document.path.display())))?;
 
         let mut editor = original.clone();
-        let mut manual_edits = Vec::new();
-        for node in &nodes {
-            manual_edits.extend(self.add_fields(&mut editor, node, folder));
-        }
+        let services = Vec::from_iter(nodes.iter().map(|last| last.node.service.as_str()));
+        let mut manual_edits = editor
+            .edit_each(&services, |editor, index| self.add_fields(editor, &nodes[index], folder))
+            .concat();
         change_variables(&mut editor, &nodes);
         manual_edits.extend(self.remove_zookeeper(&mut editor));
         for tool in self.zookeeper_users().kafka_tools {
@@ -97,7 +97,8 @@ impl ComposeProject {
                 editor.service(&node.node.service).into_iter().flat_map(|new| wrong_variables(node, new)),
             );
         }
-        let changed = original.services.iter().filter(|old| self.has_side_effects(old, &editor));
+        let zookeepers = self.zookeepers();
+        let changed = original.services.iter().filter(|old| self.has_side_effects(old, &editor, &zookeepers));
         manual_edits.extend(changed.map(|service| {
             format!("service {} shares text with a node: restore its settings from your file", service.name)
         }));
@@ -211,21 +212,22 @@ impl ComposeProject {
         let mut users: Vec<&str> = services(&self.document).map(|(name, _)| name.as_str()).collect();
         users.retain(|name| !is_kept || self.is_node(name));
 
-        let mut failed = Vec::new();
-        for service in users.iter().filter(|name| !is_zookeeper(name)) {
-            for field in REFERENCES {
-                if editor.remove_items(service, field, &is_zookeeper, &users).is_none() {
-                    failed
-                        .push(format!("remove {} from {field} of service {service}", zookeepers.join(", ")));
-                }
-            }
-        }
+        let staying = Vec::from_iter(users.iter().copied().filter(|name| !is_zookeeper(name)));
+        let names = zookeepers.join(", ");
+        let failures = editor.edit_each(&staying, |editor, index| {
+            let service = staying[index];
+            let stuck = REFERENCES
+                .iter()
+                .filter(|field| editor.remove_items(service, field, &is_zookeeper, &users).is_none());
+            Vec::from_iter(stuck.map(|field| format!("remove {names} from {field} of service {service}")))
+        });
+        let mut failed = failures.concat();
         if is_kept {
             return failed;
         }
 
         if editor.undeclare("services", &zookeepers).is_none() {
-            failed.push(format!("remove from services: {}", zookeepers.join(", ")));
+            failed.push(format!("remove from services: {names}"));
             return failed;
         }
         let volumes = zookeepers.iter().flat_map(|name| mounts(&self.document.services[*name]));
@@ -244,10 +246,9 @@ impl ComposeProject {
     }
 
     /// Returns true if the edits changed more in a service than the migration needs.
-    fn has_side_effects(&self, old: &Service, editor: &FileEditor<'_>) -> bool {
+    fn has_side_effects(&self, old: &Service, editor: &FileEditor<'_>, zookeepers: &BTreeSet<&str>) -> bool {
         let Some(new) = editor.service(&old.name) else { return false };
         let is_node = self.is_node(&old.name);
-        let zookeepers = self.zookeepers();
         let essence = |service: &Service| {
             let mut fields = service.fields.as_object().cloned().unwrap_or_default();
             fields.retain(|name, _| {
@@ -266,14 +267,15 @@ impl ComposeProject {
 
 /// Gives the existing nodes their final variables.
 fn change_variables(editor: &mut FileEditor<'_>, nodes: &[FinalNode<'_>]) {
-    let existing = || nodes.iter().filter(|last| !last.node.is_new);
-    let group: Vec<&str> = existing().map(|last| last.node.service.as_str()).collect();
+    let existing = Vec::from_iter(nodes.iter().filter(|last| !last.node.is_new));
+    let group: Vec<&str> = existing.iter().map(|last| last.node.service.as_str()).collect();
 
     // An edit of one node also reaches those that inherit from it, so the next round corrects them.
     for _ in 0..=group.len() {
         let before = editor.text.clone();
-        for last in existing() {
-            let Some(service) = editor.service(&last.node.service) else { continue };
+        editor.edit_each(&group, |editor, index| {
+            let last = existing[index];
+            let Some(service) = editor.service(&last.node.service) else { return };
             let changes = last.environment.changes_from(&service.variables);
             // New entries come first, so that a removal does not leave `environment` empty.
             let (new, unwanted): (Vec<_>, Vec<_>) = changes.iter().partition(|(_, value)| value.is_some());
@@ -285,7 +287,7 @@ fn change_variables(editor: &mut FileEditor<'_>, nodes: &[FinalNode<'_>]) {
                     editor.change_variable(&last.node.service, name, value.as_ref(), &group);
                 }
             }
-        }
+        });
         if editor.text == before {
             return;
         }

@@ -3,6 +3,7 @@
 //! They are made from the operator's file ([`crate::deployment`]) and the settings of the phases ([`crate::config`]).
 
 mod environment;
+mod excerpts;
 mod file_editor;
 mod final_file;
 mod overrides;

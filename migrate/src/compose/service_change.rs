@@ -101,7 +101,6 @@ impl ServiceChange {
             return None;
         }
         for (data, volume) in self.new_volumes(document) {
-            editor.declare("volumes", &volume, &json!({}))?;
             editor.add_item(
                 service,
                 "volumes",
@@ -140,12 +139,16 @@ pub(crate) fn texts_after(
     changes: &[ServiceChange],
 ) -> Option<Vec<String>> {
     let original = FileEditor::new(document, text.to_owned())?;
-    let mut editor = original.clone();
-    let mut texts = Vec::new();
-    for (index, change) in changes.iter().enumerate() {
-        let remaining: Vec<&str> = changes[index..].iter().map(|change| change.service.as_str()).collect();
+    let services = Vec::from_iter(changes.iter().map(|change| change.service.as_str()));
+    let edit = |editor: &mut FileEditor<'_>, index: usize| {
+        let (change, remaining) = (&changes[index], &services[index..]);
         let before = editor.services.clone();
-        change.edit(&mut editor, original.service(&change.service)?, document, &remaining)?;
+        let old = original.service(&change.service)?;
+        // These need the whole file, but the other edits can still use an excerpt.
+        for (_, volume) in change.new_volumes(document) {
+            editor.declare("volumes", &volume, &json!({}))?;
+        }
+        editor.edit_each(&[&change.service], |editor, _| change.edit(editor, old, document, remaining))[0]?;
 
         for old in before.iter().filter(|old| old.name != change.service) {
             let new = editor.service(&old.name)?;
@@ -155,7 +158,11 @@ pub(crate) fn texts_after(
                 return None;
             }
         }
-        texts.push(editor.text.clone());
-    }
-    Some(texts)
+        Some(())
+    };
+    original
+        .clone()
+        .edit_each_and(&services, edit, |result, text| result.map(|()| text()))
+        .into_iter()
+        .collect()
 }

@@ -49,14 +49,20 @@ pub(super) fn remove(text: &str, collection: &Node, entry: &NodeEntry) -> Option
     }
 
     let range = if !is_flow {
-        let next_line = text.len().min(line_end(text, own.end) + 1);
-        indentation_of(text, entry)?.start..next_line
+        lines_of(text, collection, entry)?
     } else if let Some(next) = entries.get(index + 1) {
         own.start..next.range().start
     } else {
         entries[index - 1].range().end..own.end
     };
     Some(replace(text, range, ""))
+}
+
+/// Returns the whole lines of an entry in block style, unless it shares them with another.
+pub(super) fn lines_of(text: &str, collection: &Node, entry: &NodeEntry) -> Option<Range<usize>> {
+    let NodeContent::Collection { is_flow: false, .. } = collection.content else { return None };
+    let next_line = text.len().min(line_end(text, entry.range().end) + 1);
+    Some(indentation_of(text, entry)?.start..next_line)
 }
 
 /// Replaces a node by a text on one line.
