@@ -153,11 +153,16 @@ func silence(ctx context.Context, client *kgo.Client) (longest time.Duration) {
 	create(ctx, client, topic, 1)
 	write(ctx, client, topic, nil)
 	fmt.Println(must(kadm.NewClient(client).ListTopics(ctx, topic))[topic].Partitions[0].Leader)
-	for end := time.Now().Add(2 * time.Second); time.Now().Before(end); {
+	var longestAt time.Duration
+	for start := time.Now(); time.Since(start) < 2*time.Second; {
 		began := time.Now()
 		write(ctx, client, topic, nil)
-		longest = max(longest, time.Since(began))
+		if took := time.Since(began); took > longest {
+			longest, longestAt = took, began.Sub(start)
+		}
 	}
+	// This tells a failover from another stall.
+	log.Printf("the slowest write began after %v, and took %v", longestAt, longest)
 	return longest
 }
 

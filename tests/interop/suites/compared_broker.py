@@ -57,12 +57,18 @@ class Connection:
         self.socket.close()
 
     def send(self, name, version, fields, client_id=None):
-        self._sent = self._schemas.key(name), version
-        frame = self._schemas.encode(*self._sent, fields, client_id)
+        self.send_frame(self._schemas.encode(self._schemas.key(name), version, fields, client_id))
+
+    def send_frame(self, frame):
+        self._sent = struct.unpack_from(">hh", frame)
         self.socket.sendall(struct.pack(">i", len(frame)) + frame)
 
     def receive(self):
         """The fields of the response, or None when the broker closes the connection or does not answer in time."""
+        frame = self.receive_frame()
+        return frame and self._schemas.decode(*self._sent, frame)
+
+    def receive_frame(self):
         try:
             length = self._stream.read(4)
         except (ConnectionResetError, TimeoutError):
@@ -71,7 +77,7 @@ class Connection:
             self.close()
             self._connect()
             return None
-        return self._schemas.decode(*self._sent, self._stream.read(*struct.unpack(">i", length)))
+        return self._stream.read(*struct.unpack(">i", length))
 
     def ask(self, name, version, fields):
         """Sends a request and returns its response, as `receive` does."""

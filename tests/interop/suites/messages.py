@@ -39,6 +39,25 @@ class Schemas:
         """The key of an API."""
         return next(key for key, schema in self._requests.items() if schema["name"] == f"{name}Request")
 
+    def api_names(self):
+        """The names of the APIs that still have a version."""
+        return [self.name(key) for key, schema in sorted(self._requests.items()) if schema["validVersions"] != "none"]
+
+    def newest_request(self, key):
+        """The newest stable version of a request, its listeners, and its fields. Each struct has its own `fields`."""
+        schema = self._requests[key]
+        version = int(schema["validVersions"].split("-")[-1]) - schema.get("latestVersionUnstable", False)
+        common = {common["name"]: common["fields"] for common in schema.get("commonStructs", [])}
+
+        def expand(fields, enclosing):
+            for field in fields:
+                kind = field["type"].removeprefix("[]")
+                inner = field.get("fields") or common.get(kind)
+                if _has(field["versions"], version) and kind not in enclosing:
+                    yield field | {"fields": list(expand(inner, {*enclosing, kind}))} if inner else field
+
+        return version, schema["listeners"], list(expand(schema["fields"], set()))
+
     def encode(self, key, version, fields, client_id=None):
         """The frame of a request; fields that are missing have their defaults, those of other versions are left out."""
         writer = _Writer(self._requests[key], version)
