@@ -2,6 +2,9 @@
 //!
 //! `docs/reference/limits.md` states them for users.
 
+/// Divisor of the limits that a short input can reach. With the real ones, a fuzzer would spend all its time there.
+const FUZZING: usize = if cfg!(fuzzing) { 256 } else { 1 };
+
 /// Size of the text of one schema.
 pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
 
@@ -32,13 +35,13 @@ pub const MAX_IMPORT_BYTES: usize = 32 << 20;
 pub const MAX_DEPTH: usize = 100;
 
 /// Size of one key or value as JSON. A few bytes of Avro can describe an array of any length.
-pub const MAX_JSON_BYTES: usize = 256 << 20;
+pub const MAX_JSON_BYTES: usize = (256 << 20) / FUZZING;
 
 /// Digits of a decimal. Converting it takes quadratic time.
 pub const MAX_DECIMAL_DIGITS: usize = 4096;
 
 /// References of a JSON Schema that the validation of one value follows, and further ones for each byte of the value.
-pub const MAX_REFERENCES: usize = 1_000_000;
+pub const MAX_REFERENCES: usize = 1_000_000 / FUZZING;
 /// See [`MAX_REFERENCES`].
 pub const MAX_REFERENCES_PER_BYTE: usize = 100;
 
@@ -46,4 +49,4 @@ pub const MAX_REFERENCES_PER_BYTE: usize = 100;
 pub const MAX_INCOMPATIBILITIES: usize = 100;
 
 /// Pairs of subschemas that one comparison examines. Unions of unions multiply them.
-pub const MAX_COMPARISONS: usize = 1_000_000;
+pub const MAX_COMPARISONS: usize = 1_000_000 / FUZZING;

@@ -41,7 +41,7 @@ const BANNED: [&str; 11] = [
 const IMPURE: [&str; 5] = ["rand", "socket2", "tokio", "tracing", "tracing-subscriber"];
 
 /// Crates that only tests use. They may use all others.
-const TESTS: [&str; 2] = ["kr-tests", "kr-test-support"];
+const TESTS: [&str; 3] = ["kr-fuzz", "kr-tests", "kr-test-support"];
 
 /// Part of a manifest that these tests need.
 #[derive(Debug, Default)]

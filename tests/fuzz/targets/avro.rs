@@ -1,0 +1,9 @@
+//! Schemas and data of Avro.
+
+#![no_main]
+
+mod schemas;
+
+use kr_schema::Format;
+
+libfuzzer_sys::fuzz_target!(|input: &[u8]| schemas::fuzz(Format::Avro, input));
