@@ -64,7 +64,8 @@ impl Excerpts {
 
     /// Returns the file with all adopted edits.
     pub(super) fn whole(&self) -> String {
-        let (mut text, mut copied) = (String::new(), 0);
+        let mut text = String::new();
+        let mut copied = 0;
         for (position, lines) in &self.services {
             text.extend([&self.shared[copied..*position], lines]);
             copied = *position;

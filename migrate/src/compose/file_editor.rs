@@ -1,7 +1,7 @@
 //! Edits the services in the text of a Compose file, also through anchors, merge keys and `extends`.
 //!
 //! Each edit is parsed again. One that makes the file invalid is dropped, so the caller must check the result.
-//! [`FileEditor::edit_each`] spares most edits the parsing of the other services.
+//! With [`FileEditor::edit_each`], most edits parse only one service and the shared text.
 
 use std::rc::Rc;
 

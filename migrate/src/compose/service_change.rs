@@ -141,10 +141,12 @@ pub(crate) fn texts_after(
     let original = FileEditor::new(document, text.to_owned())?;
     let services = Vec::from_iter(changes.iter().map(|change| change.service.as_str()));
     let edit = |editor: &mut FileEditor<'_>, index: usize| {
-        let (change, remaining) = (&changes[index], &services[index..]);
+        let change = &changes[index];
+        let remaining = &services[index..];
         let before = editor.services.clone();
         let old = original.service(&change.service)?;
-        // These need the whole file, but the other edits can still use an excerpt.
+
+        // A new volume changes shared text. The other edits need only the excerpt of the service.
         for (_, volume) in change.new_volumes(document) {
             editor.declare("volumes", &volume, &json!({}))?;
         }

@@ -30,6 +30,7 @@ pub fn write(tree: &Tree, chroot: &str, out: impl Write) -> io::Result<()> {
     // No sessions, and no access control lists.
     jute.i32(0)?;
     jute.i32(0)?;
+
     let stat = Stat { czxid: 1, mzxid: 1, pzxid: 1, ..Stat::default() };
     jute.node("", None, stat)?;
     for path in SYSTEM {
@@ -40,6 +41,7 @@ pub fn write(tree: &Tree, chroot: &str, out: impl Write) -> io::Result<()> {
     for end in ends.filter(|end| *end > 0) {
         jute.node(&chroot[..end], None, stat)?;
     }
+
     let is_kept = |(path, node): &(String, &Node)| {
         // Containers and nodes with a time to live also have an owner, and their children need them.
         let is_ephemeral = node.stat.ephemeral_owner != 0 && tree.children_of(node).next().is_none();
@@ -48,6 +50,7 @@ pub fn write(tree: &Tree, chroot: &str, out: impl Write) -> io::Result<()> {
     for (path, node) in tree.walk().filter(is_kept) {
         jute.node(&format!("{chroot}{path}"), node.data.as_deref(), node.stat)?;
     }
+
     jute.buffer(Some(b"/"))?;
     let sum = i64::from(jute.sum.checksum());
     jute.i64(sum)?;

@@ -121,7 +121,7 @@ fn sent_acknowledgements(request: &ShareFetchRequest) -> Vec<Asked> {
 /// Returns the partitions that a change adds to a session with the partitions `before`. The response names them even
 /// without records.
 fn newly_added(change: &SessionChange, before: &[PartitionKey]) -> Vec<PartitionKey> {
-    let known: BTreeSet<_> = before.iter().filter(|_| change.epoch != BEGINS).collect();
+    let known = if change.epoch == BEGINS { BTreeSet::new() } else { BTreeSet::from_iter(before) };
     let is_new = |key: &PartitionKey| !known.contains(key) && !change.forgotten.contains(key);
     change.added.iter().copied().filter(is_new).collect()
 }

@@ -225,8 +225,8 @@ fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> 
 /// Converts an error of the parser, with advice for the usual causes.
 fn syntax_error(source: &Arc<Source>, error: &YamlError) -> FileError {
     let line = error.location().map(|location| location.line());
-    let (message, hint) = (error.to_string(), kr_text::yaml::syntax_hint(&source.text, error));
-    let mut error = Origin::of(source, None).error(message);
+    let hint = kr_text::yaml::syntax_hint(&source.text, error);
+    let mut error = Origin::of(source, None).error(error.to_string());
     (error.line, error.hint) = (line, hint.map(str::to_owned));
     error
 }
