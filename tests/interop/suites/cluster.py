@@ -21,6 +21,12 @@ def is_disk_full():
     return disk.free < disk.total * 0.17
 
 
+def require_free_disk() -> None:
+    """Fails at once in a test that compares all alarms about Apache Kafka."""
+    if is_disk_full():
+        raise RuntimeError("every view would report the full disk of this machine: set TMPDIR to another disk")
+
+
 def without_full_disk(alarms):
     """Leaves out the causes or findings that are about the disk of this machine, if it is full."""
     return [alarm for alarm in alarms if not (re.search("disk-full|is nearly full", str(alarm)) and is_disk_full())]

@@ -26,6 +26,8 @@ class Result(unittest.TextTestResult):
         self.seconds[test.id()] = -time.monotonic()
 
     def stopTest(self, test):
+        # unittest skips these after an interrupt.
+        test.doCleanups()
         self.seconds[test.id()] += time.monotonic()
         super().stopTest(test)
 

@@ -15,7 +15,7 @@ import urllib.parse
 
 import incidents
 from apache_cluster import ApacheCluster, free_ports
-from cluster import Cluster, is_disk_full
+from cluster import Cluster, require_free_disk
 from situations import SITUATIONS
 from versions import LAST_ZOOKEEPER, NEWEST, OLD_KRAFT, OLDEST_ZOOKEEPER
 from views import Views, fetch
@@ -34,8 +34,7 @@ GROUP_FINDINGS = {"late-group": "late", "expiring-records": "expiring", "lost-re
 
 
 def apache_cluster(**options):
-    if is_disk_full():
-        raise RuntimeError("every view would report the full disk of this machine: set TMPDIR to another disk")
+    require_free_disk()
     return ApacheCluster("diagnosis", settings=SETTINGS, **options)
 
 

@@ -15,10 +15,11 @@ from waiting import run, until
 
 
 class Drills:
-    """`cluster` is a function of `operated`."""
+    """`new_cluster` is a function of `operated`."""
 
     def begin(self, dynamic=False):
-        self.at = operated.Operated(self.enterContext(self.cluster(dynamic)), self)
+        self.cluster = self.enterContext(self.new_cluster(dynamic))
+        self.at = operated.Operated(self.cluster, self)
         self.enterContext(contextlib.chdir(self.at.cluster.home))
         self.at.fill("orders", 300)
         return self.at
@@ -136,11 +137,11 @@ class Drills:
 
 
 class OnDev(Drills, unittest.TestCase):
-    cluster = staticmethod(operated.dev)
+    new_cluster = staticmethod(operated.dev)
 
 
 class OnApache(Drills, unittest.TestCase):
-    cluster = staticmethod(operated.apache)
+    new_cluster = staticmethod(operated.apache)
 
     def test_cordoned_broker_gets_no_replicas_and_can_only_be_drained(self):
         at = self.begin()

@@ -28,7 +28,7 @@ VALUES = {
 
 
 class Prediction:
-    """`cluster` is a function of `operated`."""
+    """`new_cluster` is a function of `operated`."""
 
     def configs(self, topic):
         return {row["name"]: row["value"] for row in self.at.items("topic", "config", "get", topic, "--all")[0]["configs"]}
@@ -96,7 +96,8 @@ class Prediction:
         return [*replicas, spare[0]] if down in replicas and spare else None
 
     def test_random_changes_end_as_predicted(self):
-        at = self.at = operated.Operated(self.enterContext(self.cluster()), self)
+        self.cluster = self.enterContext(self.new_cluster())
+        at = self.at = operated.Operated(self.cluster, self)
         self.dice, self.counts = random.Random(SEED), collections.Counter()
         for topic in (KEPT, RISKED):
             at.topic(topic, "1:2,2:3,3:4,4:2")
@@ -124,20 +125,20 @@ class Prediction:
 
 
 class OnDev(Prediction, unittest.TestCase):
-    cluster = staticmethod(operated.dev)
+    new_cluster = staticmethod(operated.dev)
 
 
 class OnApache(Prediction, unittest.TestCase):
-    cluster = staticmethod(operated.apache)
+    new_cluster = staticmethod(operated.apache)
 
 
 class OnOldestZooKeeper(Prediction, unittest.TestCase):
-    cluster = staticmethod(lambda: operated.apache(**OLDEST_ZOOKEEPER))
+    new_cluster = staticmethod(lambda: operated.apache(**OLDEST_ZOOKEEPER))
 
 
 class OnLastZooKeeper(Prediction, unittest.TestCase):
-    cluster = staticmethod(lambda: operated.apache(**LAST_ZOOKEEPER))
+    new_cluster = staticmethod(lambda: operated.apache(**LAST_ZOOKEEPER))
 
 
 class OnOldKraft(Prediction, unittest.TestCase):
-    cluster = staticmethod(lambda: operated.apache(**OLD_KRAFT))
+    new_cluster = staticmethod(lambda: operated.apache(**OLD_KRAFT))

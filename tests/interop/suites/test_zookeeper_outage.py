@@ -6,6 +6,7 @@ import time
 import unittest
 
 from apache_cluster import KR, ApacheCluster
+from cluster import require_free_disk
 from versions import MIDDLE_ZOOKEEPER, OLDEST, ZOOKEEPER
 from views import Views
 from waiting import Background, run, until
@@ -40,6 +41,7 @@ class Outage(unittest.TestCase):
         self.check(ZOOKEEPER)
 
     def check(self, version):
+        require_free_disk()
         self.cluster = self.enterContext(ApacheCluster("outage", version, "zookeeper", nodes=BROKERS, settings=SETTINGS))
         self.written = []
         self.cluster.admin("topic", "create", "orders", "--partitions", "2")
