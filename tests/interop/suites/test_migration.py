@@ -113,7 +113,10 @@ class MigrationSuite(unittest.TestCase):
         stalled = self.cluster.nodes[NODES[-1]]
         stalled.send_signal(signal.SIGSTOP)
         try:
-            self.assertIn(f"no answer from {NODES[-1]}", self.operator.refusal(script, "brokers"))
+            # The gate waits to tell a restart from an outage, and the session of the broker expires meanwhile.
+            refusal = self.operator.refusal(script, "brokers")
+            self.assertIn("a registered broker does not answer", refusal)
+            self.assertIn(f"T04 broker {NODES[-1]}", refusal)
         finally:
             stalled.send_signal(signal.SIGCONT)
 
