@@ -92,7 +92,9 @@ impl ReplicaDriver<'_> {
         let keys: BTreeSet<PartitionKey> = sender.dirty.iter().copied().take(MAX_PARTITIONS).collect();
         let (request, sent) = self.alter_partition(epoch, &keys);
         let sender = &mut self.replicas.isr;
-        sender.dirty.retain(|key| !keys.contains(key));
+        for key in &keys {
+            sender.dirty.remove(key);
+        }
         if sent.is_empty() {
             return;
         }

@@ -55,7 +55,9 @@ impl Placements {
             self.retry_at = Some(now + RETRY);
             return None;
         };
-        self.waiting.retain(|key| !due.contains(key));
+        for key in due {
+            self.waiting.remove(key);
+        }
         if unknown.is_empty() {
             return None;
         }

@@ -1,7 +1,7 @@
 //! DeleteShareGroupOffsets and DeleteGroups: the share coordinators delete the state of an empty group. Kafka:
 //! `GroupCoordinatorShard.initiateDeleteShareGroupOffsets` and `sharePartitionDeleteRequests`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
@@ -90,15 +90,20 @@ impl GroupShard {
         now: Now,
     ) {
         let mut deleted = BTreeSet::new();
+        let mut failed = BTreeMap::new();
         for (topic, outcome) in by_topic(results) {
-            let Some(code) = outcome.values().find(|code| !code.is_ok()) else {
+            if let Some(code) = outcome.values().find(|code| !code.is_ok()) {
+                failed.insert(topic.0, *code);
+            } else {
                 deleted.insert(topic);
-                continue;
-            };
-            for answer in response.responses.iter_mut().filter(|answer| answer.topic_id == topic.0) {
+            }
+        }
+        for answer in &mut response.responses {
+            if let Some(code) = failed.get(&answer.topic_id) {
                 refuse(answer, *code, code.to_string());
             }
         }
+
         let reply = Completion::reply(token, GroupResponse::DeleteShareOffsets(response));
         let Some(mut draft) = self.draft::<Share>(id) else { return self.complete_now(reply, now) };
         draft.change_state(|state| state.deleting.retain(|topic, _| !deleted.contains(topic)));
