@@ -3,6 +3,7 @@
 //! A part uses only those to its right: [`txn`], [`group`], [`share`], [`replica`].
 
 pub(crate) mod auto_create;
+pub(crate) mod available_bytes;
 pub(crate) mod coordinators;
 pub(crate) mod driver;
 pub(crate) mod group;

@@ -23,6 +23,7 @@ use kr_wire::messages::{GroupId, ShareFetchRequest, ShareFetchResponse};
 use kr_wire::topic_ref::TopicRef;
 
 use crate::broker::Broker;
+use crate::broker::available_bytes::AvailableBytes;
 use crate::broker::share::ShareDriver;
 use crate::broker::share::acknowledgements::{Asked, Outcomes, acknowledgement};
 use crate::broker::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
@@ -189,6 +190,7 @@ fn wait(
         partitions,
         added: Vec::new(),
         denied: Vec::new(),
+        available: AvailableBytes::default(),
     }
 }
 

@@ -15,6 +15,7 @@ use kr_wire::topic_ref::TopicRef;
 use super::ReplicaDriver;
 use super::fetch::{available_bytes, complete_fetch};
 use super::partition::Partition;
+use crate::broker::available_bytes::AvailableBytes;
 use crate::event::ConnId;
 use crate::partition_key::PartitionKey;
 use crate::quota::ClientQuota;
@@ -100,23 +101,9 @@ pub(crate) struct FetchWaits {
     watchers: BTreeMap<PartitionKey, BTreeSet<(Token, usize)>>,
     deadlines: BTreeSet<(Mono, Token)>,
     /// Records that are ready for the requests that want more than one byte.
-    available: BTreeMap<Token, AvailableBytes>,
+    available: BTreeMap<Token, AvailableBytes<usize>>,
     /// Requests to read again after all changes of this turn.
     woken: BTreeSet<Token>,
-}
-
-/// Size of the records for a request, so that a change of one partition does not read all others.
-#[derive(Debug, Default)]
-struct AvailableBytes {
-    by_position: BTreeMap<usize, usize>,
-    total: usize,
-}
-
-impl AvailableBytes {
-    fn set(&mut self, position: usize, bytes: usize) {
-        self.total += bytes;
-        self.total -= self.by_position.insert(position, bytes).unwrap_or(0);
-    }
 }
 
 impl FetchWaits {
@@ -215,7 +202,7 @@ impl ReplicaDriver<'_> {
         };
         let available = self.replicas.fetches.available.entry(token).or_default();
         available.set(position, bytes);
-        available.total >= min_bytes
+        available.total() >= min_bytes
     }
 
     /// Reads each woken fetch once, however many of its partitions have changed.

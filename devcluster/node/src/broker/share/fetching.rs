@@ -12,6 +12,7 @@ use kr_wire::topic_ref::TopicRef;
 use super::requests::ShareFetchWait;
 use super::sessions::ShareMember;
 use super::{ShareDriver, ShareKey};
+use crate::broker::available_bytes::AvailableBytes;
 use crate::partition_key::PartitionKey;
 
 /// Maximum number of reads for one partition in which the group must not see any record.
@@ -44,7 +45,7 @@ impl ShareDriver<'_> {
     pub(super) fn fetch_for_member(
         &mut self,
         member: &ShareMember,
-        wait: &ShareFetchWait,
+        wait: &mut ShareFetchWait,
         is_late: bool,
     ) -> Option<Vec<FetchedPartition>> {
         let mut fetched: Vec<_> =
@@ -52,20 +53,22 @@ impl ShareDriver<'_> {
 
         // All partitions are read first, because nothing may be acquired while the request waits for its minimum size.
         let mut readable = Vec::new();
-        let max_bytes = wait.max_bytes / wait.partitions.len().max(1);
+        let max_bytes = wait.max_partition_bytes();
+        wait.available = AvailableBytes::default();
         for partition in &wait.partitions {
             let key = ShareKey { partition: *partition, group: member.group.clone() };
             match self.read_for_group(&key, max_bytes) {
-                Ok(Some(read)) => readable.push((key, read)),
+                Ok(Some(read)) => {
+                    wait.available.set(*partition, read.bytes.len());
+                    readable.push((key, read));
+                }
                 Ok(None) => {}
                 Err(code) => fetched.push(FetchedPartition::without_records(*partition, code)),
             }
         }
 
         let has_error = !fetched.is_empty();
-        let readable_bytes: usize = readable.iter().map(|(_, read)| read.bytes.len()).sum();
-        let has_enough = readable_bytes >= wait.min_bytes.max(1);
-        if !has_error && !has_enough && !is_late {
+        if !has_error && !wait.has_enough() && !is_late {
             return None;
         }
 
@@ -82,6 +85,17 @@ impl ShareDriver<'_> {
             }
         }
         Some(fetched)
+    }
+
+    /// Returns true if a fetch may have its answer after a change of one partition. Reads at most that one.
+    pub(super) fn may_be_complete(&mut self, wait: &mut ShareFetchWait, key: &ShareKey) -> bool {
+        // A failure to load is reported to only one read, which must be that for the response.
+        if self.shares.partitions.open(key).is_none() {
+            return true;
+        }
+        let Ok(read) = self.read_for_group(key, wait.max_partition_bytes()) else { return true };
+        wait.available.set(key.partition, read.map_or(0, |read| read.bytes.len()));
+        wait.has_enough()
     }
 
     /// Acquires records from one partition after the other, until the maximum of the request is reached. Adds the
@@ -136,6 +150,7 @@ impl ShareDriver<'_> {
             if partition.has_unsaved_changes() {
                 self.shares.partitions.touch(key);
             }
+            self.shares.partitions.schedule_expiry(key);
 
             if let (Some(first_range), Some(last_range)) = (acquired.first(), acquired.last()) {
                 let has_acquired_records = |header: &BatchHeader| {

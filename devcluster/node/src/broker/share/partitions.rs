@@ -28,6 +28,8 @@ pub(crate) struct SharePartitions {
     partitions: BTreeMap<ShareKey, LedSharePartition>,
     /// Those with something to save, or with records that waiting members may acquire.
     changed: BTreeSet<ShareKey>,
+    /// Times at which locks may expire. An outdated entry stays until its time.
+    expiries: BTreeSet<(Mono, ShareKey)>,
     next_number: u64,
 }
 
@@ -53,11 +55,14 @@ enum Stage {
 
 impl SharePartitions {
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        let open = self.partitions.values().filter_map(|led| match &led.stage {
-            Stage::Open { partition, .. } => partition.next_deadline(),
-            _ => None,
-        });
-        open.min()
+        self.expiries.first().map(|(at, _)| *at)
+    }
+
+    /// Notes when the next lock of a share partition expires.
+    pub(super) fn schedule_expiry(&mut self, key: &ShareKey) {
+        if let Some(at) = self.open(key).and_then(|partition| partition.next_deadline()) {
+            self.expiries.insert((at, key.clone()));
+        }
     }
 
     /// The share partition if it is loaded.
@@ -165,13 +170,9 @@ impl ShareDriver<'_> {
     /// Releases records whose locks have expired.
     pub(crate) fn tick_share_partitions(&mut self) {
         let now = self.env.now.mono;
-        let is_due = |led: &LedSharePartition| match &led.stage {
-            Stage::Open { partition, .. } => partition.next_deadline().is_some_and(|at| at <= now),
-            _ => false,
-        };
-        let due = self.shares.partitions.partitions.iter().filter(|(_, led)| is_due(led));
-        let due: Vec<ShareKey> = due.map(|(key, _)| key.clone()).collect();
-        for key in due {
+        while self.shares.partitions.next_deadline().is_some_and(|at| at <= now)
+            && let Some((_, key)) = self.shares.partitions.expiries.pop_first()
+        {
             let config = self.view().share_config(&key.group);
             if let Some(partition) = self.shares.partitions.open(&key) {
                 partition.tick(&config, now);
@@ -185,6 +186,7 @@ impl ShareDriver<'_> {
         let changed = std::mem::take(&mut self.shares.partitions.changed);
         for key in &changed {
             self.open_share_partition(key);
+            self.shares.partitions.schedule_expiry(key);
             self.save_share_partition(key);
             self.copy_dead_letters(key);
             self.wake_share_fetches(key.partition);

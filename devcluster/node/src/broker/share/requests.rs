@@ -9,11 +9,12 @@ use kr_coordinator::AcquireRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Mono;
 
-use super::ShareDriver;
 use super::acknowledgements::{Asked, Outcomes, UnsavedAcknowledgements};
 use super::fetching::FetchedPartition;
 use super::responses::{acknowledge_response, fetch_response};
 use super::sessions::ShareMember;
+use super::{ShareDriver, ShareKey};
+use crate::broker::available_bytes::AvailableBytes;
 use crate::partition_key::PartitionKey;
 use crate::request::endpoint::LocalEndpoint;
 use crate::request::{Answer, Token};
@@ -65,6 +66,18 @@ pub(crate) struct ShareFetchWait {
     pub(crate) added: Vec<PartitionKey>,
     /// Partitions of the session that the member may not read.
     pub(crate) denied: Vec<(PartitionKey, ErrorCode)>,
+    /// Records at the last read of each partition. Other members may have acquired some since.
+    pub(crate) available: AvailableBytes<PartitionKey>,
+}
+
+impl ShareFetchWait {
+    pub(super) fn max_partition_bytes(&self) -> usize {
+        self.max_bytes / self.partitions.len().max(1)
+    }
+
+    pub(super) fn has_enough(&self) -> bool {
+        self.available.total() >= self.min_bytes.max(1)
+    }
 }
 
 /// Requests that wait at a broker.
@@ -144,7 +157,7 @@ impl ShareDriver<'_> {
         if !self.env.conns.is_waiting(token) {
             return;
         }
-        if let Stage::Fetching(wait) = &request.stage
+        if let Stage::Fetching(wait) = &mut request.stage
             && let Some(fetched) = self.fetch_for_member(&request.member, wait, is_late)
         {
             request.stage = Stage::Fetched(fetched);
@@ -168,10 +181,20 @@ impl ShareDriver<'_> {
         self.env.respond(token, response);
     }
 
-    /// Notes the fetches that wait for records of a partition, for [`Self::answer_woken_share_fetches`].
+    /// Notes the fetches that a change of a partition may complete, for [`Self::answer_woken_share_fetches`].
     pub(super) fn wake_share_fetches(&mut self, key: PartitionKey) {
-        let ShareRequests { watchers, woken, .. } = &mut self.shares.requests;
-        woken.extend(watchers.get(&key).into_iter().flatten());
+        let ShareRequests { watchers, woken, .. } = &self.shares.requests;
+        let Some(watchers) = watchers.get(&key) else { return };
+        for token in Vec::from_iter(watchers.difference(woken).copied()) {
+            let Some(mut request) = self.shares.requests.requests.remove(&token) else { continue };
+            let key = ShareKey { partition: key, group: request.member.group.clone() };
+            if let Stage::Fetching(wait) = &mut request.stage
+                && self.may_be_complete(wait, &key)
+            {
+                self.shares.requests.woken.insert(token);
+            }
+            self.shares.requests.requests.insert(token, request);
+        }
     }
 
     /// Retries each woken fetch once, however many of its partitions have changed.

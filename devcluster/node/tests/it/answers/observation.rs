@@ -27,7 +27,8 @@ fn start(rules: &FaultRules) -> (Solo, ConnId) {
 }
 
 pub(super) fn start_with_partitions(rules: &FaultRules, count: i32) -> (Solo, ConnId) {
-    let mut solo = Solo::start_with(&[], |config| config.fault_rules = rules.clone());
+    let properties = [("share.coordinator.state.topic.replication.factor", "1")];
+    let mut solo = Solo::start_with(&properties, |config| config.fault_rules = rules.clone());
     let topic = create_topics_request::CreatableTopic::default().with_name(TopicName("t".into()));
     let topic = topic.with_num_partitions(count).with_replication_factor(1);
     solo.call(Listener::Broker, 7, &CreateTopicsRequest::default().with_topics(vec![topic]).into());

@@ -36,7 +36,7 @@ fn prepared() -> (Solo, Uuid) {
 /// Like [`prepared`], with other broker properties.
 pub fn prepared_with(properties: &[(&str, &str)]) -> (Solo, Uuid) {
     let (mut solo, topic) = without_state(properties);
-    solo.run_until("the state is initialized", |solo| is_initialized(solo, topic));
+    solo.run_until("the state is initialized", |solo| is_initialized(solo, topic, 1));
     (solo, topic)
 }
 
@@ -70,19 +70,20 @@ pub fn set_group_config(solo: &mut Solo, key: &'static str, value: &'static str)
 }
 
 /// Initializes the state, as the group coordinator does when a member subscribes to the topic.
-fn is_initialized(solo: &mut Solo, topic: Uuid) -> bool {
+pub fn is_initialized(solo: &mut Solo, topic: Uuid, partitions: i32) -> bool {
     let key = StrBytes::from_string(format!("workers:{}:0", uuid_text(topic)));
     let coordinator = m::FindCoordinatorRequest::default().with_key_type(2).with_coordinator_keys(vec![key]);
     solo.call(Listener::Broker, 6, &RequestKind::FindCoordinator(coordinator));
-    let partition = initialize::PartitionData::default().with_start_offset(-1);
-    let state =
-        initialize::InitializeStateData::default().with_topic_id(topic).with_partitions(vec![partition]);
+    let partition = |index| initialize::PartitionData::default().with_partition(index).with_start_offset(-1);
+    let state = initialize::InitializeStateData::default()
+        .with_topic_id(topic)
+        .with_partitions((0..partitions).map(partition).collect());
     let request = m::InitializeShareGroupStateRequest::default()
         .with_group_id(StrBytes::from_static_str("workers"))
         .with_topics(vec![state]);
     let answer = solo.call(Listener::Broker, 0, &RequestKind::InitializeShareGroupState(request));
     let ResponseKind::InitializeShareGroupState(answer) = answer else { panic!("unexpected answer") };
-    answer.results[0].partitions[0].error_code == 0
+    answer.results[0].partitions.iter().all(|partition| partition.error_code == 0)
 }
 
 impl Member {
@@ -198,7 +199,7 @@ fn fetch_waits_while_the_group_has_no_state() {
     for _ in 0..10 {
         assert_eq!(acquired(&one.fetch(&mut solo, None)), []);
     }
-    solo.run_until("the state is initialized", |solo| is_initialized(solo, topic));
+    solo.run_until("the state is initialized", |solo| is_initialized(solo, topic, 1));
     assert_eq!(one.acquire(&mut solo), [(0, 1, 1)]);
 }
 
