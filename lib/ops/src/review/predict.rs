@@ -81,8 +81,12 @@ impl Placement {
         if self.profile.store != MetadataStore::ZooKeeper {
             removing.sort_unstable();
         }
-        // The new replicas of a replaced reassignment go on catching up, even if the controller no longer lists them.
-        if let Some(earlier) = &self.moving {
+        // The controller waits for the new replicas of a replaced reassignment only if this one adds none. While all
+        // brokers run, they catch up anyway.
+        let all_run = target.iter().all(|id| !partition.offline.contains(id));
+        if let Some(earlier) = &self.moving
+            && (adding.is_empty() || all_run)
+        {
             adding.extend(earlier.adding.iter().filter(|id| target.contains(id)));
         }
 

@@ -468,6 +468,20 @@ fn replica_that_a_replaced_move_still_copies_is_not_blamed_on_the_network() {
 }
 
 #[test]
+fn move_that_adds_a_replica_does_not_wait_for_the_dead_one_of_a_replaced_move() {
+    for (target, isr) in [(&[1, 3, 4][..], [1, 3]), (&[4, 3], [3, 2])] {
+        let mut state = cluster(&[2, 3], &[2, 3], 1);
+        state.facts.profile = ClusterProfile::new(MetadataStore::KRaft, "4.4");
+        predict::remove_broker(&mut state.facts, NodeId(4));
+
+        let mut state = moving(moving(state, &[3, 4]), target);
+        predict::finish_moves(&mut state.facts);
+
+        assert_eq!(predict::partition(&state.facts, &partition()).unwrap().isr, nodes(&isr), "{target:?}");
+    }
+}
+
+#[test]
 fn resumed_move_that_has_replaced_another_is_not_out_of_date() {
     let state = moving(moving(cluster(&[1, 2], &[1, 2], 1), &[1, 3]), &[1, 4]);
     let Change::MoveReplicas(mut step) = moved(&[1, 2, 3], &[1, 4], LARGE) else { unreachable!() };
