@@ -30,6 +30,8 @@ const STEPS_LOG: &str = "steps.log";
 const LAST_LINES: usize = 8;
 /// Logs in the folder of a node.
 const LOGS: [&str; 3] = ["server.log", "logs/controller.log", "logs/state-change.log"];
+/// Time that the killed nodes of the previous cluster get to release their ports.
+const PORT_RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Pause between two searches for nodes that have ended.
 const POLL: Duration = Duration::from_millis(200);
 /// Timeout of each wait in minutes. It is short because there are no records to copy.
@@ -150,7 +152,7 @@ impl Directory {
     }
 }
 
-/// Rejects ports that are in use. In a new namespace, all are free.
+/// Rejects ports that stay in use. In a new namespace, all are free.
 pub(crate) fn check_ports(layout: &Layout, isolation: &Isolation) -> Result<(), Error> {
     let (first, last) = layout.port_range();
     let Ok(last) = u16::try_from(last) else {
@@ -163,8 +165,14 @@ pub(crate) fn check_ports(layout: &Layout, isolation: &Isolation) -> Result<(), 
         return Ok(());
     }
 
+    let began = Instant::now();
     for port in first..=last {
-        TcpListener::bind((HOST, port)).map_err(|source| Error::Port { port, source })?;
+        while let Err(source) = TcpListener::bind((HOST, port)) {
+            if source.kind() != io::ErrorKind::AddrInUse || began.elapsed() > PORT_RELEASE_TIMEOUT {
+                return Err(Error::Port { port, source });
+            }
+            std::thread::sleep(POLL);
+        }
     }
     Ok(())
 }
@@ -266,5 +274,24 @@ impl Drop for Processes {
         if let Some(group) = self.supervisor.id() {
             let _ = process::kill_group(group);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn port_is_rejected_only_if_it_stays_in_use() {
+        let listener = TcpListener::bind((HOST, 0)).unwrap();
+        let layout = Layout::new(String::new(), String::new(), "/", listener.local_addr().unwrap().port());
+        let check = || check_ports(&layout, &Isolation::Shared(String::new()));
+        assert!(matches!(check(), Err(Error::Port { .. })));
+
+        std::thread::spawn(move || {
+            std::thread::sleep(POLL);
+            drop(listener);
+        });
+        check().unwrap();
     }
 }
