@@ -19,6 +19,7 @@ enum Consumer {
 impl Consumer {
     /// Sends a fetch for all partitions, and lets it wait.
     fn wait(self, solo: &mut Solo, partitions: &[i32], min_bytes: i32) {
+        solo.forget_responses();
         let conn = solo.open(BROKER);
         match self {
             Self::Plain => send(solo, conn, 12, fetch(partitions).with_min_bytes(min_bytes)),
@@ -28,12 +29,12 @@ impl Consumer {
             }
         }
         solo.run_for(Duration::from_secs(1));
+        assert!(solo.take_correlation_ids().is_empty(), "{self:?}: the fetch did not wait");
         endings(solo);
     }
 }
 
 fn prepare_share_fetch(solo: &mut Solo, partitions: &[i32]) -> ShareFetchRequest {
-    solo.forget_responses();
     let id = metadata(solo, "t", false).topics[0].topic_id;
     set_group_config(solo, "share.auto.offset.reset", "earliest");
     solo.run_until("the state is initialized", |solo| is_initialized(solo, id, partitions.len() as i32));
