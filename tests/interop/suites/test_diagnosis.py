@@ -63,7 +63,9 @@ def check_incident(test, views, incident):
     test.assertRegex(explain[0]["title"], incident.causes[0])
     test.assertIn("`kr ", " ".join(explain[0]["next"]))
     kinds = [cause["cause"] for cause in doctor]
-    until(f"the exporter has {kinds}", lambda: views.of_exporter() == kinds, 30, views.of_exporter, poll=0.5)
+    # Kafka 3 does not list a fenced broker. Only a view that has its address from the metadata log finds it frozen.
+    more_exact = ["broker-frozen" if "is down, frozen" in cause["title"] else cause["cause"] for cause in doctor]
+    until(f"the exporter has {kinds}", lambda: views.of_exporter() in (kinds, more_exact), 30, views.of_exporter, poll=0.5)
     if incident.name == "billing":
         explained = views.document("group", "explain", "billing")
         test.assertEqual([], explained["errors"])
