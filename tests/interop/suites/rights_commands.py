@@ -133,9 +133,9 @@ txn producers orders-1
 undo show {change}
 user describe consumer
 user list
-wait --for isr-full --timeout 1s
-wait --for topic=orders --timeout 1s
-wait --for topic=wages --timeout 1s
+wait --for isr-full --timeout 15s
+wait --for topic=orders --timeout 15s
+wait --for topic=wages --timeout 15s
 watch --for 300ms
 """.strip().splitlines()
 

@@ -106,13 +106,15 @@ class PartialRights(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(ApacheCluster("rights", NEWEST, secure=True, nodes=(1,)))
+        # One transaction stays open during all tests.
+        settings = {"transaction.max.timeout.ms": 24 * 3_600_000}
+        cls.cluster = cls.enterClassContext(ApacheCluster("rights", NEWEST, secure=True, nodes=(1,), settings=settings))
         cls.words = {"folder": cls.cluster.home}
         cls.add_users()
         cls.add_objects()
         cls.producer = cls.enterClassContext(
             Background(
-                cls.cluster.command(*"produce orders -p 1 --txn hr-import --txn-timeout 14m".split()),
+                cls.cluster.command(*"produce orders -p 1 --txn hr-import --txn-timeout 24h".split()),
                 cls.cluster.home / "open.out",
                 stdin=subprocess.PIPE,
                 env=cls.cluster.env,
