@@ -50,6 +50,19 @@ fn pulse_reports_a_slow_controller_as_a_gap() {
 }
 
 #[test]
+fn pulse_waits_for_the_log_that_tells_a_restart_from_a_crash() {
+    for (fault, alarms) in [("stop", 0), ("kill", 1)] {
+        let user = User::new();
+        user.done(&words("dev up -d --port 0 --roles separate --topic orders:3"));
+        user.done(&["dev", fault, "@leader:orders-0", "--wait"]);
+        user.done(&words("dev fault add --api Fetch --from kr --delay 600ms"));
+
+        let pulse = user.item(&words("pulse --timeout 2m"));
+        assert_eq!(pulse["alarms"].as_array().unwrap().len(), alarms, "{fault}: {pulse}");
+    }
+}
+
+#[test]
 fn watch_finds_a_group_on_a_broker_that_has_returned() {
     let user = User::new();
     user.done(&words(&format!("dev up -d --port {} --topic orders:1", lasting_port())));

@@ -19,6 +19,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::clock::system_time;
 use crate::cluster_update::ClusterUpdate;
+use crate::explain;
 use crate::poller::displayed::DisplayedContent;
 use crate::poller::hedge::Hedge;
 use crate::poller::{self, PollOptions, PollerCommand, connectors, diagnosis, requests};
@@ -44,6 +45,8 @@ pub async fn read(
     connecting: impl Future<Output = Result<Client, OpsError>>,
 ) -> Result<ClusterState, OpsError> {
     options.client.needs.brokers = true;
+    // A refusal of the log ends the wait for it.
+    options.needs_log = true;
     let connect = options.connect.take();
     let time_limit = options.client.timeout;
     let expectations = Arc::clone(&options.expectations);
@@ -213,10 +216,13 @@ async fn poll_until_complete(
 struct PollProgress {
     cluster: ClusterState,
     has_metadata_log: bool,
+    is_log_unreadable: bool,
     last_failure: Option<String>,
     quorum_failure: Option<String>,
     /// An earlier deadline, set after a failure or once only optional data is missing.
     grace_end: Option<Instant>,
+    /// Later deadline for the metadata log, set once it is needed to tell a restart from a crash.
+    log_deadline: Option<Instant>,
 }
 
 impl PollProgress {
@@ -230,13 +236,15 @@ impl PollProgress {
         // With ZooKeeper, other polls fail first if the silent broker is the controller. Only its own poll names it.
         let awaits_broker =
             self.cluster.profile().store == MetadataStore::ZooKeeper && !has_pulses(&self.cluster);
-        match self.grace_end {
-            Some(grace_end) if !awaits_broker => grace_end.min(deadline),
+        let awaits_log = !self.has_metadata_log && !self.is_log_unreadable;
+        let end = if awaits_log { self.log_deadline.or(self.grace_end) } else { self.grace_end };
+        match end {
+            Some(end) if !awaits_broker => end.min(deadline),
             _ => deadline,
         }
     }
 
-    /// Applies an update. `second_try` is the time that the poller gets after its first failure.
+    /// Applies an update. `second_try` is the time that the poller gets after its first failure, and for a log that is needed.
     fn apply(&mut self, update: ClusterUpdate, second_try: Duration) {
         match update {
             ClusterUpdate::Observed(seen) => {
@@ -246,6 +254,9 @@ impl PollProgress {
                 self.cluster.settle();
             }
             ClusterUpdate::Events(events) => self.cluster.apply_events(events),
+            ClusterUpdate::Failed(failed) if failed.purpose == Purpose::MetadataLog => {
+                self.is_log_unreadable = true;
+            }
             ClusterUpdate::Failed(failed) => {
                 let error = failed.error.to_string();
                 if failed.purpose == Purpose::Quorum {
@@ -260,6 +271,9 @@ impl PollProgress {
         if has_required_data(&self.cluster) {
             let latest_end = Instant::now() + GRACE;
             self.grace_end = Some(self.grace_end.map_or(latest_end, |end| end.min(latest_end)));
+            if may_be_restarting(&self.cluster) {
+                self.log_deadline.get_or_insert(Instant::now() + second_try);
+            }
         }
     }
 
@@ -290,6 +304,12 @@ impl PollProgress {
 
 fn has_required_data(cluster: &ClusterState) -> bool {
     has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses(cluster)
+}
+
+/// Returns true if a replica or a voter is missing, while the quorum works.
+fn may_be_restarting(cluster: &ClusterState) -> bool {
+    let lacks_voter = explain::margin(cluster).is_some_and(|margin| !margin.lost.is_empty());
+    cluster.known_quorum().is_some() && (cluster.counts.under_replicated > 0 || lacks_voter)
 }
 
 /// Returns true if every broker in service has answered, or has failed to.
