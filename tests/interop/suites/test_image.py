@@ -146,6 +146,7 @@ class Image(unittest.TestCase):
     def test_service_in_the_refusal_of_a_zookeeper_broker_works(self):
         variables = [
             "--env=KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181",
+            "--env=KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3",
             "--env=KAFKA_ADVERTISED_LISTENERS=INNER://kafka1:19092,OUTER://localhost:9092",
             "--env=KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=INNER:PLAINTEXT,OUTER:PLAINTEXT",
         ]
