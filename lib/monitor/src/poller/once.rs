@@ -45,7 +45,7 @@ pub async fn read(
     connecting: impl Future<Output = Result<Client, OpsError>>,
 ) -> Result<ClusterState, OpsError> {
     options.client.needs.brokers = true;
-    // A refusal of the log ends the wait for it.
+    // The poller then reports a refused metadata log, so that nothing waits for it.
     options.needs_log = true;
     let connect = options.connect.take();
     let time_limit = options.client.timeout;
@@ -155,11 +155,13 @@ async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: J
     let silent: BTreeSet<NodeId> =
         ids.filter(|id| !cluster.pulses.contains_key(id) || cluster.is_silent(*id)).collect();
     let topics: Vec<_> = cluster.topics.iter().map(|topic| Arc::clone(&topic.columns)).collect();
+
     let mut nodes = NodeRequest::of(&cluster.facts());
     nodes.disks_of.retain(|id| !silent.contains(id));
     nodes.configs_of.retain(|id| !silent.contains(id));
     nodes.identities_of.retain(|id| !silent.contains(id));
     nodes.certificates_of.retain(|id| !silent.contains(id));
+
     let groups = async {
         if in_service(cluster.brokers()).iter().any(|id| silent.contains(id)) {
             early_groups.shutdown().await;
@@ -178,6 +180,7 @@ async fn search(client: &Client, cluster: &mut ClusterState, mut early_groups: J
         timeout(client.patience(SEARCH_WAIT), diagnosis::transactions(client, &topics, &silent)),
         groups,
     );
+
     let late = UnknownReason::Unreachable("the search did not end in time".into());
     cluster.diagnosis.transactions = Search { found: Vec::new(), gap: Some(late) };
     [hidden, nodes].into_iter().chain(transactions).chain(groups).for_each(|seen| cluster.observe(seen));
@@ -244,7 +247,7 @@ impl PollProgress {
         }
     }
 
-    /// Applies an update. `second_try` is the time that the poller gets after its first failure, and for a log that is needed.
+    /// Applies an update. `second_try` limits the wait after the first failure, and the wait for the metadata log.
     fn apply(&mut self, update: ClusterUpdate, second_try: Duration) {
         match update {
             ClusterUpdate::Observed(seen) => {
