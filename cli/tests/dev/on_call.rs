@@ -160,7 +160,8 @@ fn election_warns_if_the_new_leader_does_not_answer() {
 #[test]
 fn broker_that_keeps_failing_is_an_alarm_while_it_works() {
     let user = User::new();
-    user.done(&words("dev up -d --port 0 --roles separate --topic orders:3:3"));
+    let keep_leaders = "--set auto.leader.rebalance.enable=false";
+    user.done(&words(&format!("dev up -d --port 0 --roles separate --topic orders:3:3 {keep_leaders}")));
     for _ in 0..3 {
         user.done(&words("dev kill 3 --wait"));
         user.done(&words("dev start 3"));
@@ -169,5 +170,12 @@ fn broker_that_keeps_failing_is_an_alarm_while_it_works() {
 
     for line in ["doctor", "pulse", "explain 3"] {
         until_printed(&user, line, "Warning  Broker 3 keeps failing and returning");
+    }
+
+    // Only the metadata log shows the failures, so it must be awaited even if it is slow.
+    user.done(&words("dev fault add --api Fetch --from kr --delay 600ms"));
+    for line in ["doctor --timeout 2m", "pulse --timeout 2m"] {
+        let said = text(&user.kr(&words(line)).stdout);
+        assert!(said.contains("Broker 3 keeps failing and returning"), "{line}: {said}");
     }
 }

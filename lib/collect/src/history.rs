@@ -5,8 +5,11 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus, TopicPartition};
-use kr_client::cluster_view::{Partition, Topic};
-use kr_health::{BrokerStep, Fact, FaultTolerance, Handover, History, Missing, PastEvent};
+use kr_client::cluster_view::Topic;
+use kr_health::{
+    BrokerStep, Fact, FaultTolerance, Handover, History, Missing, PastEvent, Replication,
+    shows_recent_failure,
+};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
@@ -28,8 +31,9 @@ const WAIT_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
 /// Returns the recent events of the nodes and of these topics, or the reason why they were not read.
 pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> Fact<History> {
-    let has_signs = topics.iter().flat_map(|topic| &topic.partitions).any(shows_recent_failure)
-        || !FaultTolerance::of(quorum, None).lost.is_empty();
+    let partitions = topics.iter().flat_map(|topic| &topic.partitions);
+    let partitions = partitions.map(|partition| Replication::of(partition, &[]));
+    let has_signs = shows_recent_failure(Some(&FaultTolerance::of(quorum, None)), partitions);
     // A controller's listener has its own security settings. Regular checks should not fill its log with failed logins.
     if client.options().security.protocol().is_sasl() && !has_signs {
         let why =
@@ -57,10 +61,6 @@ pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -
 /// Returns the reason for missing events if no controller has sent the metadata log in time.
 pub fn unreadable_log() -> Missing {
     Missing::Unavailable("no controller sent its metadata log".to_owned())
-}
-
-fn shows_recent_failure(partition: &Partition) -> bool {
-    partition.isr.len() < partition.replicas.len() || partition.leader.as_ref() != partition.replicas.first()
 }
 
 async fn read_tail(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> Option<History> {

@@ -9,6 +9,9 @@ use std::time::Duration;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
+use crate::partition::Replication;
+use crate::quorum::FaultTolerance;
+
 /// Time that a broker may take for each step of a restart: to shut down, to start, and to catch up.
 pub(crate) const RESTART_TAKES: Duration = Duration::from_secs(120);
 
@@ -33,6 +36,20 @@ pub struct History {
     pub lagging_followers: BTreeMap<NodeId, RepeatedLag>,
     /// Latest election of a controller with its age, while the previous one may still be restarting.
     pub handover: Option<(Duration, Handover)>,
+}
+
+/// Returns true if a voter or a replica is out of sync, or a partition lacks its preferred leader.
+///
+/// Only the recent events then tell a planned restart from a crash or a flapping broker, so they deserve a longer wait.
+pub fn shows_recent_failure<'a>(
+    quorum: Option<&FaultTolerance>,
+    mut partitions: impl Iterator<Item = Replication<'a>>,
+) -> bool {
+    let lacks_voter = quorum.is_some_and(|quorum| !quorum.lost.is_empty());
+    lacks_voter
+        || partitions.any(|partition| {
+            partition.leader.is_none() || partition.is_under_replicated() || partition.is_not_preferred()
+        })
 }
 
 /// Summary of the episodes in which a follower was out of sync.
@@ -232,6 +249,23 @@ mod tests {
 
     use super::BrokerStep::{Fenced, ShuttingDown, Unfenced};
     use super::*;
+
+    #[test]
+    fn failure_shows_until_all_are_in_sync_and_the_preferred_replica_leads() {
+        let replicas = [NodeId(1), NodeId(2)];
+        let healthy =
+            Replication { leader: Some(NodeId(1)), replicas: &replicas, isr: &replicas, adding: &[] };
+        let shows = |lost: &[NodeId], partition| {
+            let quorum = FaultTolerance { voters: 3, lost: lost.to_vec() };
+            shows_recent_failure(Some(&quorum), [healthy, partition].into_iter())
+        };
+
+        assert!(!shows(&[], healthy));
+        assert!(shows(&[NodeId(3)], healthy));
+        assert!(shows(&[], Replication { isr: &replicas[..1], ..healthy }));
+        assert!(shows(&[], Replication { leader: Some(NodeId(2)), ..healthy }));
+        assert!(shows(&[], Replication { leader: None, ..healthy }));
+    }
 
     #[test]
     fn old_shutdown_still_explains_a_fenced_broker_but_is_no_restart() {

@@ -51,7 +51,7 @@ pub use group::{
     MARKERS_MAX, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance,
     TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
 };
-pub use history::{BrokerEvent, BrokerStep, Handover, History, PastEvent, RepeatedLag};
+pub use history::{BrokerEvent, BrokerStep, Handover, History, PastEvent, RepeatedLag, shows_recent_failure};
 pub use kind::{CauseKind, Family};
 pub use kr_kafka::finding::Severity;
 pub use lag_episodes::{IsrUpdate, LagEpisodes};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kr_client::{Client, Error};
 use kr_collect::NodeRequest;
-use kr_health::Expectations;
+use kr_health::{Expectations, shows_recent_failure};
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::MetadataStore;
 use kr_kafka::rules::Rule;
@@ -28,6 +28,7 @@ use crate::snapshot::{
     Broker, Observation, ObservedValue, Search, Source, TopicConfig, TopicList, UnknownReason,
 };
 use crate::state::ClusterState;
+use crate::state::health::Criteria;
 
 /// Time to wait for the metadata log and missing configs after everything else has arrived.
 const GRACE: Duration = Duration::from_millis(500);
@@ -224,7 +225,7 @@ struct PollProgress {
     quorum_failure: Option<String>,
     /// An earlier deadline, set after a failure or once only optional data is missing.
     grace_end: Option<Instant>,
-    /// Later deadline for the metadata log, set once it is needed to tell a restart from a crash.
+    /// Later deadline for the metadata log, set once the cluster shows a recent failure.
     log_deadline: Option<Instant>,
 }
 
@@ -274,8 +275,8 @@ impl PollProgress {
         if has_required_data(&self.cluster) {
             let latest_end = Instant::now() + GRACE;
             self.grace_end = Some(self.grace_end.map_or(latest_end, |end| end.min(latest_end)));
-            if may_be_restarting(&self.cluster) {
-                self.log_deadline.get_or_insert(Instant::now() + second_try);
+            if self.log_deadline.is_none() && needs_log(&self.cluster) {
+                self.log_deadline = Some(Instant::now() + second_try);
             }
         }
     }
@@ -309,10 +310,12 @@ fn has_required_data(cluster: &ClusterState) -> bool {
     has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses(cluster)
 }
 
-/// Returns true if a replica or a voter is missing, while the quorum works.
-fn may_be_restarting(cluster: &ClusterState) -> bool {
-    let lacks_voter = explain::margin(cluster).is_some_and(|margin| !margin.lost.is_empty());
-    cluster.known_quorum().is_some() && (cluster.counts.under_replicated > 0 || lacks_voter)
+/// Returns true if the quorum works, and its log can decide whether something is an alarm.
+fn needs_log(cluster: &ClusterState) -> bool {
+    let criteria = Criteria::default();
+    let partitions = cluster.topics.iter().flat_map(|topic| topic.columns.partitions());
+    let partitions = partitions.map(|(_, partition)| criteria.replication(&partition));
+    cluster.known_quorum().is_some() && shows_recent_failure(explain::margin(cluster).as_ref(), partitions)
 }
 
 /// Returns true if every broker in service has answered, or has failed to.
