@@ -39,9 +39,9 @@ impl StreamsGroup {
         for (id, tasks) in by_subtopology(tasks) {
             let Some(subtopology) = configured.subtopologies.get(id) else { continue };
             for topic in subtopology.inputs.iter().filter_map(|name| cluster.topic(name)) {
-                // A topic may have fewer partitions than its subtopology has tasks.
+                // A topic may have fewer partitions than its subtopology has tasks. These are in ascending order.
                 let existing = |at: &&PartitionId| at.0 < topic.partition_count();
-                let partitions: Vec<i32> = tasks.iter().filter(existing).map(|at| at.0).collect();
+                let partitions: Vec<i32> = tasks.iter().take_while(existing).map(|at| at.0).collect();
                 if !partitions.is_empty() {
                     let name = TopicName(StrBytes::from_string(topic.name.to_string()));
                     inputs.push(TopicPartition::default().with_topic(name).with_partitions(partitions));

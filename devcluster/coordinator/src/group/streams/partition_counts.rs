@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::{StreamsGroupTopologyValue, Subtopology, TopicInfo};
 
@@ -19,6 +20,9 @@ use crate::group::modern::Refusal;
 pub(super) struct PartitionCounts<'a> {
     topology: &'a StreamsGroupTopologyValue,
     cluster: &'a ClusterMetadata,
+    repartition_topics: BTreeSet<&'a str>,
+    /// Repartition topics whose number the application sets.
+    fixed: BTreeSet<&'a str>,
     decided: BTreeMap<&'a str, i32>,
 }
 
@@ -28,7 +32,16 @@ impl<'a> PartitionCounts<'a> {
         topology: &'a StreamsGroupTopologyValue,
         cluster: &'a ClusterMetadata,
     ) -> Result<Self, TopicProblem> {
-        let mut counts = Self { topology, cluster, decided: BTreeMap::new() };
+        let sources = topology.subtopologies.iter().flat_map(|s| &s.repartition_source_topics);
+        let fixed = sources.clone().filter(|topic| topic.partitions != 0);
+        let mut counts = Self {
+            topology,
+            cluster,
+            repartition_topics: sources.map(|topic| topic.name.as_str()).collect(),
+            fixed: fixed.clone().map(|topic| topic.name.as_str()).collect(),
+            decided: fixed.map(|topic| (topic.name.as_str(), topic.partitions)).collect_map(),
+        };
+
         counts.decide_repartition_topics()?;
         for subtopology in &topology.subtopologies {
             for group in copartitioned(subtopology) {
@@ -69,20 +82,18 @@ impl<'a> PartitionCounts<'a> {
     /// known input of the subtopology that writes the topic.
     fn decide_repartition_topics(&mut self) -> Result<(), TopicProblem> {
         let topology = self.topology;
-        let sources = topology.subtopologies.iter().flat_map(|s| &s.repartition_source_topics);
-        let fixed = sources.clone().filter(|topic| topic.partitions != 0);
-        self.decided.extend(fixed.map(|topic| (topic.name.as_str(), topic.partitions)));
 
         // An input may be a repartition topic too, whose count is known only after another pass.
         loop {
             let mut is_complete = true;
             let mut has_progress = false;
             for subtopology in &topology.subtopologies {
+                let largest_input = self.largest_known_input(subtopology);
                 for sink in &subtopology.repartition_sink_topics {
                     if self.decided.contains_key(sink.as_str()) {
                         continue;
                     }
-                    match self.largest_known_input(subtopology) {
+                    match largest_input {
                         Some(count) => {
                             self.decided.insert(sink, count);
                             has_progress = true;
@@ -100,8 +111,8 @@ impl<'a> PartitionCounts<'a> {
             }
         }
 
-        match sources.clone().find(|topic| !self.decided.contains_key(topic.name.as_str())) {
-            Some(topic) => Err(invalid(format!("no subtopology writes repartition topic {}", topic.name))),
+        match self.repartition_topics.iter().find(|topic| !self.decided.contains_key(*topic)) {
+            Some(topic) => Err(invalid(format!("no subtopology writes repartition topic {topic}"))),
             None => Ok(()),
         }
     }
@@ -115,13 +126,9 @@ impl<'a> PartitionCounts<'a> {
 
     /// Gives the repartition topics of a copartition group the number of partitions of the group.
     fn align(&mut self, group: &BTreeSet<&'a str>) -> Result<(), TopicProblem> {
-        let topology = self.topology;
-        let sources = topology.subtopologies.iter().flat_map(|s| &s.repartition_source_topics);
-        let fixed = sources.clone().filter(|topic| topic.partitions != 0);
-        let fixed: BTreeSet<&str> = fixed.map(|topic| topic.name.as_str()).collect();
-        let is_repartition = |name: &str| sources.clone().any(|topic| topic.name == name);
+        let fixed = &self.fixed;
         let (repartition, external): (Vec<&'a str>, Vec<&'a str>) =
-            group.iter().copied().partition(|name| is_repartition(name));
+            group.iter().copied().partition(|name| self.repartition_topics.contains(name));
         let count = match (external.is_empty(), fixed.is_empty()) {
             // Kafka 4.4 compares all repartition topics of the topology that have a fixed number here.
             (true, false) => self.common_count(fixed.iter().copied())?,

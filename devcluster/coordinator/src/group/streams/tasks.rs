@@ -138,9 +138,10 @@ pub(crate) fn by_subtopology<'a>(
 /// Active tasks as the record of a current assignment lists them.
 pub(crate) fn record_active(tasks: &BTreeMap<TaskId, i32>) -> Vec<AssignedTaskIds> {
     let mut listed = record_others(tasks.keys());
+    // The list has the order of the map.
+    let mut epochs = tasks.values().copied();
     for ids in &mut listed {
-        let same = tasks.iter().filter(|(task, _)| *task.subtopology == *ids.subtopology_id);
-        ids.assignment_epochs = same.map(|(_, epoch)| *epoch).collect();
+        ids.assignment_epochs = epochs.by_ref().take(ids.partitions.len()).collect();
     }
     listed
 }
@@ -181,4 +182,18 @@ pub(crate) fn respond<'a>(
             .with_partitions(partitions.into_iter().map(|partition| partition.0).collect())
     };
     by_subtopology(tasks).into_iter().map(ids).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn active_tasks_of_several_subtopologies_keep_their_epochs_in_a_record() {
+        let task = |id: &str, partition| TaskId { subtopology: id.into(), partition: PartitionId(partition) };
+        let tasks =
+            BTreeMap::from([(task("2", 0), 5), (task("10", 3), 6), (task("10", 1), 7), (task("3", 0), 8)]);
+
+        assert_eq!(restore_active(&record_active(&tasks), 99), tasks);
+    }
 }

@@ -76,7 +76,11 @@ pub(super) fn reader_of<'a>(topology: &'a StreamsGroupTopologyValue, topic: &str
 
 /// Returns whether two topologies are equal. The order of the subtopologies has no meaning.
 pub(super) fn is_same(one: &StreamsGroupTopologyValue, other: &StreamsGroupTopologyValue) -> bool {
-    one.epoch == other.epoch
-        && one.subtopologies.len() == other.subtopologies.len()
-        && one.subtopologies.iter().all(|subtopology| other.subtopologies.contains(subtopology))
+    one.epoch == other.epoch && sorted_by_id(one) == sorted_by_id(other)
+}
+
+fn sorted_by_id(topology: &StreamsGroupTopologyValue) -> Vec<&Subtopology> {
+    let mut sorted = Vec::from_iter(&topology.subtopologies);
+    sorted.sort_by(|one, other| one.subtopology_id.cmp(&other.subtopology_id));
+    sorted
 }
