@@ -90,7 +90,7 @@ impl ShareDriver<'_> {
     /// Returns true if a fetch may have its answer after a change of one partition. Reads at most that one.
     pub(super) fn may_be_complete(&mut self, wait: &mut ShareFetchWait, key: &ShareKey) -> bool {
         // A failure to load is reported to only one read, which must be that for the response.
-        if self.shares.partitions.open(key).is_none() {
+        if self.shares.partitions.has_failed(key) {
             return true;
         }
         let Ok(read) = self.read_for_group(key, wait.max_partition_bytes()) else { return true };

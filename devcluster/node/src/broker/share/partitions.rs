@@ -73,6 +73,11 @@ impl SharePartitions {
         }
     }
 
+    /// Returns true if loading has failed, and no fetch has got the error yet.
+    pub(super) fn has_failed(&self, key: &ShareKey) -> bool {
+        self.partitions.get(key).is_some_and(|led| matches!(led.stage, Stage::Failed(_)))
+    }
+
     /// Looks at a share partition again in this turn: something of it has changed.
     pub(super) fn touch(&mut self, key: &ShareKey) {
         self.changed.insert(key.clone());

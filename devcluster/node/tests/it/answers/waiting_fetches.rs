@@ -14,6 +14,8 @@ use super::solo::Solo;
 enum Consumer {
     Plain,
     Share,
+    /// A share consumer whose group has a state for only the first partition.
+    NewShare,
 }
 
 impl Consumer {
@@ -23,8 +25,9 @@ impl Consumer {
         let conn = solo.open(BROKER);
         match self {
             Self::Plain => send(solo, conn, 12, fetch(partitions).with_min_bytes(min_bytes)),
-            Self::Share => {
-                let request = prepare_share_fetch(solo, partitions).with_min_bytes(min_bytes);
+            Self::Share | Self::NewShare => {
+                let with_state = if matches!(self, Self::Share) { partitions.len() as i32 } else { 1 };
+                let request = prepare_share_fetch(solo, partitions, with_state).with_min_bytes(min_bytes);
                 send(solo, conn, 1, request);
             }
         }
@@ -34,10 +37,10 @@ impl Consumer {
     }
 }
 
-fn prepare_share_fetch(solo: &mut Solo, partitions: &[i32]) -> ShareFetchRequest {
+fn prepare_share_fetch(solo: &mut Solo, partitions: &[i32], with_state: i32) -> ShareFetchRequest {
     let id = metadata(solo, "t", false).topics[0].topic_id;
     set_group_config(solo, "share.auto.offset.reset", "earliest");
-    solo.run_until("the state is initialized", |solo| is_initialized(solo, id, partitions.len() as i32));
+    solo.run_until("the state is initialized", |solo| is_initialized(solo, id, with_state));
 
     let partition = |index: &i32| share_fetch_request::FetchPartition::default().with_partition_index(*index);
     let topic = share_fetch_request::FetchTopic::default()
@@ -53,7 +56,7 @@ fn prepare_share_fetch(solo: &mut Solo, partitions: &[i32]) -> ShareFetchRequest
 
 #[test]
 fn writes_beside_a_waiting_fetch_grow_linearly() {
-    for consumer in [Consumer::Plain, Consumer::Share] {
+    for consumer in [Consumer::Plain, Consumer::Share, Consumer::NewShare] {
         for per_request in [1, usize::MAX] {
             let [small, large] = [30, 300].map(|count| {
                 let (mut solo, producer) = start_with_partitions(&FaultRules::default(), count);
