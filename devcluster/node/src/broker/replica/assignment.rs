@@ -9,11 +9,11 @@ use kr_metadata::configs::Scope;
 use kr_metadata::{Delta, PartitionDelta, ResourceType, Topic};
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId};
 
-use super::ReplicaDriver;
 use super::leftovers::Leftover;
 use super::log_config::PartitionSettings;
 use super::partition::{Assignment, Partition, Turn};
 use super::storage::LogLocation;
+use super::{ReplicaDriver, start_to_checkpoint};
 use crate::network::advertised::node_endpoint;
 use crate::output::Level;
 use crate::partition_key::PartitionKey;
@@ -117,7 +117,9 @@ impl ReplicaDriver<'_> {
 
         match opened {
             Ok((mut log, recovered)) => {
-                self.replicas.found.has_checkpoint_beyond_log |= saved.highest() > Some(log.end_offset());
+                let is_beyond_log = saved.highest() > Some(log.end_offset());
+                let lacks_start = start_to_checkpoint(&log) > saved.log_start;
+                self.replicas.found.has_outdated_checkpoint |= is_beyond_log || lacks_start;
                 #[cfg(feature = "mutants")]
                 if self.env.config.mutants.keeps_deleted_checkpoints {
                     let _ = log.advance_start(saved.log_start.unwrap_or(Offset::ZERO));

@@ -25,8 +25,8 @@ pub(crate) struct Found {
     /// Target directories of the moves that were interrupted. They start again after their logs are open.
     pub(super) interrupted_moves: BTreeMap<PartitionKey, PathBuf>,
     pub(super) checkpoints: Checkpoints,
-    /// True if the checkpoints have an offset beyond the end of an opened log.
-    pub(super) has_checkpoint_beyond_log: bool,
+    /// True if the checkpoints have an offset beyond the end of an opened log, or lack its start offset.
+    pub(super) has_outdated_checkpoint: bool,
 }
 
 /// Directory of a log.
@@ -52,7 +52,7 @@ impl Found {
             logs: BTreeMap::new(),
             interrupted_moves: BTreeMap::new(),
             checkpoints: Checkpoints::default(),
-            has_checkpoint_beyond_log: false,
+            has_outdated_checkpoint: false,
         }
     }
 

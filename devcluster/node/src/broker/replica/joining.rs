@@ -47,8 +47,9 @@ impl Joining {
             }
         }
 
-        // The records that are appended next must not count as flushed, committed, cleaned or deleted.
-        if !self.has_more() && std::mem::take(&mut driver.replicas.found.has_checkpoint_beyond_log) {
+        // The records that are appended next must not count as flushed, committed, cleaned or deleted. Nor may they
+        // bring deleted records back.
+        if !self.has_more() && std::mem::take(&mut driver.replicas.found.has_outdated_checkpoint) {
             driver.checkpoint_all();
             driver.await_checkpoints();
         }

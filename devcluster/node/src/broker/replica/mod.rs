@@ -328,7 +328,7 @@ impl Replicas {
     /// Returns the paths and contents of the checkpoints for a clean start from a directory.
     fn final_checkpoints(&self, dir: &Path) -> Vec<(PathBuf, Offsets)> {
         let high_watermarks = self.offsets_in(dir, |p| Some(p.high_watermark()));
-        let log_starts = self.offsets_in(dir, inner_start);
+        let log_starts = self.offsets_in(dir, |p| start_to_checkpoint(&p.log));
         // After a clean shutdown, each log is durable up to its end.
         let recovery_points = self.offsets_in(dir, |p| Some(p.log.end_offset()));
         let mut checkpoints = vec![
@@ -345,10 +345,13 @@ impl Replicas {
     }
 }
 
-/// Returns the log start offset if it is inside a segment. Otherwise the segment name already contains it.
-fn inner_start(partition: &Partition) -> Option<Offset> {
-    let start = partition.log.start_offset();
-    (start > partition.log.first_segment_base()).then_some(start)
+/// Returns the log start offset, unless the name of the first segment preserves it.
+///
+/// The segment of an empty log does not: a follower replaces it if the leader's first batch begins below the start.
+fn start_to_checkpoint(log: &Log) -> Option<Offset> {
+    let start = log.start_offset();
+    let is_emptied = start == log.end_offset() && start > Offset::ZERO;
+    (is_emptied || start > log.first_segment_base()).then_some(start)
 }
 
 /// Log cleanings of a broker.

@@ -7,7 +7,7 @@ use kr_wire::ids::{BrokerEpoch, Offset};
 use kr_wire::time::{Mono, Now};
 
 use super::partition::Partition;
-use super::{ReplicaDriver, Replicas, inner_start};
+use super::{ReplicaDriver, Replicas, start_to_checkpoint};
 use crate::output::Level;
 
 /// Interval at which cached batches expire. They stay for one or two intervals; later reads use the files.
@@ -112,7 +112,7 @@ impl ReplicaDriver<'_> {
     }
 
     pub(super) fn checkpoint_log_starts(&mut self) {
-        self.write_checkpoints(layout::LOG_START_CHECKPOINT, inner_start);
+        self.write_checkpoints(layout::LOG_START_CHECKPOINT, |p| start_to_checkpoint(&p.log));
     }
 
     fn apply_retention(&mut self) {

@@ -24,8 +24,14 @@ pub fn partition(bench: &mut Bench, through: i32) -> MetadataResponsePartition {
 }
 
 fn write_request(acks: i16, timeout: Duration) -> RequestKind {
+    batch_request(1, acks, timeout)
+}
+
+pub fn batch_request(records: usize, acks: i16, timeout: Duration) -> RequestKind {
     let mut batch = BatchBuilder::new(Offset::ZERO);
-    batch.push(1, None, Some(b"v"), &[]);
+    for _ in 0..records {
+        batch.push(1, None, Some(b"v"), &[]);
+    }
     let partition = PartitionProduceData::default().with_records(Some(batch.build()));
     let topic =
         TopicProduceData::default().with_name(TopicName(TOPIC.into())).with_partition_data(vec![partition]);

@@ -9,7 +9,7 @@ use kr_wire::error_code::ErrorCode;
 
 use super::bench::{Bench, Delivery};
 use super::following::fetch;
-use super::in_sync::{TOPIC, partition, produce};
+use super::in_sync::{TOPIC, batch_request, partition, produce};
 use crate::answers::recreated_topics::{delete_request, trim_request};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -46,6 +46,44 @@ fn acknowledged_trim_survives_a_crash_on_every_replica() {
     bench.ask(leader, 2, &trim_request(TOPIC, 4));
 
     assert_eq!(offsets_after_crash(&mut bench), [(4, 5); 3]);
+}
+
+/// Trims the log inside its only batch, and lets a follower restart its empty log there. Returns that follower.
+fn start_empty_follower_inside_a_batch(bench: &mut Bench, start: i64) -> i32 {
+    let leader = fill(bench, 0);
+    let follower = leader % 3 + 1;
+    bench.kill(follower);
+    bench.run_for(10 * SECOND);
+    bench.ask(leader, 9, &batch_request(5, -1, SECOND));
+    bench.ask(leader, 2, &trim_request(TOPIC, start));
+
+    bench.intercept(move |asked| {
+        let topics = fetch(asked).into_iter().flat_map(|fetch| fetch.topics);
+        let wants_batch =
+            topics.flat_map(|topic| topic.partitions).any(|wanted| wanted.fetch_offset.0 == start);
+        if wants_batch { Delivery::Lost } else { Delivery::Arrives }
+    });
+    bench.start_node(follower);
+    bench.run_for(SECOND);
+    follower
+}
+
+#[test]
+fn trim_inside_a_batch_survives_crashes_before_and_after_a_follower_copies_it() {
+    for is_checkpoint_lost in [false, true] {
+        let mut bench = Bench::start();
+        let follower = start_empty_follower_inside_a_batch(&mut bench, 3);
+        bench.kill(follower);
+        if is_checkpoint_lost {
+            bench.shorten_file(follower, "/data/log-start-offset-checkpoint", 3);
+        }
+
+        bench.intercept(|_| Delivery::Arrives);
+        bench.start_node(follower);
+        bench.run_for(10 * SECOND);
+
+        assert_eq!(offsets_after_crash(&mut bench), [(3, 5); 3], "checkpoint lost: {is_checkpoint_lost}");
+    }
 }
 
 #[test]
