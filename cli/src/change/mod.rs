@@ -152,6 +152,13 @@ pub async fn send<T>(
         // Outdated metadata does not prove that there is nothing to change.
         report.failures.extend(unconfirmed::outdated(&context.client().await?));
     }
+    // A target that could not be read may need the change.
+    if changes_nothing(reviewed.review())
+        && report.failures.is_empty()
+        && let Some(place) = confirm::place(context)
+    {
+        context.note(&format!("{place}: nothing to change"));
+    }
 
     if !change.dry_run && sent.steps > 0 {
         // The data of single waves must not stand in for a change that cannot be undone as a whole.
@@ -191,10 +198,7 @@ fn start<'a>(
     Box::pin(async move {
         let review = reviewed.review();
         let client = context.client().await?;
-        if review.targets.is_empty() && review.effects.is_empty() {
-            if let Some(place) = confirm::place(context) {
-                context.note(&format!("{place}: nothing to change"));
-            }
+        if changes_nothing(review) {
             return Ok(Sent::default());
         }
 
@@ -204,6 +208,10 @@ fn start<'a>(
         context.open_change = open_journal_entry(context, review, cluster_id);
         send_confirmed(context, &client, reviewed).await
     })
+}
+
+fn changes_nothing(review: &Review) -> bool {
+    review.targets.is_empty() && review.effects.is_empty()
 }
 
 async fn send_confirmed(

@@ -180,6 +180,17 @@ fn change_names_its_context_only_if_there_are_others() {
 }
 
 #[test]
+fn nothing_to_change_is_said_only_of_a_target_that_was_read() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1 --topic orders:1:1"));
+    user.done(&words("context add prod -b 127.0.0.1:1"));
+    let says_so = |line: &str| text(&user.kr(&words(line)).stderr).contains("\"dev\": nothing to change");
+
+    assert!(says_so("topic config append orders cleanup.policy=delete -c dev"));
+    assert!(!says_so("topic config append missing cleanup.policy=compact -c dev"));
+}
+
+#[test]
 fn piped_deletion_asks_at_the_terminal() {
     let user = User::new();
     user.done(&words("dev up -d --port 0 -n 1 --topic orders:1:1"));
