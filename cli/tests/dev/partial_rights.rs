@@ -4,8 +4,10 @@
 //! rights gives the full answer.
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use kr_test_support::sample::sample;
+use regex::Regex;
 use serde_json::Value;
 
 use super::{User, text};
@@ -61,17 +63,7 @@ broker config set 1 log.cleaner.backoff.ms=16000 --yes
 client-metrics set latency --interval 9s --yes
 quota set --user consumer consumer_byte_rate=500000000 --yes";
 
-const OPERATIONS: [&str; 9] = [
-    "Read",
-    "Write",
-    "Create",
-    "Delete",
-    "Alter",
-    "Describe",
-    "ClusterAction",
-    "DescribeConfigs",
-    "AlterConfigs",
-];
+const OPERATION: &str = "Read|Write|Create|Delete|Alter|Describe|ClusterAction|DescribeConfigs|AlterConfigs";
 /// Resources as messages name them, with the options of `kr acl add` for all of their kind.
 const RESOURCES: [(&str, &str); 4] =
     [("topic", "-t *"), ("group", "-g *"), ("transactional id", "--txn *"), ("cluster", "--cluster")];
@@ -114,14 +106,7 @@ impl Fixture {
             .unwrap_or_else(|_| panic!("{line}: {output:?}"))["items"]
             .take();
         remove_times(&mut items);
-        let message = document.replace(" on the ", " on ").replace(" on all ", " on ");
-        let rights = OPERATIONS.iter().flat_map(|operation| {
-            let named = RESOURCES
-                .iter()
-                .filter(|(resource, _)| message.contains(&format!("{operation} on {resource}")));
-            named.map(|(_, option)| format!("--op {operation} {option}")).collect::<Vec<_>>()
-        });
-        Answer { data: (output.status.code(), items), rights: rights.collect() }
+        Answer { data: (output.status.code(), items), rights: named_rights(&document) }
     }
 
     /// Checks a line for the users with roles, and for one that gets the rights which the command names.
@@ -152,6 +137,23 @@ impl Fixture {
             self.done("acl remove --principal alice --yes");
         }
     }
+}
+
+/// Returns the options of `kr acl add` for phrases such as "Describe and AlterConfigs on the topic".
+fn named_rights(message: &str) -> BTreeSet<String> {
+    static PHRASE: LazyLock<Regex> = LazyLock::new(|| {
+        let operations = format!("(?:{OPERATION})(?:(?:,| and) (?:{OPERATION}))*");
+        let resources = RESOURCES.map(|(resource, _)| resource).join("|");
+        Regex::new(&format!("({operations}) on (?:the |all )?({resources})")).unwrap()
+    });
+
+    let mut rights = BTreeSet::new();
+    for phrase in PHRASE.captures_iter(message) {
+        let (_, option) = RESOURCES.iter().find(|(resource, _)| *resource == &phrase[2]).unwrap();
+        let operations = phrase[1].replace(" and ", ", ");
+        rights.extend(operations.split(", ").map(|operation| format!("--op {operation} {option}")));
+    }
+    rights
 }
 
 fn remove_times(value: &mut Value) {

@@ -120,16 +120,23 @@ const RECORD_ROADS: [(&str, &str, &str); 8] = [
     ("write-record", "W", "Loading"),
 ];
 
+/// Returns a robot on the page where the road of a command begins.
+fn robot_for(command: &str) -> Robot {
+    if RECORD_ROADS.iter().all(|(name, ..)| *name != command) {
+        return Robot::new(120, 40, Palette::Mono);
+    }
+    let mut robot = Robot::with_records(120, 40, vec![dead_letter()]);
+    robot.press("enter");
+    robot
+}
+
 #[test]
 fn every_command_can_be_reached_by_its_keys() {
-    for (name, keys, wanted) in ROADS {
-        let mut robot = Robot::new(120, 40, Palette::Mono);
+    for (name, keys, wanted) in ROADS.iter().chain(&RECORD_ROADS) {
+        let mut robot = robot_for(name);
         robot.press(keys);
         let text = robot.text();
         assert!(text.contains(wanted), "{name}: {wanted:?} is not on the screen:\n{text}");
-    }
-    for (_, keys, wanted) in RECORD_ROADS {
-        Robot::with_records(120, 40, vec![dead_letter()]).press("enter").press(keys).expect(wanted);
     }
     let reached: BTreeSet<&str> = ROADS.iter().chain(&RECORD_ROADS).map(|(name, ..)| *name).collect();
     let all: BTreeSet<&str> = COMMANDS.iter().map(|command| command.name).collect();
@@ -140,10 +147,11 @@ fn every_command_can_be_reached_by_its_keys() {
 fn every_command_can_be_run_from_the_palette() {
     for command in sample_by("palette", 15, COMMANDS, |command| command.name.to_owned()) {
         // The keys of its road up to its own key lead to a page on which it is available.
-        let (_, road, _) = ROADS.iter().find(|(name, ..)| *name == command.name).unwrap();
+        let (_, road, _) =
+            ROADS.iter().chain(&RECORD_ROADS).find(|(name, ..)| *name == command.name).unwrap();
         let keys: Vec<&str> = road.split(' ').collect();
         let own = keys.iter().rposition(|key| command.keys.contains(key)).unwrap();
-        let [mut by_key, mut by_name] = [(); 2].map(|()| Robot::new(120, 40, Palette::Mono));
+        let [mut by_key, mut by_name] = [(); 2].map(|()| robot_for(command.name));
         by_key.press(&keys[..=own].join(" "));
         by_name.press(&keys[..own].join(" ")).press(":").write(command.name).press("enter");
         assert_eq!(by_name.text(), by_key.text(), "{}", command.name);
