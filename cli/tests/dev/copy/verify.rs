@@ -35,6 +35,19 @@ fn changes_of_the_target_are_losses_or_warnings_with_and_without_the_progress() 
 }
 
 #[test]
+fn higher_offset_is_ascribed_to_consumers_only_if_one_has_committed_it() {
+    let clusters = Clusters::with_orders("");
+    let copy = "copy orders --from old --to new --verify";
+    clusters.done(copy);
+
+    clusters.done("consume orders -c new -g billing --commit -n 1");
+    clusters.says(&format!("{copy} --dry-run"), 0, &["as its consumers have read further"]);
+
+    clusters.done("group reset billing -t orders:0 -c new --to 5 --yes");
+    clusters.says(&format!("{copy} --dry-run"), 0, &["it skips records unless its consumers have read them"]);
+}
+
+#[test]
 fn quiet_topic_whose_copies_have_expired_in_the_source_is_no_loss() {
     let clusters = Clusters::up("--set log.retention.check.interval.ms=3600000");
     for (topic, age, code) in [("quiet", "-10d", 0), ("trimmed", "-1d", 3)] {

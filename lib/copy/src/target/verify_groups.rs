@@ -121,7 +121,12 @@ impl DifferingOffset {
     fn describe_harmless(&self, group: &str, count: usize, is_strict: bool) -> Failure {
         let mut failure = self.describe(group, count);
         if matches!(self.mismatch, Mismatch::Ahead { .. }) {
-            failure.message.push_str(", as its consumers have read further in the target");
+            failure.message.push_str(match self.committer {
+                Committer::Consumer => ", as its consumers have read further in the target",
+                Committer::Copy | Committer::Unknown => {
+                    "; it skips records unless its consumers have read them in the target"
+                }
+            });
         }
         if is_strict { failure.hint(self.remedy(group)) } else { failure }
     }
