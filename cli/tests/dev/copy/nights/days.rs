@@ -146,6 +146,14 @@ impl Nights {
         assert!(within(Duration::from_secs(60), || ends("stable") == ends("latest")));
     }
 
+    /// Makes the target forget that the comparison has joined the group `app`. In a group that has had members, a reset
+    /// looks like the commit of a consumer that sends no leader epoch, and is only a warning.
+    fn recreate_group_in_target(&self) {
+        self.clusters.write("offsets.csv", self.clusters.done("offset export app -c new"));
+        self.clusters.done("group delete app -c new --yes");
+        self.clusters.done("offset import offsets.csv app -c new --yes");
+    }
+
     /// Plants a loss after a healthy night, and returns the transaction that it leaves open.
     pub(super) fn plant(&mut self, loss: Loss) -> Option<Transaction> {
         match loss {
@@ -159,6 +167,7 @@ impl Nights {
             }
             Loss::HangingTransaction => return Some(self.begin_transaction_in("orders")),
             Loss::SkippingOffset => {
+                self.recreate_group_in_target();
                 self.clusters.done("group reset app -t orders -c old --to earliest --yes");
                 self.clusters.done("group reset app -t orders -c new --to latest --yes");
             }
