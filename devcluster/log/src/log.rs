@@ -227,7 +227,7 @@ impl Log {
         self.segments.len()
     }
 
-    /// Returns the base offset of the first segment. The log start offset is checkpointed only if it is higher.
+    /// Returns the base offset of the first segment. The log start offset may be higher.
     pub fn first_segment_base(&self) -> Offset {
         self.segments.first().map_or(self.start, |segment| segment.base)
     }
