@@ -51,6 +51,8 @@ pub struct Machine {
     pub dies_at: Option<u64>,
     /// Current fault of the disk.
     pub disk_fault: Option<DiskFault>,
+    /// Life of the latest process that got an I/O error. If a chore got it, the node learns of it in a later event.
+    pub disk_failed_in: Option<u64>,
     /// True during a controlled shutdown.
     pub is_stopping: bool,
     /// Current maximum duration of a flush in microseconds.
@@ -87,6 +89,7 @@ impl Machine {
             is_stalled: false,
             dies_at: None,
             disk_fault: None,
+            disk_failed_in: None,
             is_stopping: false,
             flush_max: plan.flush_max,
             conns: BTreeMap::new(),

@@ -184,9 +184,10 @@ impl Simulation {
             // completely.
             outputs.retain(|output| !matches!(output, Output::Send { .. } | Output::LinkSend { .. }));
         }
-        if !machine.disk.will_fail() {
-            // The fault is over: the node either ignored the error or ends because of it.
-            machine.disk_fault.take_if(|fault| *fault == DiskFault::Failing && !gives_up);
+        if machine.disk_fault == Some(DiskFault::Failing) && !machine.disk.will_fail() && !gives_up {
+            // The fault is over, and the node has ignored the error or not seen it yet.
+            machine.disk_fault = None;
+            machine.disk_failed_in = Some(machine.life);
         }
         if let Some(node) = &machine.node
             // The state may be inconsistent because the process is about to end.
@@ -270,6 +271,7 @@ impl Simulation {
             Output::Fatal { reason } => match machine.disk_fault {
                 Some(DiskFault::Failing) => self.die(id, Death::Disk),
                 Some(DiskFault::Full) => self.die(id, Death::Kill),
+                None if machine.disk_failed_in == Some(machine.life) => self.die(id, Death::Disk),
                 None => self.fail(format!("node {id} gave up: {reason}")),
             },
         }
