@@ -40,7 +40,7 @@ pub struct History {
 
 /// Returns true if a voter or a replica is out of sync, or a partition lacks its preferred leader.
 ///
-/// Only the recent events then tell a planned restart from a crash or a flapping broker, so they deserve a longer wait.
+/// Callers then wait longer for the metadata log, which distinguishes a planned restart from a crash or a flapping broker.
 pub fn shows_recent_failure<'a>(
     quorum: Option<&FaultTolerance>,
     mut partitions: impl Iterator<Item = Replication<'a>>,

@@ -51,7 +51,7 @@ pub struct Machine {
     pub dies_at: Option<u64>,
     /// Current fault of the disk.
     pub disk_fault: Option<DiskFault>,
-    /// Life of the latest process that got an I/O error. If a chore got it, the node learns of it in a later event.
+    /// Value of `life` at the latest injected I/O error. A node sees the error of a chore only in a later event.
     pub disk_failed_in: Option<u64>,
     /// True during a controlled shutdown.
     pub is_stopping: bool,

@@ -39,7 +39,7 @@ impl StreamsGroup {
         for (id, tasks) in by_subtopology(tasks) {
             let Some(subtopology) = configured.subtopologies.get(id) else { continue };
             for topic in subtopology.inputs.iter().filter_map(|name| cluster.topic(name)) {
-                // A topic may have fewer partitions than its subtopology has tasks. These are in ascending order.
+                // A topic may have fewer partitions than its subtopology has tasks. The tasks are sorted by partition.
                 let existing = |at: &&PartitionId| at.0 < topic.partition_count();
                 let partitions: Vec<i32> = tasks.iter().take_while(existing).map(|at| at.0).collect();
                 if !partitions.is_empty() {

@@ -47,8 +47,8 @@ impl Joining {
             }
         }
 
-        // The records that are appended next must not count as flushed, committed, cleaned or deleted. Nor may they
-        // bring deleted records back.
+        // The records that are appended next must not count as flushed, committed, cleaned or deleted. A missing
+        // log start offset must be saved before a follower replaces its empty segment.
         if !self.has_more() && std::mem::take(&mut driver.replicas.found.has_outdated_checkpoint) {
             driver.checkpoint_all();
             driver.await_checkpoints();

@@ -345,9 +345,9 @@ impl Replicas {
     }
 }
 
-/// Returns the log start offset, unless the name of the first segment preserves it.
+/// Returns the log start offset if the name of the first segment is not enough to restore it.
 ///
-/// The segment of an empty log does not: a follower replaces it if the leader's first batch begins below the start.
+/// This includes an empty log, because a follower replaces its segment if the leader's first batch begins below the start.
 fn start_to_checkpoint(log: &Log) -> Option<Offset> {
     let start = log.start_offset();
     let is_emptied = start == log.end_offset() && start > Offset::ZERO;
