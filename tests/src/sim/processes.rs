@@ -271,7 +271,9 @@ impl Simulation {
             Output::Fatal { reason } => match machine.disk_fault {
                 Some(DiskFault::Failing) => self.die(id, Death::Disk),
                 Some(DiskFault::Full) => self.die(id, Death::Kill),
-                None if machine.disk_failed_in == Some(machine.life) => self.die(id, Death::Disk),
+                None if machine.disk_failed_in == Some(machine.life) && reason.contains("injected fault") => {
+                    self.die(id, Death::Disk);
+                }
                 None => self.fail(format!("node {id} gave up: {reason}")),
             },
         }
