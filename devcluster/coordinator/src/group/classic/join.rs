@@ -9,7 +9,7 @@ use kr_wire::messages::join_group_response::JoinGroupResponseMember;
 use kr_wire::messages::{JoinGroupRequest, JoinGroupResponse};
 use kr_wire::time::Now;
 
-use super::{ClassicGroup, Member, Phase, Protocol, Waiter, Waiting};
+use super::{ClassicGroup, Member, Phase, Protocol, Waiter, Waiting, common_protocols};
 use crate::group::appends::{Completion, Replacement};
 use crate::group::effects::Effects;
 use crate::group::request::{Caller, GroupResponse, join_error};
@@ -161,11 +161,9 @@ impl ClassicGroup {
         if self.is_empty() {
             return !joining.protocol_type.is_empty() && !joining.protocols.is_empty();
         }
+        let offered = joining.protocols.iter().map(|protocol| protocol.name.as_str());
         self.protocol_type.as_deref() == Some(&joining.protocol_type)
-            && joining
-                .protocols
-                .iter()
-                .any(|protocol| self.members.values().all(|m| m.supports(&protocol.name)))
+            && !common_protocols(offered, self.members.values().map(Member::protocol_names)).is_empty()
     }
 
     fn add_member(&mut self, joining: Joining, id: Arc<str>, fx: &mut Effects, now: Now) {

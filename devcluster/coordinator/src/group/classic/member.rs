@@ -64,9 +64,9 @@ impl Member {
         self.protocols == protocols
     }
 
-    /// Returns true if the member supports a protocol.
-    pub(crate) fn supports(&self, protocol: &str) -> bool {
-        self.protocols.iter().any(|p| p.name == protocol)
+    /// Returns the names of the member's protocols, in its order of preference.
+    pub(crate) fn protocol_names(&self) -> impl Iterator<Item = &str> {
+        self.protocols.iter().map(|protocol| protocol.name.as_str())
     }
 
     /// Returns the member's metadata for a protocol, or nothing if the member does not support it.

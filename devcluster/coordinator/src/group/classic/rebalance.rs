@@ -6,7 +6,7 @@ use std::time::Duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
-use super::{ClassicGroup, InitialDelay, Phase, Unsynced};
+use super::{ClassicGroup, InitialDelay, Member, Phase, Unsynced, common_protocols};
 use crate::group::appends::Completion;
 use crate::group::effects::Effects;
 use crate::group::timer::Timer;
@@ -148,11 +148,12 @@ impl ClassicGroup {
     /// Returns the protocol that most members prefer among those supported by all. In a tie, the first one by name
     /// wins.
     pub(super) fn select_protocol(&self) -> Option<String> {
+        let preferences = || self.members.values().map(Member::protocol_names);
+        let common = common_protocols(preferences().next()?, preferences());
         let mut votes = BTreeMap::<&str, usize>::new();
-        let common = |name: &str| self.members.values().all(|member| member.supports(name));
-        for member in self.members.values() {
-            if let Some(choice) = member.protocols.iter().find(|protocol| common(&protocol.name)) {
-                *votes.entry(&choice.name).or_default() += 1;
+        for mut names in preferences() {
+            if let Some(choice) = names.find(|name| common.contains(name)) {
+                *votes.entry(choice).or_default() += 1;
             }
         }
         let most = votes.values().copied().max()?;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::{SyncGroupRequest, SyncGroupResponse};
 use kr_wire::time::Now;
@@ -68,11 +69,10 @@ impl ClassicGroup {
 
     /// Appends the assignment to the log. Members that the leader omitted get an empty assignment.
     fn store_assignment(&mut self, request: &SyncGroupRequest, fx: &mut Effects, now: Now) {
-        let assigned = |id: &str| {
-            // If the leader lists a member twice, the last entry counts.
-            let found = request.assignments.iter().rev().find(|a| a.member_id.as_str() == id);
-            found.map(|a| Bytes::copy_from_slice(&a.assignment)).unwrap_or_default()
-        };
+        // If the leader lists a member twice, the last entry counts.
+        let sent = request.assignments.iter().map(|entry| (entry.member_id.as_str(), &entry.assignment));
+        let sent = sent.filter(|(id, _)| self.members.contains_key(*id)).collect_map();
+        let assigned = |id: &str| sent.get(id).map(|bytes| Bytes::copy_from_slice(bytes)).unwrap_or_default();
         let assignments: Vec<(Arc<str>, Bytes)> =
             self.members.keys().map(|id| (id.clone(), assigned(id))).collect();
         let mut recorded = self.recorded();

@@ -13,6 +13,7 @@ use super::embedded_protocol::{Subscription, read_subscription};
 use super::heartbeat::sorted;
 use super::metadata_hash::metadata_hash;
 use super::{ConsumerGroup, ConsumerMember};
+use crate::group::classic::common_protocols;
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::Refusal;
 use crate::group::request::{CONSUMER, Caller};
@@ -20,14 +21,10 @@ use crate::group::request::{CONSUMER, Caller};
 impl ConsumerGroup {
     /// Returns true if the member has a protocol in common with all classic members.
     pub(crate) fn supports(&self, request: &JoinGroupRequest) -> bool {
-        let is_common = |name: &str| {
-            let classic = self.members().filter(|member| member.is_classic());
-            classic
-                .into_iter()
-                .all(|member| member.classic_protocols().iter().any(|known| known.name == name))
-        };
-        request.protocol_type.as_str() == CONSUMER
-            && request.protocols.iter().any(|sent| is_common(&sent.name))
+        let offered = request.protocols.iter().map(|protocol| protocol.name.as_str());
+        let classic = self.members().filter(|member| member.is_classic());
+        let known = classic.map(|member| member.classic_protocols().iter().map(|known| known.name.as_str()));
+        request.protocol_type.as_str() == CONSUMER && !common_protocols(offered, known).is_empty()
     }
 
     /// Returns true if a new target assignment is needed and only a JoinGroup can trigger it. Members of the consumer
