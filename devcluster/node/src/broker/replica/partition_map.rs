@@ -40,6 +40,11 @@ struct Block<V, T> {
 
 impl<V, T> Block<V, T> {
     fn search(&self, partition: PartitionId) -> Result<usize, usize> {
+        // Most blocks have no gaps. In a large map, each step of a binary search would miss the CPU's cache.
+        let without_gaps = partition.0.rem_euclid(BLOCK_PARTITIONS).unsigned_abs() as usize;
+        if self.entries.get(without_gaps).is_some_and(|(found, _)| *found == partition) {
+            return Ok(without_gaps);
+        }
         self.entries.binary_search_by_key(&partition, |(partition, _)| *partition)
     }
 }
