@@ -8,6 +8,7 @@ use super::*;
 use crate::checks::{Verdict, all};
 use crate::config::inner_listener::tests::nodes_in;
 use crate::convert::Settings;
+use crate::source::kafka::KafkaNode;
 use crate::timeline::Step;
 
 const LOCALHOST: &str = "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092";
@@ -259,6 +260,21 @@ fn outdated_release_causes_no_downgrade() {
     let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:latest", INNER);
     follow(&mut project, "5.1.2");
     assert_eq!(with_facts(&project, "5.1.2", Route::of).steps, []);
+}
+
+#[test]
+fn old_protocol_in_the_file_is_raised_although_the_running_brokers_have_the_new_one() {
+    // LeaderAndIsr, and the Fetch of Kafka 3.9.
+    let apis = [(4, 7), (1, 17)].into();
+    let settings = Some([(PROTOCOL_VERSION.to_owned(), "3.9-IV0".to_owned())].into());
+    let nodes = [KafkaNode { apis, settings, ..KafkaNode::default() }];
+
+    for (version, is_raised) in [("3.5", true), ("3.9", false)] {
+        let variables = format!("{INNER} KAFKA_INTER_BROKER_PROTOCOL_VERSION={version}");
+        let project = project("confluentinc/cp-zookeeper:7.9.2", "confluentinc/cp-kafka:7.9.2", &variables);
+        let route = with_facts(&project, "", |facts| Route::of(&Facts { nodes: &nodes, ..*facts }));
+        assert_eq!(route.upgrade.is_some(), is_raised, "{route:?}");
+    }
 }
 
 #[test]

@@ -23,6 +23,7 @@ use crate::deployment::service::{
 use crate::runbook::route::change::Round;
 use crate::runbook::route::{BRIDGE, WITH_ZOOKEEPER_3_5, current_protocol};
 use crate::runbook::upgrade::{Endpoint, PROTOCOL, SERVICES};
+use crate::source::kafka::protocol_line;
 
 /// First line of Kafka whose image from Confluent does not run as root (Confluent Platform 6.0).
 const WITHOUT_ROOT: (u16, u16) = (2, 6);
@@ -67,8 +68,12 @@ impl ComposeRoute<'_> {
             rounds.push(round("prepare for the migration", first(None)));
         }
 
+        // The running brokers can all have the new version while the last one is stopped.
+        let has_old_protocol = self.brokers.iter().any(|(node, _)| {
+            node.get(PROTOCOL_VERSION).and_then(protocol_line).is_some_and(|line| line < BRIDGE)
+        });
         // A broker of an unknown release may not start with the new version.
-        if needs_upgrade && self.facts.release_evidence() != ReleaseEvidence::None {
+        if (needs_upgrade || has_old_protocol) && self.facts.release_evidence() != ReleaseEvidence::None {
             let changes = self.for_each_broker(|node, change| {
                 if node.get(PROTOCOL_VERSION) != Some("3.9") {
                     change.set(node.spelling(PROTOCOL_VERSION), "3.9");
