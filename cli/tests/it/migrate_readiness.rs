@@ -331,6 +331,25 @@ fn upgrade_is_prepared_without_zookeeper_and_without_ids() {
 }
 
 #[test]
+fn status_leads_to_prepare_after_the_upgrade_but_not_after_another_edit() {
+    let cluster = Offline::with_image("confluentinc/cp-kafka:7.9.2");
+    let reachable = cluster.read("compose.yml") + "    ports: ['9092:9092']\n";
+    fs::write(cluster.path("compose.yml"), reachable.replace("north:9092", "localhost:9092")).unwrap();
+    cluster.prepare(&[VOTERS]);
+    let status = || kr(&["migrate", "status", &cluster.path("m")]);
+    assert!(status().stdout.contains("upgrade.sh services`"), "{}", status().page());
+
+    fs::write(cluster.path("compose.yml"), &reachable).unwrap();
+    let ran = status();
+    assert!(ran.stdout.contains("is upgraded: run") && !ran.stdout.contains("STUCK"), "{}", ran.page());
+
+    cluster.prepare(&[VOTERS]);
+    fs::write(cluster.path("compose.yml"), reachable.replace("north:9092", "south:9092")).unwrap();
+    let ran = status();
+    assert!(ran.stdout.contains("STUCK B35") && !ran.stdout.contains("is upgraded"), "{}", ran.page());
+}
+
+#[test]
 fn project_that_was_read_in_part_is_not_ready() {
     for (other, verdict) in [("compose.override.yml", "not_ready"), ("compose.test.yml", "ready")] {
         let cluster = Offline::with_image("confluentinc/cp-kafka:7.9.2");

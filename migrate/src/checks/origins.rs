@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::Severity;
 
-use super::drift::PHASES_DIFFER;
+use super::drift::{DIFFERS_FROM_CLUSTER, PHASES_DIFFER};
 use super::{Finding, MISSING_LOGIN, Verdict, Waiver};
 use crate::config::principal::NO_LOGIN;
 
-/// Checks whose findings are solved in the generated files, or by an option.
-const OF_GENERATED_FILES: [&str; 3] = [PHASES_DIFFER, "O13", "O14"];
+/// Checks whose findings are solved in the generated files, or by an option. The running broker is compared with the input file
+/// first, so a generated file is named only for a difference that the input file does not have.
+const OF_GENERATED_FILES: [&str; 4] = [PHASES_DIFFER, DIFFERS_FROM_CLUSTER, "O13", "O14"];
 
 impl Verdict {
     /// Removes the findings that only follow from another open one, which closes the same gates.

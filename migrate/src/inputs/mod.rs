@@ -24,7 +24,8 @@ use crate::folder::{
     is_before_migration,
 };
 use crate::model::Model;
-use crate::runbook::Route;
+use crate::phase::UpgradeState;
+use crate::runbook::{Route, Upgrade};
 use crate::secrets::Mask;
 use crate::source::dump::Dump;
 use crate::source::kafka::KafkaNode;
@@ -95,6 +96,11 @@ pub struct FolderInputs {
 }
 
 impl FolderInputs {
+    /// Returns true if the Compose project needed changes when the folder was prepared.
+    pub fn has_upgrade_script(&self) -> bool {
+        self.file_fingerprints.contains_key(Upgrade::SCRIPT)
+    }
+
     /// Returns the generated files that `kr migrate prepare` would write again, each with the input file of its node.
     fn origins(&self, model: Option<&Model>) -> BTreeMap<String, Option<String>> {
         let is_regenerated =
@@ -137,6 +143,19 @@ impl Inputs {
         let reported = self.live_properties();
         let known = [facts.sources, facts.properties, &reported].into_iter().find(|files| !files.is_empty());
         Route::of(&Facts { properties: known.unwrap_or_default(), ..facts })
+    }
+
+    /// Returns how far the script has come that changes a Compose project before the migration.
+    pub fn upgrade_state(&self) -> Option<UpgradeState> {
+        let route = self.route();
+        if route.upgrade.is_some() {
+            return Some(UpgradeState::Due);
+        }
+
+        let folder = self.folder.as_ref().filter(|folder| folder.has_upgrade_script())?;
+        let has_changed =
+            !folder.sources.is_empty() && fingerprints(&folder.sources) != folder.source_fingerprints;
+        (has_changed && route.steps.is_empty() && !self.has_begun()).then_some(UpgradeState::Applied)
     }
 
     /// Replaces the default of `--metadata-version` by the version of the migration that has begun.

@@ -12,6 +12,15 @@ use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::LogFacts;
 use crate::tree::Tree;
 
+/// State of the script that changes a Compose project before the migration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UpgradeState {
+    /// The script has changes left.
+    Due,
+    /// The Compose file has all changes, but the folder was prepared before them.
+    Applied,
+}
+
 /// All observations. ZooKeeper is read before the log, so that a healthy log is never behind it.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
@@ -19,8 +28,8 @@ pub struct Facts {
     pub zookeeper: Option<ZooKeeper>,
     /// Result of the checks; `None` if only the phase was read.
     pub verdict: Option<Verdict>,
-    /// True if a script must still change the Compose project before the migration.
-    pub is_upgrading: bool,
+    /// State of the changes that a Compose project needs before the migration; `None` if it needs none.
+    pub upgrade: Option<UpgradeState>,
     /// Reason why the ensemble does not respond, as a sentence; `None` if it responds or was not queried.
     pub outage: Option<String>,
     /// Brokers and controllers that were asked; empty when none were.

@@ -31,7 +31,7 @@ use crate::timeline::Phase;
 pub use conditions::Condition;
 pub use detect::DualWrite;
 pub use events::{MigrationEvent, events};
-pub use facts::{Facts, Health, Node, Quorum, ZooKeeper};
+pub use facts::{Facts, Health, Node, Quorum, UpgradeState, ZooKeeper};
 pub use gate::{Answer, Decision, Goal, IMPOSSIBLE_AFTERWARDS, Request, gate};
 pub use progress_checks::{PROGRESS_CHECKS, ProgressCheck, ProgressRule};
 pub use subject::Subject;
@@ -72,7 +72,7 @@ impl Assessment {
 pub fn is_all_clear(facts: &Facts, assessment: &Assessment) -> bool {
     let has_answering_broker = facts.nodes.iter().any(|node| !node.is_controller && node.is_running());
     let has_broker = has_answering_broker || !detect::in_service(facts).is_empty();
-    let is_between_steps = facts.is_upgrading || trouble::is_ending_handover(facts);
+    let is_between_steps = facts.upgrade.is_some() || trouble::is_ending_handover(facts);
     let is_harmless = |trouble: &Trouble| {
         let is_about_brokers = is_away(trouble) || trouble.check == progress_checks::SILENT_BROKERS.id;
         let stops_cluster = trouble.check == progress_checks::NO_QUORUM.id || is_about_brokers && !has_broker;
@@ -168,7 +168,12 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
         _ if is_silent(false) || assessment.troubles.iter().any(|one| is_away(one) || one.is_outage()) => {
             "wait until all brokers are back in service"
         }
-        _ if facts.is_upgrading => "follow the route above, with upgrade.sh of `kr migrate prepare`",
+        _ if facts.upgrade == Some(UpgradeState::Due) => {
+            "follow the route above, with upgrade.sh of `kr migrate prepare`"
+        }
+        _ if facts.upgrade == Some(UpgradeState::Applied) => {
+            "the Compose file is upgraded: run `kr migrate prepare` again"
+        }
         _ if is_migrating && has(Urgency::Stuck) => "solve the problems above first",
         _ if is_migrating && (is_silent(true) || is_leaderless) => {
             "wait until all controllers are back in service"

@@ -167,7 +167,7 @@ fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
 
         // An old cluster is healthy as long as its migration has not begun.
         let awaits_upgrade = assessment.phase == Some(Phase::ZooKeeper) && ABOUT_RELEASE.contains(&check.id)
-            || facts.is_upgrading;
+            || facts.upgrade.is_some();
         let is_stuck = finding.severity() == Severity::Blocker && !awaits_upgrade;
         let urgency = if is_stuck { Urgency::Stuck } else { Urgency::Notice };
         let what = format!("{}: {} {}", check.title, symptom.subject, symptom.evidence);
@@ -351,12 +351,8 @@ fn zookeeper_unreachable(facts: &Facts, assessment: &Assessment) -> Option<Troub
     let outage = facts.outage.as_ref()?;
     let remedy = "start a majority of its servers before you restart anything else";
     // The upgrade of a Compose project restarts ZooKeeper.
-    Some(Trouble::new(
-        if facts.is_upgrading { Urgency::Notice } else { Urgency::Stuck },
-        "O02",
-        outage,
-        remedy,
-    ))
+    let urgency = if facts.upgrade.is_some() { Urgency::Notice } else { Urgency::Stuck };
+    Some(Trouble::new(urgency, "O02", outage, remedy))
 }
 
 /// The first controller without the flag that becomes active ends the migration, regardless of the brokers' mode.

@@ -344,6 +344,7 @@ class MigrationSuite(EngineCase):
         """Runs the script that comes before the migration, and then the command that it names."""
         self.assertIn("upgrade.sh services", self.prepare(check=False))
         output = self.run_steps("upgrade.sh", *steps)
+        self.find_alarms(expected=())
         shutil.copy(self.folder / "upgrade.sh", self.folder / "old-upgrade.sh")
         self.call("sh", "-c", output.rsplit("next: ", 1)[1])
 

@@ -60,7 +60,6 @@ pub(super) fn upgrade_step(folder: &Path, upgrade: &Upgrade) -> String {
 
 /// Returns that advice if the route has such a script, and the folder contains it.
 pub(super) fn prepared_upgrade_step(route: &Route, inputs: &Inputs) -> Option<String> {
-    let folder =
-        inputs.folder.as_ref().filter(|folder| folder.file_fingerprints.contains_key(Upgrade::SCRIPT))?;
+    let folder = inputs.folder.as_ref().filter(|folder| folder.has_upgrade_script())?;
     Some(upgrade_step(&folder.path, route.upgrade.as_ref()?))
 }

@@ -55,6 +55,15 @@ fn generated_file_in_a_value_is_replaced_by_its_compose_service() {
 }
 
 #[test]
+fn outdated_generated_file_is_not_blamed_on_its_compose_service() {
+    let symptom = Symptom::of("out/1.env", "listeners is A, but B on the running broker");
+    let verdict = Verdict { findings: vec![finding("B35", symptom)], ..Verdict::default() };
+    let origins = [("out/1.env".to_owned(), Some("compose.yml#kafka".to_owned()))].into();
+
+    assert_eq!(verdict.with_origins(&origins, &[]).findings[0].symptom.subject, "out/1.env");
+}
+
+#[test]
 fn compose_service_is_named_without_its_file_and_variables() {
     let (id, _, world) = failing_cases().find(|(id, ..)| *id == "F10").expect("the case exists");
     let symptom = Symptom { subject: "my project/compose.yml#kafka".to_owned(), ..world.ask(id).remove(0) };
