@@ -72,6 +72,8 @@ pub fn run_in_background(command: &mut Command) {
 ///
 /// A child inherits all inherited handles. Launchers such as Cargo pass on a second handle of their output, whose reader
 /// would wait for the child. Windows does not list handles, and the standard library cannot select them.
+///
+/// No other thread may start a process meanwhile: that child would lose its standard streams.
 pub(super) fn withhold_handles() {
     (1..=WITHHELD_HANDLES).map(|index| ptr::without_provenance_mut(index * 4)).for_each(keep_handle);
 }
@@ -188,11 +190,20 @@ pub fn release_stdout() -> io::Result<()> {
 pub fn lower_thread_priority() {}
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
+    use std::sync::{Mutex, MutexGuard, PoisonError};
+
     use super::*;
+
+    /// Keeps other tests from starting a process, as [`withhold_handles`] requires.
+    pub(in crate::windows) fn exclusive_start() -> MutexGuard<'static, ()> {
+        static STARTING: Mutex<()> = Mutex::new(());
+        STARTING.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 
     #[test]
     fn shell_keeps_quotes_and_gets_the_file_as_it_is() {
+        let _starting = exclusive_start();
         let printed = |mut command: Command| String::from_utf8(command.output().unwrap().stdout).unwrap();
         assert_eq!(printed(shell(r#"echo "a b" "c""#)).trim(), r#""a b" "c""#);
         assert_eq!(printed(shell_with_file("echo", Path::new(r"C:\R & D\x"))).trim(), r#""C:\R & D\x""#);

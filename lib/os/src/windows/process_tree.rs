@@ -75,12 +75,16 @@ mod tests {
 
     use super::*;
     use crate::process::{shell, was_killed};
+    use crate::windows::process::tests::exclusive_start;
 
     #[tokio::test]
     async fn kill_reaches_the_child_of_a_command() {
         let mut tree = ProcessTree::new("TEST_TREE", "1".to_owned());
         let mut command = Command::from(shell("cmd /d /k echo started"));
-        let mut child = tree.spawn(command.stdin(Stdio::piped()).stdout(Stdio::piped())).unwrap();
+        let mut child = {
+            let _starting = exclusive_start();
+            tree.spawn(command.stdin(Stdio::piped()).stdout(Stdio::piped())).unwrap()
+        };
         let _input = child.stdin.take();
         let mut output = child.stdout.take().unwrap();
         output.read_u8().await.unwrap();
