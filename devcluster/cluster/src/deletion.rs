@@ -217,9 +217,13 @@ fn remove_directory(cluster_dir: &ClusterDir) -> io::Result<()> {
     if !dir.is_symlink() {
         // The lock goes last, so that no other process starts a cluster among the remains.
         ignore_missing(remove_all_but(dir, &[LOCK, LOGS]))?;
-        for open_file in [cluster_dir.logs().join(PROCESS_LOG), dir.join(LOCK)] {
-            release_name(&open_file, cluster_dir.root());
+        let logs = cluster_dir.logs();
+        if !logs.is_symlink() {
+            for log in fs::read_dir(logs).into_iter().flatten().flatten() {
+                release_name(&log.path(), cluster_dir.root());
+            }
         }
+        release_name(&dir.join(LOCK), cluster_dir.root());
     }
     refusals::remove_dir_all(dir)
 }
@@ -227,7 +231,9 @@ fn remove_directory(cluster_dir: &ClusterDir) -> io::Result<()> {
 /// Deletes the entries of [`Deletion::Content`], except those with the names in `kept`.
 fn wipe(cluster_dir: &ClusterDir, kept: &[&str]) -> io::Result<()> {
     remove_all_but(cluster_dir.dir(), &[&[LOCK, LOGS], kept].concat())?;
-    remove_all_but(&cluster_dir.logs(), &[PROCESS_LOG])
+    let logs = cluster_dir.logs();
+    // A linked directory may have the files of other programs.
+    if logs.is_symlink() { Ok(()) } else { remove_all_but(&logs, &[PROCESS_LOG]) }
 }
 
 /// Deletes the content of a directory except the names in `kept`.
@@ -330,5 +336,24 @@ mod tests {
         assert!(DeletionProof::from_unused(&cluster_dir, &lock).is_some());
         assert!(cluster_dir.is_running());
         assert_eq!(fs::read_dir(cluster_dir.logs()).unwrap().count(), 0);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn deletion_does_not_follow_a_link_to_the_logs() {
+        for deletion in [Deletion::Content, Deletion::Directory] {
+            let root = tempfile::tempdir().unwrap();
+            let cluster_dir = stopped_cluster(root.path(), "dev", "a");
+            let foreign = root.path().join("other.log");
+            fs::write(&foreign, "").unwrap();
+            fs::remove_dir(cluster_dir.logs()).unwrap();
+            std::os::unix::fs::symlink(root.path(), cluster_dir.logs()).unwrap();
+            let lock = cluster_dir.lock().unwrap().unwrap();
+
+            let proof = DeletionProof::from_naming(&cluster_dir, &Naming::Explicit).unwrap();
+            delete(&proof, &lock, deletion).unwrap();
+
+            assert!(foreign.exists() && !cluster_dir.holds_state());
+        }
     }
 }

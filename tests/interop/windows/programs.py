@@ -68,10 +68,10 @@ assert k.AttachConsole({process.pid}) and k.SetConsoleCtrlHandler(None, True) an
     return process.wait(TIMEOUT_SECONDS)
 
 
-def wait_until(condition):
+def wait_until(condition, state=str):
     deadline = time.monotonic() + 60
     while not condition():
-        assert time.monotonic() < deadline
+        assert time.monotonic() < deadline, state()
         time.sleep(0.1)
 
 

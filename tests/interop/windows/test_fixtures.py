@@ -7,16 +7,24 @@ from pathlib import Path
 
 import pytest
 from ledger import Ledger
-from programs import HERE, cluster_dirs, read_until, run, started, wait_until
+from programs import HERE, cluster_dirs, kr, read_until, run, started, wait_until
 
 PACKAGES = Path(os.environ["PACKAGES"])
+
+
+def wait_until_no_cluster_is_left():
+    def remains():
+        files = [str(file.relative_to(cluster)) for cluster in cluster_dirs() for file in cluster.glob("*")]
+        return f"{kr('dev list')}\n{files}"
+
+    wait_until(lambda: cluster_dirs() == [], state=remains)
 
 
 def check_that_no_cluster_survives_a_kill(*command):
     with started(*command) as test:
         read_until(test, "started")
         assert len(cluster_dirs()) == 1
-    wait_until(lambda: cluster_dirs() == [])
+    wait_until_no_cluster_is_left()
 
 
 @pytest.mark.kafka(fresh=True)
@@ -41,7 +49,7 @@ def test_junit_keeps_a_ledger_and_leaves_no_cluster():
     run("javac", "-Xlint:all,-classfile", "-Werror", *class_path, "-d", ".", HERE / "LedgerTest.java")
     output = run("java", *class_path, "org.junit.platform.console.ConsoleLauncher", "execute", "--select-class=LedgerTest")
     assert " 2 tests successful" in output
-    wait_until(lambda: cluster_dirs() == [])
+    wait_until_no_cluster_is_left()
     check_that_no_cluster_survives_a_kill("java", *class_path, "LedgerTest")
 
 
