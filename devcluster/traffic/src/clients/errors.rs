@@ -217,6 +217,9 @@ fn advice(code: ErrorCode) -> &'static str {
         ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::ILLEGAL_GENERATION | ErrorCode::FENCED_MEMBER_EPOCH => {
             "the member was removed from its group; poll more often than max.poll.interval.ms"
         }
+        ErrorCode::INCONSISTENT_GROUP_PROTOCOL => {
+            "add the group's assignor to partition.assignment.strategy; `kr group describe` names it"
+        }
         ErrorCode::OFFSET_OUT_OF_RANGE => "move to an offset that exists, for example with auto.offset.reset",
         ErrorCode::PRODUCER_FENCED | ErrorCode::INVALID_PRODUCER_EPOCH => {
             "give each instance its own transactional.id, and end transactions within transaction.timeout.ms"
