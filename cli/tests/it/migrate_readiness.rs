@@ -342,11 +342,13 @@ fn status_leads_to_prepare_after_the_upgrade_but_not_after_another_edit() {
     fs::write(cluster.path("compose.yml"), &reachable).unwrap();
     let ran = status();
     assert!(ran.stdout.contains("is upgraded: run") && !ran.stdout.contains("STUCK"), "{}", ran.page());
+    assert!(ran.stderr.contains("when upgrade.sh has finished"), "{}", ran.page());
 
     cluster.prepare(&[VOTERS]);
     fs::write(cluster.path("compose.yml"), reachable.replace("north:9092", "south:9092")).unwrap();
     let ran = status();
-    assert!(ran.stdout.contains("STUCK B35") && !ran.stdout.contains("is upgraded"), "{}", ran.page());
+    assert!(ran.stdout.contains("STUCK B35") && !ran.stdout.contains("upgrade"), "{}", ran.page());
+    assert!(ran.stdout.contains("no export of ZooKeeper from before"), "{}", ran.page());
 }
 
 #[test]

@@ -199,7 +199,8 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
             &node.name,
             "has an older protocol version than that for which its image formats controllers",
         );
-        found.push(symptom.at(Severity::Blocker).with_fix("raise the protocol version to 3.9 first"));
+        let fix = "once all brokers run Kafka 3.9, raise the protocol version to 3.9";
+        found.push(symptom.at(Severity::Blocker).with_fix(fix));
     }
     // In KRaft mode, this image starts from Kafka's example, which sets inter.broker.listener.name. Kafka rejects the pair.
     if has_image_of(node, Vendor::Debezium) && node.get("security.inter.broker.protocol").is_some() {

@@ -30,6 +30,10 @@ pub(super) const DIFFERS_FROM_CLUSTER: &str = "B35";
 /// Number of the check that names what was not compared.
 pub(crate) const NOT_COMPARED: &str = "B36";
 
+/// If a file and a registration differ, either of them can be the outdated one.
+const REGISTRATION_FIX: &str = "use a current copy of the node's file, and no export of ZooKeeper from before its last restart; \
+    to change a setting, restart the node with it first, or waive this finding";
+
 /// Returns true if a finding closes a gate. Kafka migrates a node whose phases differ, but a restart would change it.
 pub fn closes_gate(check: &str, severity: Severity, fail_on: Severity) -> bool {
     severity >= fail_on || check == PHASES_DIFFER
@@ -251,7 +255,7 @@ impl Drift {
         let effective = EffectiveConfig::of(file, &configs.in_zookeeper, NodeMode::ZooKeeper).running;
         let differences = differences_from_registration(&effective, id, tree, model);
         if !differences.is_empty() {
-            self.from_cluster.push(Symptom::of(&file.name, some(differences)));
+            self.from_cluster.push(Symptom::of(&file.name, some(differences)).with_fix(REGISTRATION_FIX));
         }
         self.from_cluster.extend(acls_without_authorizer(file, model));
     }

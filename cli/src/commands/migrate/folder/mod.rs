@@ -15,6 +15,7 @@ use kr_migrate::config::Stage;
 use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources};
 use kr_migrate::inputs::FolderInputs;
 use kr_migrate::model::Model;
+use kr_migrate::runbook::Upgrade;
 use kr_os::path::canonical;
 use kr_text::causes::with_causes;
 use serde::Deserialize;
@@ -38,6 +39,9 @@ pub(super) const ROLLBACK: &str = "rollback.sh";
 const VERSION: u32 = 1;
 /// Options that only `kr migrate prepare` can change, because the files of the nodes depend on them.
 const OF_NODE_FILES: [&str; 3] = ["properties", "voters", "controller-dir"];
+/// Advice for a changed Compose file, as long as the script that changes it is in the folder.
+const PREPARE_AFTER_UPGRADE: &str =
+    "run `kr migrate prepare` again when upgrade.sh has finished, or now if the edit is yours";
 /// Id of the argument with the folder.
 pub(super) const ARG: &str = "folder";
 
@@ -366,7 +370,10 @@ impl Folder {
         let files = self.phase_files()?;
         let (sources, mut outdated) = match read_nodes(self.stored.options.get("properties"), context) {
             Ok(sources) => {
-                let changed = changed_sources(&sources, &self.stored.sources, &files);
+                let mut changed = changed_sources(&sources, &self.stored.sources, &files);
+                if self.stored.files.contains_key(Upgrade::SCRIPT) {
+                    changed.iter_mut().for_each(|symptom| symptom.fix = Some(PREPARE_AFTER_UPGRADE));
+                }
                 (sources, changed)
             }
             Err(error) => (
