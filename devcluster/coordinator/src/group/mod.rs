@@ -16,6 +16,7 @@ pub(crate) mod effects;
 pub(crate) mod migrate;
 pub(crate) mod modern;
 pub(crate) mod offsets;
+mod protocols;
 pub(crate) mod request;
 pub(crate) mod shard;
 pub(crate) mod share;

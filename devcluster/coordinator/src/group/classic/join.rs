@@ -9,9 +9,10 @@ use kr_wire::messages::join_group_response::JoinGroupResponseMember;
 use kr_wire::messages::{JoinGroupRequest, JoinGroupResponse};
 use kr_wire::time::Now;
 
-use super::{ClassicGroup, Member, Phase, Protocol, Waiter, Waiting, common_protocols};
+use super::{ClassicGroup, Member, Phase, Protocol, Waiter, Waiting};
 use crate::group::appends::{Completion, Replacement};
 use crate::group::effects::Effects;
+use crate::group::protocols::common_protocols;
 use crate::group::request::{Caller, GroupResponse, join_error};
 use crate::shard::append_error;
 

@@ -17,7 +17,6 @@ mod describe;
 mod join;
 mod leave;
 mod member;
-mod protocols;
 mod rebalance;
 mod record;
 mod session;
@@ -36,7 +35,6 @@ pub(crate) use describe::describe_unknown;
 pub(crate) use join::{Joining, MEMBER_ID_REQUIRED_FROM};
 pub(crate) use leave::leaving;
 pub(crate) use member::{Member, Protocol, Waiter, Waiting};
-pub(crate) use protocols::common_protocols;
 pub(crate) use record::{deletion, tombstone};
 
 /// Initial delay, during which an empty group waits for more members.

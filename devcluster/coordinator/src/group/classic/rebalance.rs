@@ -6,9 +6,10 @@ use std::time::Duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
-use super::{ClassicGroup, InitialDelay, Member, Phase, Unsynced, common_protocols};
+use super::{ClassicGroup, InitialDelay, Member, Phase, Unsynced};
 use crate::group::appends::Completion;
 use crate::group::effects::Effects;
+use crate::group::protocols::common_protocols;
 use crate::group::timer::Timer;
 
 /// Minimum time to wait for absent static members, because their rebalance timeout may be zero.

@@ -13,9 +13,9 @@ use super::embedded_protocol::{Subscription, read_subscription};
 use super::heartbeat::sorted;
 use super::metadata_hash::metadata_hash;
 use super::{ConsumerGroup, ConsumerMember};
-use crate::group::classic::common_protocols;
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::Refusal;
+use crate::group::protocols::common_protocols;
 use crate::group::request::{CONSUMER, Caller};
 
 impl ConsumerGroup {
