@@ -145,7 +145,7 @@ impl Inputs {
         Route::of(&Facts { properties: known.unwrap_or_default(), ..facts })
     }
 
-    /// Returns how far the script has come that changes a Compose project before the migration.
+    /// Returns the state of a Compose project's upgrade, or `None` if no script is involved.
     pub fn upgrade_state(&self) -> Option<UpgradeState> {
         let route = self.route();
         if route.upgrade.is_some() {

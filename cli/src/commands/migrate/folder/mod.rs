@@ -39,7 +39,7 @@ pub(super) const ROLLBACK: &str = "rollback.sh";
 const VERSION: u32 = 1;
 /// Options that only `kr migrate prepare` can change, because the files of the nodes depend on them.
 const OF_NODE_FILES: [&str; 3] = ["properties", "voters", "controller-dir"];
-/// Advice for a changed Compose file, as long as the script that changes it is in the folder.
+/// Advice for a changed Compose file if the folder contains `upgrade.sh`.
 const PREPARE_AFTER_UPGRADE: &str =
     "run `kr migrate prepare` again when upgrade.sh has finished, or now if the edit is yours";
 /// Id of the argument with the folder.

@@ -68,7 +68,7 @@ impl ComposeRoute<'_> {
             rounds.push(round("prepare for the migration", first(None)));
         }
 
-        // The running brokers can all have the new version while the last one is stopped.
+        // A stopped broker does not report its old version, so the file is checked too.
         let has_old_protocol = self.brokers.iter().any(|(node, _)| {
             node.get(PROTOCOL_VERSION).and_then(protocol_line).is_some_and(|line| line < BRIDGE)
         });
