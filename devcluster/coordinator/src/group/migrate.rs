@@ -3,6 +3,7 @@
 //! A classic group becomes a consumer group when the first member with the consumer protocol joins. The other members
 //! stay as classic members. When the last member with the consumer protocol leaves, it becomes a classic group again.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,7 +25,12 @@ use crate::group::modern::MemberState;
 impl Draft {
     /// Converts the group to a classic group without the removed members. The others keep their target assignment until
     /// the next rebalance.
-    pub(crate) fn downgrade(&mut self, removed: &[Arc<str>], rebalances: bool, context: &GroupContext) {
+    pub(crate) fn downgrade(
+        &mut self,
+        removed: &BTreeSet<Arc<str>>,
+        rebalances: bool,
+        context: &GroupContext,
+    ) {
         let group = Arc::clone(&self.group);
         let rest = group.members().filter(|member| !removed.contains(&member.id));
         let mut classic = ClassicGroup::stable(

@@ -1,9 +1,11 @@
 //! Rules for the members of a consumer group that use the classic protocol: their protocols, generations and
 //! subscriptions.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::{ClassicMemberMetadata, ClassicProtocol};
 use kr_wire::messages::JoinGroupRequest;
@@ -64,16 +66,24 @@ impl ConsumerGroup {
         target.iter().any(|(topic, partitions)| partitions.iter().any(|at| taken.contains(&(*topic, *at))))
     }
 
-    /// Returns the member that a LeaveGroup request identifies by member id, instance id or both.
-    pub(crate) fn named_member(&self, identity: &MemberIdentity) -> Result<&Arc<ConsumerMember>, ErrorCode> {
-        let Some(instance_id) = identity.group_instance_id.as_deref() else {
-            return self.members.get(identity.member_id.as_str()).ok_or(ErrorCode::UNKNOWN_MEMBER_ID);
+    /// Returns the members that a LeaveGroup request identifies, each by member id, instance id or both.
+    pub(crate) fn named_members(
+        &self,
+        identities: &[MemberIdentity],
+    ) -> Vec<Result<&Arc<ConsumerMember>, ErrorCode>> {
+        let holders: BTreeMap<&str, &Arc<ConsumerMember>> =
+            self.members.values().filter_map(|member| Some((member.instance_id()?, member))).collect_map();
+        let find = |identity: &MemberIdentity| {
+            let Some(instance_id) = identity.group_instance_id.as_deref() else {
+                return self.members.get(identity.member_id.as_str()).ok_or(ErrorCode::UNKNOWN_MEMBER_ID);
+            };
+            let holder = *holders.get(instance_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
+            match identity.member_id.is_empty() || *holder.id == *identity.member_id {
+                true => Ok(holder),
+                false => Err(ErrorCode::FENCED_INSTANCE_ID),
+            }
         };
-        let holder = self.static_member(instance_id).ok_or(ErrorCode::UNKNOWN_MEMBER_ID)?;
-        match identity.member_id.is_empty() || *holder.id == *identity.member_id {
-            true => Ok(holder),
-            false => Err(ErrorCode::FENCED_INSTANCE_ID),
-        }
+        identities.iter().map(find).collect()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Changes of a consumer group, as records in a draft.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::group_records::{
@@ -51,7 +52,7 @@ impl Draft {
     }
 
     /// Deletes members. A new group epoch distributes their partitions to the other members.
-    pub(crate) fn delete_members(&mut self, members: &[Arc<str>], context: &GroupContext) {
+    pub(crate) fn delete_members(&mut self, members: &BTreeSet<Arc<str>>, context: &GroupContext) {
         members.iter().for_each(|member| self.remove_member(member));
         self.delete_unused_regexes();
         let hash = metadata_hash(&self.group.subscribed_topics(), &context.cluster);

@@ -4,6 +4,7 @@
 //! The coordinator computes their assignments too: a member joins, then fetches its assignment with SyncGroup. It
 //! receives its member epoch as the generation id. If it must rejoin, the response to its heartbeat contains an error.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
@@ -127,7 +128,7 @@ impl GroupShard {
         let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
 
         let replaces_consumer_member = instance_holder.is_some_and(|holder| !holder.is_classic());
-        let removed_members = &[];
+        let removed_members = &BTreeSet::new();
         let downgrades =
             replaces_consumer_member && self.can_downgrade_without(&draft.group, removed_members);
         if !downgrades {
@@ -233,14 +234,9 @@ impl GroupShard {
         Waiter { token, api_version }: Waiter,
         now: Now,
     ) {
-        let mut left: Vec<Arc<str>> = Vec::new();
-        let responses = members.iter().map(|identity| {
-            let found = group.named_member(identity);
-            if let Ok(member) = found
-                && !left.contains(&member.id)
-            {
-                left.push(member.id.clone());
-            }
+        let found = group.named_members(members);
+        let left: BTreeSet<Arc<str>> = found.iter().flatten().map(|member| member.id.clone()).collect();
+        let responses = members.iter().zip(found).map(|(identity, found)| {
             MemberResponse::default()
                 .with_member_id(identity.member_id.clone())
                 .with_group_instance_id(identity.group_instance_id.clone())

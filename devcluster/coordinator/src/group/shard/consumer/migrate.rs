@@ -1,5 +1,6 @@
 //! Decides when a classic group becomes a consumer group, and the reverse (KIP-848).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
@@ -53,7 +54,7 @@ impl GroupShard {
 
     /// Returns true if the group can become a classic group after these members are removed. This requires that all
     /// others use the classic protocol.
-    pub(super) fn can_downgrade_without(&self, group: &ConsumerGroup, removed: &[Arc<str>]) -> bool {
+    pub(super) fn can_downgrade_without(&self, group: &ConsumerGroup, removed: &BTreeSet<Arc<str>>) -> bool {
         let rest: Vec<_> = group.members().filter(|member| !removed.contains(&member.id)).collect();
         !rest.is_empty()
             && rest.iter().all(|member| member.is_classic())

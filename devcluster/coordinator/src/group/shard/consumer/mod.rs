@@ -4,6 +4,7 @@ mod classic_member;
 mod migrate;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::ids::uuid_text;
@@ -68,7 +69,7 @@ impl GroupShard {
             let member = draft.group.existing_member(&member_id, request.instance_id.as_deref())?;
             match request.member_epoch {
                 STATIC_MEMBER_LEFT => draft.leave_temporarily(&member),
-                _ => self.remove_members(&mut draft, std::slice::from_ref(&member.id), &context),
+                _ => self.remove_members(&mut draft, &BTreeSet::from([member.id.clone()]), &context),
             }
             let response = ConsumerGroupHeartbeatResponse::default()
                 .with_member_id(Some(request.member_id.clone()))
@@ -105,12 +106,17 @@ impl GroupShard {
     pub(crate) fn remove_expired_consumer(&mut self, id: &Arc<str>, member: &Arc<str>, now: Now) {
         let Some(mut draft) = self.draft_for_expired(id, member) else { return };
         let context = self.group_context(self.consumer_settings(id), now);
-        self.remove_members(&mut draft, std::slice::from_ref(member), &context);
+        self.remove_members(&mut draft, &BTreeSet::from([member.clone()]), &context);
         self.write_draft(draft, Completion::Nothing, now);
     }
 
     /// Removes members from a group. If only members of the classic protocol remain, the group becomes a classic group.
-    pub(super) fn remove_members(&self, draft: &mut Draft, members: &[Arc<str>], context: &GroupContext) {
+    pub(super) fn remove_members(
+        &self,
+        draft: &mut Draft,
+        members: &BTreeSet<Arc<str>>,
+        context: &GroupContext,
+    ) {
         match self.can_downgrade_without(&draft.group, members) {
             true => draft.downgrade(members, true, context),
             false => draft.delete_members(members, context),

@@ -135,6 +135,28 @@ fn classic_member_joins_and_leaves_a_consumer_group() {
     assert_eq!(rig.describe_consumers().members.len(), 1);
 }
 
+#[test]
+fn static_members_leave_a_consumer_group_in_one_request() {
+    let mut rig = Rig::with_topics();
+    for (member, instance) in [("a", "i"), ("b", "j"), ("c", "k")] {
+        rig.call_heartbeat(Heartbeat::join(member).instance(instance));
+    }
+    let named = [("", "k"), ("a", "i"), ("", "k"), ("a", "j"), ("", "unknown")].map(|(member, instance)| {
+        MemberIdentity::default().with_member_id(member.into()).with_group_instance_id(Some(instance.into()))
+    });
+
+    let request = LeaveGroupRequest::default().with_group_id(super::group_id("g")).with_members(named.into());
+    let token = rig.send_as(GroupRequest::Leave(request), 5);
+    rig.replicate();
+
+    let Some(GroupResponse::Leave(response)) = rig.answers.remove(&token) else { panic!("no answer") };
+    let errors: Vec<_> = response.members.iter().map(|member| ErrorCode(member.error_code)).collect();
+    assert_eq!(errors[..3], [ErrorCode::NONE; 3]);
+    assert_eq!(errors[3..], [ErrorCode::FENCED_INSTANCE_ID, ErrorCode::UNKNOWN_MEMBER_ID]);
+    let members = rig.describe_consumers().members;
+    assert_eq!(members.iter().map(|member| member.member_id.as_str()).collect::<Vec<_>>(), ["b"]);
+}
+
 fn empty_assignment() -> Vec<u8> {
     vec![0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff]
 }
