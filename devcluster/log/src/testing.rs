@@ -21,6 +21,9 @@ use content::Content;
 use names::{Names, Node};
 use windows_rules::WindowsRules;
 
+/// Message of the errors that a [`MemDisk`] was told to return.
+pub const INJECTED_FAULT: &str = "injected fault";
+
 /// In-memory disk. Clones share the same data. [`MemDisk::fork`] creates an independent copy.
 #[derive(Clone, Debug)]
 pub struct MemDisk {
@@ -485,7 +488,7 @@ fn dead() -> io::Error {
 }
 
 fn injected(kind: io::ErrorKind) -> io::Error {
-    io::Error::new(kind, "injected fault")
+    io::Error::new(kind, INJECTED_FAULT)
 }
 
 fn not_found(path: &Path) -> io::Error {

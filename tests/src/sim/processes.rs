@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use kr_log::testing::Crash;
+use kr_log::testing::{Crash, INJECTED_FAULT};
 use kr_log::{Cleaning, CleaningStep, Piece};
 use kr_node::{CleaningToken, Event, Listener, Node, Output};
 use kr_wire::frame::Frame;
@@ -271,7 +271,7 @@ impl Simulation {
             Output::Fatal { reason } => match machine.disk_fault {
                 Some(DiskFault::Failing) => self.die(id, Death::Disk),
                 Some(DiskFault::Full) => self.die(id, Death::Kill),
-                None if machine.disk_failed_in == Some(machine.life) && reason.contains("injected fault") => {
+                None if machine.disk_failed_in == Some(machine.life) && reason.contains(INJECTED_FAULT) => {
                     self.die(id, Death::Disk);
                 }
                 None => self.fail(format!("node {id} gave up: {reason}")),
