@@ -220,6 +220,9 @@ fn advice(code: ErrorCode) -> &'static str {
         ErrorCode::INCONSISTENT_GROUP_PROTOCOL => {
             "add the group's assignor to partition.assignment.strategy; `kr group describe` names it"
         }
+        ErrorCode::FENCED_INSTANCE_ID | ErrorCode::UNRELEASED_INSTANCE_ID => {
+            "give each consumer of the group its own group.instance.id"
+        }
         ErrorCode::OFFSET_OUT_OF_RANGE => "move to an offset that exists, for example with auto.offset.reset",
         ErrorCode::PRODUCER_FENCED | ErrorCode::INVALID_PRODUCER_EPOCH => {
             "give each instance its own transactional.id, and end transactions within transaction.timeout.ms"

@@ -292,7 +292,7 @@ impl Pattern {
         let (cause, advice) = match self {
             Self::Return => (
                 "because a running member left and joined again",
-                "usually the processing takes longer than max.poll.interval.ms; raise it, or lower max.poll.records",
+                "usually the processing takes longer than max.poll.interval.ms; raise it, or poll fewer records (Java: max.poll.records)",
             ),
             Self::Replacement => (
                 "because a member ended and a new one joined",

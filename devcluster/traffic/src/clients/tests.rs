@@ -411,6 +411,18 @@ fn repeated_errors_name_fault_rules_and_the_causes_of_refused_logins() {
 }
 
 #[test]
+fn refused_members_are_told_which_setting_to_change() {
+    for (code, setting) in [
+        (ErrorCode::INCONSISTENT_GROUP_PROTOCOL, "partition.assignment.strategy"),
+        (ErrorCode::FENCED_INSTANCE_ID, "group.instance.id"),
+    ] {
+        let bench = repeated(5, 1000, |bench, _| bench.fail(1, JoinGroupRequest::default(), code));
+        let list = bench.table.list(Duration::MAX, bench.now);
+        assert!(list.clients[0].findings[0].advice.contains(setting), "{code:?}");
+    }
+}
+
+#[test]
 fn full_table_keeps_connected_clients_and_findings() {
     let bench = repeated(5000, 1, |bench, index| {
         bench.client_id = format!("{index}{}", "x".repeat(1000));
