@@ -267,9 +267,9 @@ async fn restore(
     if running.as_ref().is_some_and(|state| state.ephemeral) {
         let error =
             CliError::failed(format!("cannot restore cluster \"{name}\": it is deleted when it stops"));
-        return Err(
-            error.hint(format!("start it with --snapshot {}, or choose another --name", args.snapshot))
-        );
+        return Err(error.hint(format!(
+            "choose another --name, or discard it with `kr dev down --name {name}` and repeat this command"
+        )));
     }
 
     let exists = cluster_dir.holds_state();

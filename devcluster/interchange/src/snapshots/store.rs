@@ -101,7 +101,7 @@ impl Snapshots {
     pub fn existing(&self, name: &str) -> Result<PathBuf, InterchangeError> {
         self.path(name).ok_or_else(|| {
             let hint =
-                "list the snapshots with `kr dev snapshot list`, or create one with `kr dev snapshot save`";
+                "list the snapshots with `kr dev snapshot list`, or create one with `kr dev snapshot save NAME`";
             InterchangeError::refused(format!("there is no snapshot \"{name}\""), hint)
         })
     }
