@@ -139,6 +139,11 @@ fn missing_log_directory_is_refused_until_it_is_back_or_replaced() {
     assert!(error.contains("node-1-dir-2 is missing"), "{error}");
 
     user.done(&["dev", "down"]);
+    std::os::unix::fs::symlink("/unmounted/disk", dir.join("node-1-dir-2")).unwrap();
+    let (_, error) = user.fails(&up);
+    assert!(error.contains("a link to /unmounted/disk") && !error.contains("mkdir"), "{error}");
+    std::fs::remove_file(dir.join("node-1-dir-2")).unwrap();
+
     let (_, error) = user.fails(&up);
     let advice = error.split('`').nth(1).expect("the hint has a command");
     assert!(Command::new("sh").args(["-c", advice]).status().unwrap().success());

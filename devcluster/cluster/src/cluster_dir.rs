@@ -9,7 +9,7 @@
 //!                       node-1/        log directory of node 1, in Kafka's format
 //! ```
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, DirEntry, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -21,8 +21,10 @@ use kr_os::private_file::create_private_dir;
 
 use crate::deletion;
 use crate::error::UpError;
+use crate::logs::is_log_name;
 use crate::spec::is_valid_name;
 use crate::state_file::{self, State, StateError};
+use crate::symlinks::{Symlinks, refuse_broken_link};
 
 /// Maximum number of attempts to create a directory that other processes delete meanwhile.
 const CREATE_ATTEMPTS: usize = 100;
@@ -36,6 +38,12 @@ pub(crate) const SECURITY: &str = "security";
 /// Directory with the future content of a cluster. With its suffix, a leftover does not prevent a new cluster.
 const STAGING: &str = "import.tmp";
 const CONTROL: &str = "control.sock";
+const COPIES: &str = "copies";
+const FIXTURE_STATE: &str = "state.tmp";
+/// Directory with a marker for each log directory that a node has used.
+pub(crate) const FORMATTED: &str = "formatted";
+/// Client file of an open cluster with a schema registry.
+pub(crate) const CLIENT_FILE: &str = "java.properties";
 
 /// Directory of a cluster. It need not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -111,7 +119,12 @@ impl ClusterDir {
 
     /// Returns the directory with the progress of the archives that were loaded.
     pub fn copies(&self) -> PathBuf {
-        self.dir.join("copies")
+        self.dir.join(COPIES)
+    }
+
+    /// Returns the directory for the journal of the commands that the tests of a fixture run.
+    pub fn fixture_state(&self) -> PathBuf {
+        self.dir.join(FIXTURE_STATE)
     }
 
     /// Returns the path of the control socket. If the path in the cluster's directory is too long for a socket, it is a
@@ -125,8 +138,15 @@ impl ClusterDir {
         local_socket::remove(&self.control_socket());
     }
 
+    /// Fails if the directory or that of its logs is a link whose target is missing, as on a disk that is not mounted.
+    pub fn check_links(&self) -> Result<(), UpError> {
+        refuse_broken_link(&self.dir)?;
+        refuse_broken_link(&self.logs())
+    }
+
     /// Creates the directory with access for this user only.
     pub fn create(&self) -> Result<(), UpError> {
+        self.check_links()?;
         let create = || create_private_dir(&self.logs());
         // Until this process holds the lock, another one may take the directory for a leftover and delete it.
         let is_deleted =
@@ -202,6 +222,44 @@ impl ClusterDir {
         }
         Ok(None)
     }
+
+    /// Returns the links among the directory and its entries.
+    pub fn symlinks(&self) -> Symlinks {
+        let entries = self.entries().unwrap_or_default();
+        Symlinks::among(entries.iter().map(DirEntry::path).chain([self.dir.clone()]))
+    }
+
+    /// Returns the entries of the directory that belong to the cluster.
+    pub(crate) fn entries(&self) -> io::Result<Vec<DirEntry>> {
+        own_entries(&self.dir, is_entry_name)
+    }
+
+    /// Returns the entries of [`ClusterDir::logs`] that belong to the cluster.
+    pub(crate) fn log_entries(&self) -> io::Result<Vec<DirEntry>> {
+        own_entries(&self.logs(), |name| name == PROCESS_LOG || is_log_name(name))
+    }
+}
+
+/// Returns the entries of a directory. If it is a link, it may be shared, so they are only those that `is_own` accepts.
+fn own_entries(dir: &Path, is_own: fn(&str) -> bool) -> io::Result<Vec<DirEntry>> {
+    let mut entries: Vec<DirEntry> = fs::read_dir(dir)?.collect::<io::Result<_>>()?;
+    if dir.is_symlink() {
+        entries.retain(|entry| entry.file_name().to_str().is_some_and(is_own));
+    }
+    Ok(entries)
+}
+
+/// Returns true if `kr` gives this name to a file or a directory of a cluster.
+fn is_entry_name(name: &str) -> bool {
+    let files = [state_file::FILE_NAME, CLIENT_FILE, LOCK, CONTROL];
+    let directories = [LOGS, SECURITY, COPIES, FORMATTED, STAGING, FIXTURE_STATE];
+    let is_unfinished_file = name.ends_with(".tmp") && files.iter().any(|file| name.starts_with(file));
+
+    files.contains(&name)
+        || directories.contains(&name)
+        || deletion::LEFTOVERS.contains(&name)
+        || state_file::is_log_dir_name(name)
+        || is_unfinished_file
 }
 
 #[cfg(test)]
@@ -220,6 +278,27 @@ mod tests {
         drop(lock);
         assert!(!cluster_dir.is_running());
         assert!(cluster_dir.lock().expect("lockable").is_some());
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn link_is_refused_while_its_target_is_missing() {
+        for part in ["clusters/dev", "clusters/dev/logs"] {
+            let root = tempfile::tempdir().expect("a directory");
+            let cluster_dir = ClusterDir::of(root.path(), "dev");
+            let (link, disk) = (root.path().join(part), root.path().join("disk"));
+            fs::create_dir_all(link.parent().expect("a parent")).expect("created");
+            std::os::unix::fs::symlink(&disk, link).expect("linked");
+
+            let refused = cluster_dir.create();
+            assert!(
+                matches!(&refused, Err(UpError::BrokenLink { target, .. }) if *target == disk),
+                "{refused:?}"
+            );
+
+            fs::create_dir(disk).expect("created");
+            cluster_dir.create().expect("created");
+        }
     }
 
     #[test]

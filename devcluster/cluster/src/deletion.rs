@@ -3,8 +3,9 @@
 //! [`delete`] takes a [`DeletionProof`], and there are three ways to get one: the user has named the cluster without
 //! ambiguity, the cluster was created as an ephemeral one, or the directory has no data yet.
 
-use std::path::{Path, PathBuf};
-use std::{fmt, fs, io};
+use std::fs::{self, DirEntry};
+use std::path::PathBuf;
+use std::{fmt, io};
 
 use kr_os::file::release_name;
 use kr_os::refusals;
@@ -19,6 +20,10 @@ use crate::state_file::{self, NodeState, State};
 /// a leftover does not prevent a new cluster.
 const COMPLETE: &str = "complete.tmp";
 const MOVING: &str = "moving.tmp";
+/// Name of a log directory while it is deleted.
+const TRASH: &str = "deleted.tmp";
+/// Directories that an interrupted deletion can leave behind.
+pub(crate) const LEFTOVERS: [&str; 3] = [COMPLETE, MOVING, TRASH];
 
 /// Proof that the data of one cluster may be deleted.
 #[derive(Debug)]
@@ -109,11 +114,13 @@ pub struct DeletedCluster {
     /// Name of the cluster.
     pub name: String,
     dir: PathBuf,
+    links_note: Option<String>,
 }
 
 impl fmt::Display for DeletedCluster {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "deleted the earlier data of cluster \"{}\" in {}", self.name, self.dir.display())
+        write!(f, "deleted the earlier data of cluster \"{}\" in {}", self.name, self.dir.display())?;
+        self.links_note.iter().try_for_each(|note| write!(f, "; {note}"))
     }
 }
 
@@ -138,8 +145,8 @@ pub(crate) fn delete(
     proof.verify()?;
     let cluster_dir = &proof.cluster_dir;
     let dir = cluster_dir.dir();
-    let deleted =
-        cluster_dir.holds_state().then(|| DeletedCluster { name: cluster_dir.name(), dir: dir.to_owned() });
+    let had_cluster = cluster_dir.holds_state();
+    let links = cluster_dir.symlinks();
 
     cluster_dir.remove_control_socket();
     match deletion {
@@ -150,7 +157,9 @@ pub(crate) fn delete(
             .and_then(|()| finish_replacement(cluster_dir))
             .map_err(|source| UpError::disk("write", dir, source))?,
     }
-    Ok(deleted)
+    let deleted =
+        DeletedCluster { name: cluster_dir.name(), dir: dir.to_owned(), links_note: links.removal_note() };
+    Ok(had_cluster.then_some(deleted))
 }
 
 /// Completes a replacement that [`delete`] has begun, possibly in a process that was killed. The caller holds the lock.
@@ -200,7 +209,7 @@ pub(crate) fn vacate(cluster_dir: &ClusterDir, lock: &ClusterLock) {
 ///
 /// This runs in the supervisor. The process that asks for it needs the proof; see [`crate::Remote::change_node`].
 pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: u32) -> Result<(), UpError> {
-    let trash = cluster_dir.dir().join("deleted.tmp");
+    let trash = cluster_dir.dir().join(TRASH);
     let _ = fs::remove_dir_all(&trash);
     for name in node.log_dir_names(log_dirs) {
         let dir = cluster_dir.dir().join(name);
@@ -211,35 +220,35 @@ pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: 
     Ok(())
 }
 
-/// Deletes the directory of a cluster, although this process has files open in it. A link is not followed.
+/// Deletes the directory of a cluster, although this process has files open in it. If it is a link, the link stays for the
+/// next cluster, unless other files remain that would prevent its start.
 fn remove_directory(cluster_dir: &ClusterDir) -> io::Result<()> {
     let dir = cluster_dir.dir();
-    if !dir.is_symlink() {
-        // The lock goes last, so that no other process starts a cluster among the remains.
-        ignore_missing(remove_all_but(dir, &[LOCK, LOGS]))?;
-        let logs = cluster_dir.logs();
-        if !logs.is_symlink() {
-            for log in fs::read_dir(logs).into_iter().flatten().flatten() {
-                release_name(&log.path(), cluster_dir.root());
-            }
+    // The lock goes last, so that no other process starts a cluster among the remains.
+    ignore_missing(cluster_dir.entries().and_then(|entries| remove_all_but(entries, &[LOCK, LOGS])))?;
+    for log in cluster_dir.log_entries().unwrap_or_default() {
+        release_name(&log.path(), cluster_dir.root());
+    }
+    release_name(&dir.join(LOCK), cluster_dir.root());
+
+    if dir.is_symlink() {
+        remove_all_but(cluster_dir.entries()?, &[])?;
+        if fs::read_dir(dir)?.next().is_none() {
+            return Ok(());
         }
-        release_name(&dir.join(LOCK), cluster_dir.root());
     }
     refusals::remove_dir_all(dir)
 }
 
 /// Deletes the entries of [`Deletion::Content`], except those with the names in `kept`.
 fn wipe(cluster_dir: &ClusterDir, kept: &[&str]) -> io::Result<()> {
-    remove_all_but(cluster_dir.dir(), &[&[LOCK, LOGS], kept].concat())?;
-    let logs = cluster_dir.logs();
-    // A linked directory may have the files of other programs.
-    if logs.is_symlink() { Ok(()) } else { remove_all_but(&logs, &[PROCESS_LOG]) }
+    remove_all_but(cluster_dir.entries()?, &[&[LOCK, LOGS], kept].concat())?;
+    remove_all_but(cluster_dir.log_entries()?, &[PROCESS_LOG])
 }
 
-/// Deletes the content of a directory except the names in `kept`.
-fn remove_all_but(dir: &Path, kept: &[&str]) -> io::Result<()> {
-    for entry in fs::read_dir(dir)? {
-        let entry = entry?;
+/// Deletes entries of a directory, except the names in `kept`.
+fn remove_all_but(entries: Vec<DirEntry>, kept: &[&str]) -> io::Result<()> {
+    for entry in entries {
         if kept.iter().any(|kept| entry.file_name() == *kept) {
             continue;
         }
@@ -262,6 +271,8 @@ fn ignore_missing(outcome: io::Result<()>) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use kr_node::Profile;
 
     use super::*;
@@ -338,22 +349,57 @@ mod tests {
         assert_eq!(fs::read_dir(cluster_dir.logs()).unwrap().count(), 0);
     }
 
+    /// Moves a part of a cluster to `target`, and links it there.
+    #[cfg(unix)]
+    fn link(path: &Path, target: &Path) {
+        fs::rename(path, target).unwrap();
+        std::os::unix::fs::symlink(target, path).unwrap();
+    }
+
     #[test]
     #[cfg(unix)]
-    fn deletion_does_not_follow_a_link_to_the_logs() {
-        for deletion in [Deletion::Content, Deletion::Directory] {
-            let root = tempfile::tempdir().unwrap();
-            let cluster_dir = stopped_cluster(root.path(), "dev", "a");
-            let foreign = root.path().join("other.log");
-            fs::write(&foreign, "").unwrap();
-            fs::remove_dir(cluster_dir.logs()).unwrap();
-            std::os::unix::fs::symlink(root.path(), cluster_dir.logs()).unwrap();
-            let lock = cluster_dir.lock().unwrap().unwrap();
+    fn deletion_keeps_other_files_behind_any_link_and_names_a_link_that_it_removes() {
+        for part in ["", LOGS, "node-1"] {
+            for deletion in [Deletion::Content, Deletion::Directory, Deletion::Replacement] {
+                let root = tempfile::tempdir().unwrap();
+                let cluster_dir = stopped_cluster(root.path(), "dev", "a");
+                let lock = cluster_dir.lock().unwrap().unwrap();
+                let own =
+                    ["node-1", "node-1-dir-2", "logs/node-1.log.1"].map(|name| cluster_dir.dir().join(name));
+                own.iter().for_each(|dir| fs::create_dir(dir).unwrap());
+                fs::create_dir(cluster_dir.staging()).unwrap();
+                let path = cluster_dir.dir().join(part).components().collect::<PathBuf>();
+                let target = root.path().join("disk");
+                link(&path, &target);
+                let foreign = ["notes.tmp", "node-1-backup", "other.log"].map(|name| target.join(name));
+                foreign.iter().for_each(|file| fs::write(file, "").unwrap());
 
-            let proof = DeletionProof::from_naming(&cluster_dir, &Naming::Explicit).unwrap();
-            delete(&proof, &lock, deletion).unwrap();
+                let proof = DeletionProof::from_naming(&cluster_dir, &Naming::Explicit).unwrap();
+                let message = delete(&proof, &lock, deletion).unwrap().unwrap().to_string();
 
-            assert!(foreign.exists() && !cluster_dir.holds_state());
+                assert!(foreign.iter().all(|file| file.exists()), "{part} {deletion:?}");
+                assert!(!own.iter().any(|dir| dir.exists()), "{part} {deletion:?}");
+                assert!(!target.join("node-1").exists(), "{part} {deletion:?}");
+                let stays = part != "node-1" && !matches!(deletion, Deletion::Directory);
+                assert_eq!(path.is_symlink(), stays, "{part} {deletion:?}");
+                assert_eq!(message.contains("disk, where files remain"), !stays, "{message}");
+            }
         }
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn linked_directory_without_other_files_is_emptied_and_stays_linked() {
+        let root = tempfile::tempdir().unwrap();
+        let cluster_dir = stopped_cluster(root.path(), "dev", "a");
+        link(cluster_dir.dir(), &root.path().join("disk"));
+        let lock = cluster_dir.lock().unwrap().unwrap();
+
+        let proof = DeletionProof::from_naming(&cluster_dir, &Naming::Explicit).unwrap();
+        let deleted = delete(&proof, &lock, Deletion::Directory).unwrap().unwrap();
+
+        assert_eq!(deleted.links_note, None);
+        assert!(cluster_dir.dir().is_symlink());
+        assert_eq!(fs::read_dir(cluster_dir.dir()).unwrap().count(), 0);
     }
 }

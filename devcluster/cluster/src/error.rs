@@ -81,6 +81,14 @@ pub enum UpError {
         /// Paths of the directories.
         paths: Vec<PathBuf>,
     },
+    /// A directory of a cluster is a link whose target does not exist.
+    #[error("the directory {} is missing: it is a link to {}", link.display(), target.display())]
+    BrokenLink {
+        /// Path of the directory.
+        link: PathBuf,
+        /// Content of the link.
+        target: PathBuf,
+    },
     /// Another process has locked the cluster and does not respond.
     #[error("cluster \"{name}\" is in use by another process that does not respond")]
     Busy {
@@ -219,13 +227,9 @@ impl UpError {
             }
             Self::Snapshot { .. } => "--metadata needs a snapshot, such as `kr migrate dry-run --out` writes",
             Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or remove the directory yourself",
-            Self::MissingLogDirs { paths } => {
-                let words: Vec<String> =
-                    paths.iter().map(|path| shell::word(&path.to_string_lossy())).collect();
-                return Some(format!(
-                    "put the data back, or accept an empty disk and the loss of its records with `mkdir {}`",
-                    words.join(" ")
-                ));
+            Self::MissingLogDirs { paths } => return Some(hint_for_missing(paths)),
+            Self::BrokenLink { .. } => {
+                "mount its disk or put the data back; to do without that data, replace the link by an empty directory"
             }
             Self::Busy { name } => return Some(format!("check it with `kr dev status --name {name}`")),
             Self::Exists { .. } => "choose another --name, or delete its data with --replace",
@@ -256,6 +260,15 @@ impl UpError {
         };
         Some(hint.to_owned())
     }
+}
+
+/// Returns advice for log directories that are missing.
+fn hint_for_missing(paths: &[PathBuf]) -> String {
+    let words: Vec<String> = paths.iter().map(|path| shell::word(&path.to_string_lossy())).collect();
+    format!(
+        "put the data back, or accept an empty disk and the loss of its records with `mkdir {}`",
+        words.join(" ")
+    )
 }
 
 /// Returns advice for an option that does not fit a running cluster.

@@ -7,17 +7,15 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::cluster_dir::ClusterDir;
+use crate::cluster_dir::{ClusterDir, FORMATTED};
 use crate::error::UpError;
 use crate::state_file::{NodeState, State};
-
-/// Directory of the markers, beside the log directories.
-const FORMATTED: &str = "formatted";
+use crate::symlinks::refuse_broken_link;
 
 /// Refuses a cluster that lacks a log directory which one of its nodes has used.
 ///
 /// # Errors
-/// Fails with [`UpError::MissingLogDirs`].
+/// Fails with [`UpError::MissingLogDirs`] or [`UpError::BrokenLink`].
 pub fn check_log_dirs(cluster_dir: &ClusterDir, state: &State) -> Result<(), UpError> {
     check(cluster_dir, &state.nodes, state.log_dirs)
 }
@@ -34,6 +32,7 @@ pub(crate) fn check<'a>(
     // A directory that cannot be examined is a failed disk, which the node handles.
     let is_missing = |dir: &PathBuf| matches!(dir.try_exists(), Ok(false)) && marker(dir).exists();
     let paths: Vec<PathBuf> = log_dirs.filter(is_missing).collect();
+    paths.iter().try_for_each(|path| refuse_broken_link(path))?;
     if paths.is_empty() { Ok(()) } else { Err(UpError::MissingLogDirs { paths }) }
 }
 

@@ -30,6 +30,7 @@ mod secure;
 mod spec;
 mod state_file;
 mod status;
+mod symlinks;
 mod traffic;
 mod up;
 
@@ -83,6 +84,7 @@ pub use crate::spec::{
 };
 pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView};
+pub use crate::symlinks::Symlinks;
 pub use crate::traffic::TraceOptions;
 pub use crate::traffic::trace_stream::{Trace, TraceEvent};
 pub use crate::up::{Up, up, up_and_report};

@@ -24,6 +24,13 @@ pub fn node_log(node: i32) -> String {
     format!("node-{node}")
 }
 
+/// Returns true if a file has the name of a log, before or after its rotation.
+pub(crate) fn is_log_name(file_name: &str) -> bool {
+    let Some(name) = file_name.trim_end_matches(".1").strip_suffix(".log") else { return false };
+    let is_of_node = name.strip_prefix("node-").is_some_and(|id| id.parse::<i32>().is_ok());
+    is_of_node || name == SUPERVISOR || name == REQUESTS_LOG
+}
+
 fn path(dir: &Path, name: &str) -> PathBuf {
     dir.join(format!("{name}.log"))
 }

@@ -14,7 +14,7 @@ use kr_os::private_file::write_private_unsynced;
 use kr_registry_server::{ClusterAccess, Login, Registry, TlsLoader};
 use tokio::sync::watch;
 
-use crate::cluster_dir::ClusterDir;
+use crate::cluster_dir::{CLIENT_FILE, ClusterDir};
 use crate::error::UpError;
 use crate::logs;
 use crate::nodes::host::Site;
@@ -28,8 +28,6 @@ use crate::traffic::registry::RegistryTraffic;
 
 /// Default port, as in Confluent's registry.
 const PORT: u16 = 8081;
-/// Client file of an open cluster.
-const CLIENT_FILE: &str = "java.properties";
 
 /// Lets a start with `--port` choose another port for the registry if that of the last run is taken.
 pub(crate) fn give_up_taken_port(state: &mut State, spec: &Spec) {

@@ -130,6 +130,12 @@ impl NodeState {
     }
 }
 
+/// Returns true if a name has the form of [`NodeState::log_dir_names`].
+pub(crate) fn is_log_dir_name(name: &str) -> bool {
+    let numbers = name.strip_prefix("node-");
+    numbers.is_some_and(|numbers| numbers.split("-dir-").all(|number| number.parse::<u32>().is_ok()))
+}
+
 /// Default number of log directories, for state files without this field.
 fn one() -> u32 {
     1

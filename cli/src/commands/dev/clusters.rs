@@ -114,8 +114,11 @@ pub(super) fn existing(context: &Context, name: &str) -> Result<(ClusterDir, Sta
     let cluster_dir = cluster_directory(context, name)?;
     match cluster_dir.state() {
         Ok(Some(state)) => Ok((cluster_dir, state)),
-        Ok(None) => Err(CliError::failed(format!("there is no cluster \"{name}\""))
-            .hint("list the clusters with `kr dev list`, or create it with `kr dev up`")),
+        Ok(None) => {
+            cluster_dir.check_links().map_err(up_error)?;
+            Err(CliError::failed(format!("there is no cluster \"{name}\""))
+                .hint("list the clusters with `kr dev list`, or create it with `kr dev up`"))
+        }
         Err(error) => {
             let hint = state_hint(&cluster_dir, &error);
             let failed =

@@ -128,13 +128,14 @@ fn proof_if_deleted(
 async fn down(
     cluster_dir: &ClusterDir,
     proof: Option<DeletionProof>,
-    context: &Context,
+    context: &mut Context,
 ) -> Result<StoppedCluster, CliError> {
     if let Some(proof) = &proof {
         proof.verify().map_err(up_error)?;
     }
 
     let name = cluster_dir.name();
+    let links = cluster_dir.symlinks();
     let was_running = cluster_dir.is_running();
     if was_running {
         remote(cluster_dir, context)
@@ -149,6 +150,9 @@ async fn down(
     let deleted = is_gone || proof.is_some();
     if !is_gone && let Some(proof) = proof {
         proof.delete_cluster().await.map_err(up_error)?;
+    }
+    if let Some(note) = links.removal_note() {
+        context.note(&note);
     }
     if deleted {
         forget_dev_context(&context.environment, context.global.config.as_deref(), &name)?;

@@ -235,11 +235,15 @@ async fn delete_data(
 ) -> Result<Result<ChangedNode, CliError>, CliError> {
     let name = proof.cluster_dir().name();
     let remote = running(context, &name)?;
+    let links = proof.cluster_dir().symlinks();
     let is_dry_run = false;
     let outcome =
         changed_node(remote.change_node(proof, change, is_dry_run, ready_timeout(None, context)).await);
     if let Ok(changed) = &outcome {
         context.note(&format!("deleted the data of node {} of cluster \"{name}\"", changed.node.id));
+    }
+    if let Some(note) = links.removal_note() {
+        context.note(&note);
     }
     Ok(outcome)
 }
