@@ -20,6 +20,13 @@ pub fn image_release(image: &str) -> Option<Release> {
         ("strimzi", "kafka") => leading_release(tag.split_once("-kafka-")?.1),
         ("bitnami" | "bitnamilegacy", "kafka") if tag.split('-').next() == Some("2") => Some(LAST_OF_KAFKA_2),
         ("bitnami" | "bitnamilegacy" | "apache" | "ubuntu", "kafka") => leading_release(tag),
+        // These tags count the releases of Debezium. Only those to which a service is upgraded are known.
+        ("debezium", "kafka") => match tag {
+            "1.7" => Some(LAST_OF_KAFKA_2),
+            "3.1" => Some(Release::new(3, 9, 0)),
+            "3.2" => Some(Release::new(4, 0, 0)),
+            _ => None,
+        },
         _ => None,
     }
 }
@@ -53,6 +60,7 @@ mod tests {
             ("docker.io/bitnami/kafka:3.4.0-debian-11-r12", "3.4.0"),
             ("bitnami/kafka:3.9", "3.9.0"),
             ("bitnami/kafka:2", "2.8.1"),
+            ("quay.io/debezium/kafka:3.1", "3.9.0"),
             ("wurstmeister/kafka", "2.8.1"),
             ("wurstmeister/kafka:2.12-2.5.0", "2.5.0"),
             ("quay.io/strimzi/kafka:0.38.0-kafka-3.6.0", "3.6.0"),

@@ -7,10 +7,10 @@ use kr_kafka::image::{Image, Vendor, split_reference};
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::Service;
 
-use super::software::LAST_LINE;
+use super::software::has_old_protocol;
 use super::{Check, Facts, Input, Rule, some};
+use crate::config::Voter;
 use crate::config::inner_listener::InnerListener;
-use crate::config::{PROTOCOL_VERSION, Voter};
 use crate::deployment::service::{
     MissingPort, Storage, is_container_name, log_directories, misplaced_volume, missing_zookeeper_port,
     published_listeners, service_at, storage, uses_host_network, zookeeper_services,
@@ -18,7 +18,6 @@ use crate::deployment::service::{
 use crate::deployment::zookeeper_users::{KafkaTool, ZooKeeperUsers, names_server};
 use crate::deployment::{Deployment, has_image_of, unmanageable};
 use crate::folder::has_begun;
-use crate::source::kafka::protocol_line;
 use crate::timeline::Step;
 
 pub(super) const CHECKS: &[Check] = &[
@@ -194,7 +193,7 @@ fn unfit_services(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
     let mut found = Vec::new();
-    if node.get(PROTOCOL_VERSION).and_then(protocol_line).is_some_and(|line| line < LAST_LINE) {
+    if has_old_protocol(node) {
         let symptom = Symptom::of(
             &node.name,
             "has an older protocol version than that for which its image formats controllers",
@@ -202,6 +201,7 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
         let fix = "once all brokers run Kafka 3.9, raise the protocol version to 3.9";
         found.push(symptom.at(Severity::Blocker).with_fix(fix));
     }
+
     // In KRaft mode, this image starts from Kafka's example, which sets inter.broker.listener.name. Kafka rejects the pair.
     if has_image_of(node, Vendor::Debezium) && node.get("security.inter.broker.protocol").is_some() {
         let symptom =
@@ -212,20 +212,24 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
                 .with_fix("rename that variable to KAFKA_INTER_BROKER_LISTENER_NAME"),
         );
     }
+
     if let Some((_, _, "latest")) =
         node.image().filter(|image| !image.contains('@')).and_then(split_reference)
     {
         let fix = "unless the route changes the image, put the release that runs into the tag: the newest image cannot migrate";
         found.push(Symptom::of(&node.name, "has the tag latest, which any pull moves").with_fix(fix));
     }
+
     if published_listeners(node).is_empty() {
         let fix = "advertise a listener with a host name, and publish its port: the script stops unless it reaches the brokers";
         found.push(Symptom::of(&node.name, "publishes no advertised listener on the host").with_fix(fix));
     }
+
     if !service.fields["command"].is_null() || !service.fields["entrypoint"].is_null() {
         let fix = "make sure that it runs the start script of the image, and that it does not need ZooKeeper";
         found.push(Symptom::of(&node.name, "has its own command, which was not checked").with_fix(fix));
     }
+
     let healthcheck = &service.fields["healthcheck"];
     if names_server(healthcheck, &zookeeper_services(node)) || healthcheck.to_string().contains("zookeeper") {
         let evidence =

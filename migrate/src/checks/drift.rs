@@ -31,7 +31,7 @@ pub(super) const DIFFERS_FROM_CLUSTER: &str = "B35";
 pub(crate) const NOT_COMPARED: &str = "B36";
 
 /// If a file and a registration differ, either of them can be the outdated one.
-const REGISTRATION_FIX: &str = "use a current copy of the node's file, and no export of ZooKeeper from before its last restart; \
+const REGISTRATION_FIX: &str = "use a current copy of the node's file, and current data of ZooKeeper; \
     to change a setting, restart the node with it first, or waive this finding";
 
 /// Returns true if a finding closes a gate. Kafka migrates a node whose phases differ, but a restart would change it.

@@ -53,7 +53,7 @@ pub use logins::MISSING_LOGIN;
 pub(crate) use mark::{MAX_IDLE_MS, Mark};
 pub use restarts::STOPPED_BY_RESTART;
 pub use software::ReleaseEvidence;
-pub(crate) use software::Software;
+pub(crate) use software::{Software, has_old_protocol};
 pub use verdict::{ABOUT_RELEASE, Skipped, Verdict, version_in_use};
 pub use waiver::Waiver;
 

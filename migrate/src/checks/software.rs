@@ -17,6 +17,11 @@ pub(super) const FIRST_LINE: (u16, u16) = (3, 6);
 /// Last line with ZooKeeper.
 pub(super) const LAST_LINE: (u16, u16) = (3, 9);
 
+/// Returns true if the settings of a broker hold it at a protocol version before [`LAST_LINE`].
+pub(crate) fn has_old_protocol(broker: &Properties) -> bool {
+    broker.get(PROTOCOL_VERSION).and_then(protocol_line).is_some_and(|line| line < LAST_LINE)
+}
+
 /// Origin of the knowledge about the release of the brokers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReleaseEvidence {

@@ -172,7 +172,7 @@ fn obstacle(facts: &Facts, assessment: &Assessment) -> Option<&'static str> {
             "follow the route above, with upgrade.sh of `kr migrate prepare`"
         }
         _ if facts.upgrade == Some(UpgradeState::Applied) => {
-            "the Compose file is upgraded: run `kr migrate prepare` again"
+            "the Compose file is ready; once its services run with it, run `kr migrate prepare` again"
         }
         _ if is_migrating && has(Urgency::Stuck) => "solve the problems above first",
         _ if is_migrating && (is_silent(true) || is_leaderless) => {

@@ -10,7 +10,7 @@ use kr_kafka::properties::Properties;
 use kr_text::settings_file::Service;
 
 use super::{Broker, ComposeRoute};
-use crate::checks::ReleaseEvidence;
+use crate::checks::{ReleaseEvidence, has_old_protocol};
 use crate::compose::service_change::{DataMove, ServiceChange};
 use crate::config::inner_listener::InnerListener;
 use crate::config::{PROTOCOL_VERSION, kafka2};
@@ -23,7 +23,6 @@ use crate::deployment::service::{
 use crate::runbook::route::change::Round;
 use crate::runbook::route::{BRIDGE, WITH_ZOOKEEPER_3_5, current_protocol};
 use crate::runbook::upgrade::{Endpoint, PROTOCOL, SERVICES};
-use crate::source::kafka::protocol_line;
 
 /// First line of Kafka whose image from Confluent does not run as root (Confluent Platform 6.0).
 const WITHOUT_ROOT: (u16, u16) = (2, 6);
@@ -69,11 +68,9 @@ impl ComposeRoute<'_> {
         }
 
         // A stopped broker does not report its old version, so the file is checked too.
-        let has_old_protocol = self.brokers.iter().any(|(node, _)| {
-            node.get(PROTOCOL_VERSION).and_then(protocol_line).is_some_and(|line| line < BRIDGE)
-        });
+        let is_protocol_old = needs_upgrade || self.brokers.iter().any(|(node, _)| has_old_protocol(node));
         // A broker of an unknown release may not start with the new version.
-        if (needs_upgrade || has_old_protocol) && self.facts.release_evidence() != ReleaseEvidence::None {
+        if is_protocol_old && self.facts.release_evidence() != ReleaseEvidence::None {
             let changes = self.for_each_broker(|node, change| {
                 if node.get(PROTOCOL_VERSION) != Some("3.9") {
                     change.set(node.spelling(PROTOCOL_VERSION), "3.9");
@@ -156,8 +153,8 @@ impl ComposeRoute<'_> {
             }
         }
 
-        if let Some(repair) =
-            InnerListener::missing_from(node).filter(|_| service.fields["network_mode"].is_null())
+        if service.fields["network_mode"].is_null()
+            && let Some(repair) = InnerListener::missing_from(node)
         {
             for (key, value) in repair.settings {
                 change.set(node.spelling(key), value);
@@ -169,7 +166,10 @@ impl ComposeRoute<'_> {
         // The gates run on the host.
         let endpoints = Endpoint::all_of(&kafka2::upgraded(node));
         let unpublished = endpoints.first().filter(|endpoint| endpoint.address_on_host.is_none());
-        if let Some(endpoint) = unpublished.filter(|_| change.port.is_none() && self.facts.nodes.is_empty()) {
+        if let Some(endpoint) = unpublished
+            && change.port.is_none()
+            && self.facts.nodes.is_empty()
+        {
             change.port = Some(format!(
                 "127.0.0.1:{}:{}",
                 self.free_port(service, DEFAULT_PORT),
@@ -304,9 +304,8 @@ fn change_image(node: &Properties, target: Target, change: &mut ServiceChange) {
     // An interrupted upgrade or an outdated --release must not lead to a downgrade.
     let line = |image: &str| image_release(image).map(|release| release.line());
     let own = node.image().unwrap_or_default();
-    let is_last = next_image(node, Target::Bridge).is_some_and(|last| last.reference == own);
     let is_reached = own == next.reference || line(own).is_some() && line(own) >= line(&next.reference);
-    change.image = (!is_last && !is_reached).then_some(next.reference);
+    change.image = (!is_reached).then_some(next.reference);
 }
 
 /// Returns the advice for a broker whose data the script might lose.
