@@ -341,14 +341,76 @@ fn status_leads_to_prepare_after_the_upgrade_but_not_after_another_edit() {
 
     fs::write(cluster.path("compose.yml"), &reachable).unwrap();
     let ran = status();
-    assert!(ran.stdout.contains("is upgraded: run") && !ran.stdout.contains("STUCK"), "{}", ran.page());
-    assert!(ran.stderr.contains("when upgrade.sh has finished"), "{}", ran.page());
+    assert!(ran.stdout.contains("file is ready; once") && !ran.stdout.contains("STUCK"), "{}", ran.page());
+    assert!(ran.stderr.contains("finish its steps first"), "{}", ran.page());
 
     cluster.prepare(&[VOTERS]);
     fs::write(cluster.path("compose.yml"), reachable.replace("north:9092", "south:9092")).unwrap();
     let ran = status();
     assert!(ran.stdout.contains("STUCK B35") && !ran.stdout.contains("upgrade"), "{}", ran.page());
-    assert!(ran.stdout.contains("no export of ZooKeeper from before"), "{}", ran.page());
+    assert!(ran.stdout.contains("and current data of ZooKeeper"), "{}", ran.page());
+}
+
+/// Prepares a folder from a Compose file alone, and returns the output of that and of its check.
+fn prepare_and_check_without_zookeeper(image: &str, variable: &str) -> (Offline, [Ran; 2]) {
+    let project = format!(
+        "services:\n  zk:\n    image: zookeeper:3.8\n    ports: ['2181:2181']\n  north:\n    image: {image}\n    \
+        ports: ['127.0.0.1:1:9092']\n    volumes: ['./data:/bitnami']\n    environment: ['{variable}=zk:2181']\n"
+    );
+    let cluster = Offline::with("compose.yml", &project);
+    let prepared =
+        kr(&["migrate", "prepare", &cluster.path("m"), "--properties", &cluster.path("compose.yml")]);
+    let checked = kr(&["migrate", "check", &cluster.path("m")]);
+    (cluster, [prepared, checked])
+}
+
+#[test]
+fn kraft_nodes_of_debezium_are_recognised_before_the_cluster_id_is_known() {
+    let (_, outputs) = prepare_and_check_without_zookeeper("quay.io/debezium/kafka:3.1", "ZOOKEEPER_CONNECT");
+    for ran in outputs {
+        assert!(ran.stdout.starts_with("UNKNOWN"), "{}", ran.page());
+    }
+}
+
+#[test]
+fn folder_with_only_an_upgrade_is_up_to_date_and_knows_its_brokers() {
+    let (cluster, outputs) =
+        prepare_and_check_without_zookeeper("bitnami/kafka:3.4", "KAFKA_CFG_ZOOKEEPER_CONNECT");
+    for ran in outputs {
+        assert!(ran.stdout.starts_with("NOT READY") && ran.stdout.contains("[V01]"), "{}", ran.page());
+        assert!(
+            !ran.page().contains("out of date") && !ran.stdout.contains("(--properties)"),
+            "{}",
+            ran.page()
+        );
+    }
+    assert!(cluster.read("m/migration.toml").contains("bootstrap-server = [\"127.0.0.1:1\"]"));
+
+    fs::copy(cluster.path("m/upgrade/1.yml"), cluster.path("compose.yml")).unwrap();
+    let ran = kr(&["migrate", "check", &cluster.path("m")]);
+    assert!(ran.stderr.contains("out of date"), "{}", ran.page());
+}
+
+#[test]
+fn status_follows_the_upgrade_of_an_image_whose_tag_names_no_release() {
+    let cluster = Offline::with_image("quay.io/debezium/kafka:2.5");
+    let of_debezium =
+        cluster.read("compose.yml").replace("KAFKA_ZOOKEEPER", "ZOOKEEPER").replace("KAFKA_BROKER", "BROKER");
+    fs::write(cluster.path("compose.yml"), of_debezium.replace("KAFKA_LOG_DIRS", "KAFKA_DATA")).unwrap();
+    let next = || kr(&["migrate", "status", &cluster.path("m")]).stdout.lines().last().unwrap().to_owned();
+
+    assert_eq!(cluster.prepare(&[VOTERS])["verdict"], "unknown");
+    assert!(next().contains("--release VERSION`"), "{}", next());
+
+    assert_eq!(cluster.prepare(&["--release=3.6.1"])["verdict"], "not_ready");
+    assert!(next().contains("upgrade.sh services`"), "{}", next());
+
+    let versions = fs::read_dir(cluster.path("m/upgrade")).unwrap().map(|entry| entry.unwrap().path());
+    fs::copy(versions.max().unwrap(), cluster.path("compose.yml")).unwrap();
+    assert!(next().contains("file is ready; once"), "{}", next());
+
+    assert_eq!(cluster.prepare(&[])["verdict"], "ready");
+    assert!(next().contains("plan.sh zookeeper`"), "{}", next());
 }
 
 #[test]

@@ -198,7 +198,9 @@ impl Inputs {
     /// Runs these checks. Without a folder, they also judge the files that `kr migrate config` would write: the given
     /// ones, or those with proposed controllers.
     pub fn verdict_of(&self, checks: &[&'static Check], derived: Option<&Files>) -> Verdict {
-        if let Some(folder) = &self.folder {
+        if let Some(folder) = &self.folder
+            && !self.folder_awaits_files()
+        {
             let now = self.derive(&folder.sources, Some(folder));
             let unfinished = &now.as_ref().map(|now| now.unfinished(&folder.files)).unwrap_or_default();
             let facts = Facts { outdated: &self.outdated(folder, now.as_ref()), unfinished, ..self.facts() };
@@ -218,6 +220,12 @@ impl Inputs {
             None => Verdict::before_upgrade(&self.facts(), checks)
                 .unwrap_or_else(|| Verdict::of_checks(&self.facts(), checks.iter().copied())),
         }
+    }
+
+    /// Returns true if the folder has only an upgrade, and nothing is known that would give its nodes their files.
+    fn folder_awaits_files(&self) -> bool {
+        let is_unchanged = |folder: &FolderInputs| folder.files.is_empty() && folder.outdated.is_empty();
+        self.zookeeper.is_none() && self.folder.as_ref().is_some_and(is_unchanged)
     }
 
     /// Returns true if the folder has proposed controllers, although it knows no host for them.

@@ -91,15 +91,30 @@ impl Upgrade {
         versions.chain([(Self::SCRIPT.to_owned(), self.script(folder, access))]).collect()
     }
 
-    fn script(&self, folder: &str, access: &BrokerAccess) -> String {
-        let protocol = access.protocol.as_deref().unwrap_or("PLAINTEXT");
-        let mut listeners = Vec::new();
-        for (service, endpoints) in &self.brokers {
-            let fitting =
-                endpoints.iter().min_by_key(|endpoint| !endpoint.protocol.eq_ignore_ascii_case(protocol));
-            listeners
-                .extend(fitting.map(|own| format!("{service} {} {}", own.container_port, own.advertised)));
+    /// Returns the list of addresses at which the host reaches the brokers.
+    pub fn bootstrap(&self, access: &BrokerAccess) -> String {
+        if !access.bootstrap.is_empty() {
+            return access.bootstrap.join(",");
         }
+        let endpoints = self.fitting_endpoints(access);
+        let addresses = endpoints.map(|(_, own)| own.address_on_host.as_deref().unwrap_or(&own.advertised));
+        addresses.collect::<Vec<_>>().join(",")
+    }
+
+    /// Returns the service of each broker, with the listener that suits the credentials best.
+    fn fitting_endpoints(&self, access: &BrokerAccess) -> impl Iterator<Item = (&String, &Endpoint)> {
+        let protocol = access.protocol.as_deref().unwrap_or("PLAINTEXT");
+        self.brokers.iter().filter_map(move |(service, endpoints)| {
+            let fitting = endpoints.iter().min_by_key(|own| !own.protocol.eq_ignore_ascii_case(protocol))?;
+            Some((service, fitting))
+        })
+    }
+
+    fn script(&self, folder: &str, access: &BrokerAccess) -> String {
+        let listeners: Vec<String> = self
+            .fitting_endpoints(access)
+            .map(|(service, own)| format!("{service} {} {}", own.container_port, own.advertised))
+            .collect();
         let services: Vec<&str> = self.brokers.iter().map(|(service, _)| service.as_str()).collect();
         let variables = [
             ("PREPARED_FOLDER", folder.to_owned()),

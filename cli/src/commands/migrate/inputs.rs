@@ -174,6 +174,8 @@ impl InputArgs {
     pub(super) async fn read_without_cluster_state(&self, context: &mut Context) -> Result<Inputs, CliError> {
         let waivers = self.waivers.as_deref().map(|path| waivers::read(path, context)).transpose()?;
         let properties = match &self.open_folder {
+            // The nodes of a Compose project may get their files only after its upgrade.
+            Some(open) if open.files.is_empty() => open.sources.clone(),
             Some(open) => of_stages(&open.files, &[Stage::Rollback, Stage::Controllers]),
             None if self.uses_embedded_sample => sample::brokers(),
             None => self.properties.read(context)?,

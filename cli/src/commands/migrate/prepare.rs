@@ -29,7 +29,7 @@ use super::readiness::Question;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
 use super::source::HEADING;
-use super::upgrade::{forget_upgraded_release, upgrade_step, write_upgrade};
+use super::upgrade::{store_sources_and_brokers, upgrade_step, write_upgrade};
 use crate::commands::prelude::*;
 use crate::output::answer::sentence;
 
@@ -216,7 +216,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
 async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
     let command_line = args.inputs.folder.typed.lasting(&context.environment)?;
     let mut folder = open_folder(path, args, context)?;
-    forget_upgraded_release(&mut folder, context);
+    folder.forget_upgraded_release(context);
     let values = with_stored_options(&mut folder, command_line);
     let options = values.parse()?;
     select_brokers(&options.global, context)?;
@@ -285,6 +285,9 @@ async fn prepare_only_upgrade(
     let obstacle = Obstacle::of(&inputs, &verdict, None).ok_or(error)?;
 
     folder.stored.options = values;
+    if folder.node_files().next().is_none() {
+        store_sources_and_brokers(&mut folder, &inputs, context);
+    }
     write_upgrade(&mut folder, &inputs, context)?;
     show(PreparedFolder::new(&folder, &inputs, &verdict, Some(obstacle)), &inputs, &verdict, context)
 }

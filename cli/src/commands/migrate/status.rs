@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use kr_migrate::inputs::{Inputs, is_upgrade_due};
+use kr_migrate::checks::Verdict;
+use kr_migrate::inputs::{Inputs, Obstacle, is_upgrade_due};
 use kr_migrate::phase::{
-    self, Assessment, DualWrite, Facts, Trouble, Urgency, assess, awaited_step, is_all_clear,
+    self, Assessment, DualWrite, Facts, Goal, Trouble, Urgency, assess, awaited_step, is_all_clear,
     is_phase_reached, obstacle_to_phase,
 };
 use kr_migrate::runbook::{Route, RoutePosition};
@@ -12,6 +13,7 @@ use kr_migrate::source::kafka::Mode;
 use kr_migrate::timeline::{Phase, Step};
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
+use kr_text::shell::operand;
 use tokio::time::Instant;
 
 use super::answer::{not_checked, route_blocks};
@@ -151,7 +153,8 @@ impl Status {
 
         let route = facts.verdict.is_some().then(|| inputs.route());
         let is_upgrade_due = route.as_ref().is_some_and(|route| is_upgrade_due(route, assessment));
-        let next = next_step(assessment, route.as_ref(), is_upgrade_due, inputs);
+        let next = missing_option(assessment, facts.verdict.as_ref(), inputs)
+            .unwrap_or_else(|| next_step(assessment, route.as_ref(), is_upgrade_due, inputs));
         let skipped = match (&facts.verdict, last_step(assessment)) {
             (Some(verdict), Some(last_step)) => SkippedChecks::of(verdict, last_step),
             _ => Vec::new(),
@@ -250,6 +253,20 @@ fn show(
         answer.not_checked = not_checked(verdict, last, is_detailed);
     }
     context.show_answer(&Report::of(vec![status]), &answer)
+}
+
+/// Returns the advice for a folder whose script would be next, although `prepare` could not decide.
+fn missing_option(assessment: &Assessment, verdict: Option<&Verdict>, inputs: &Inputs) -> Option<String> {
+    if assessment.next_goal != Some(Goal::Controllers) {
+        return None;
+    }
+    let folder = operand(&inputs.folder.as_ref()?.path.to_string_lossy());
+    let (option, value) = match Obstacle::of(inputs, verdict?, None)? {
+        Obstacle::UnknownRelease => ("--release VERSION", "the release of the brokers"),
+        Obstacle::UnknownHosts => ("--voters ID@HOST:PORT,...", "the hosts of the controllers"),
+        _ => return None,
+    };
+    Some(format!("run `kr migrate prepare {folder} {option}` with {value}"))
 }
 
 /// Returns the next step: an upgrade if one is due, else the step of the folder's script, else the one that the assessment

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use kr_kafka::image_release::image_release;
 use kr_migrate::compose::READ_FILE;
 use kr_migrate::folder::fingerprints;
 use kr_migrate::inputs::Inputs;
@@ -11,7 +10,6 @@ use kr_text::shell::operand;
 
 use super::access::broker_access;
 use super::folder::Folder;
-use super::properties::read_nodes;
 use crate::commands::prelude::*;
 
 /// Writes the copy of a Compose file and the files of its upgrade, removes those of an earlier one, and saves the folder.
@@ -40,16 +38,14 @@ pub(super) fn write_upgrade(
     folder.save(context)
 }
 
-/// Drops the stored release, once the script has given the nodes images that name their own.
-pub(super) fn forget_upgraded_release(folder: &mut Folder, context: &Context) {
-    let stored = &mut folder.stored;
-    if stored.files.contains_key(Upgrade::SCRIPT)
-        && let Ok(nodes) = read_nodes(stored.options.get("properties"), context)
-        && fingerprints(&nodes) != stored.sources
-        && nodes.iter().all(|node| node.image().and_then(image_release).is_some())
-    {
-        stored.options.remove("release");
-    }
+/// Stores what later commands need to recognise the project of a folder that has only its upgrade.
+pub(super) fn store_sources_and_brokers(folder: &mut Folder, inputs: &Inputs, context: &mut Context) {
+    let sources = inputs.given_files();
+    folder.stored.sources = fingerprints(sources);
+
+    let access = broker_access(sources.iter(), context);
+    let brokers = inputs.route().upgrade.map(|upgrade| upgrade.bootstrap(&access));
+    folder.stored.addresses.set("bootstrap-server", brokers.as_deref().filter(|list| !list.is_empty()));
 }
 
 /// Returns the advice to run the script that comes before the migration.

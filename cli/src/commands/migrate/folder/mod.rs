@@ -9,10 +9,11 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use kr_kafka::finding::Symptom;
+use kr_kafka::image_release::image_release;
 use kr_kafka::properties::Properties;
 use kr_migrate::compose::override_path;
 use kr_migrate::config::Stage;
-use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources};
+use kr_migrate::folder::{Fingerprints, PREPARE_AGAIN, PhaseFile, changed_sources, fingerprints};
 use kr_migrate::inputs::FolderInputs;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::Upgrade;
@@ -41,7 +42,7 @@ const VERSION: u32 = 1;
 const OF_NODE_FILES: [&str; 3] = ["properties", "voters", "controller-dir"];
 /// Advice for a changed Compose file if the folder contains `upgrade.sh`.
 const PREPARE_AFTER_UPGRADE: &str =
-    "run `kr migrate prepare` again when upgrade.sh has finished, or now if the edit is yours";
+    "if upgrade.sh made this change, finish its steps first; then run `kr migrate prepare` again";
 /// Id of the argument with the folder.
 pub(super) const ARG: &str = "folder";
 
@@ -187,7 +188,7 @@ impl FolderArg {
         }
 
         context.migration_folder = Some(path.clone());
-        let folder = Folder::open(path)?.ok_or_else(|| {
+        let mut folder = Folder::open(path)?.ok_or_else(|| {
             if !path.exists() && path.extension().is_some() {
                 return CliError::usage(format!("{} does not exist", path.display()));
             }
@@ -216,6 +217,7 @@ impl FolderArg {
             ));
         }
 
+        folder.forget_upgraded_release(context);
         let options = folder.resolve(&self.typed, reach, context)?;
         if let Some(first) = options.inputs.open_folder.iter().flat_map(|open| &open.outdated).next() {
             context
@@ -329,6 +331,23 @@ impl Folder {
         values
     }
 
+    /// Drops the stored release, once `upgrade.sh` has given the nodes images that name their own.
+    pub fn forget_upgraded_release(&mut self, context: &Context) {
+        let options = &self.stored.options;
+        if self.has_upgrade_script()
+            && !options.get("release").is_empty()
+            && let Ok(nodes) = read_nodes(options.get("properties"), context)
+            && fingerprints(&nodes) != self.stored.sources
+            && nodes.iter().all(|node| node.image().and_then(image_release).is_some())
+        {
+            self.stored.options.remove("release");
+        }
+    }
+
+    fn has_upgrade_script(&self) -> bool {
+        self.stored.files.contains_key(Upgrade::SCRIPT)
+    }
+
     /// Returns true if the folder has overrides for a Compose file.
     pub fn has_overrides(&self) -> bool {
         self.stored.files.contains_key(&override_path(Stage::Controllers))
@@ -355,15 +374,31 @@ impl Folder {
                 .is_some_and(|node| self.stored.files.contains_key(&format!("{node}.env")))
         };
         let read = |(stage, name): (Stage, &String)| {
-            let mut properties = open_node(&self.path.join(name)).map_err(|error| {
-                let error = CliError::failed("cannot read the files of the migration").caused_by(error);
-                error.hint("restore the file; before the migration, `kr migrate prepare` writes it again")
-            })?;
-            // Findings and waivers name a file in the same way in every directory.
-            properties.name.clone_from(name);
+            let properties = self.read_node(name)?;
+            let properties = self.planned_kraft_node(&properties).unwrap_or(properties);
             Ok(PhaseFile { stage, properties })
         };
         self.node_files().filter(|(_, name)| !has_env_file(name)).map(read).collect()
+    }
+
+    fn read_node(&self, name: &str) -> Result<Properties, CliError> {
+        let mut node = open_node(&self.path.join(name)).map_err(|error| {
+            let error = CliError::failed("cannot read the files of the migration").caused_by(error);
+            error.hint("restore the file; before the migration, `kr migrate prepare` writes it again")
+        })?;
+        // Findings and waivers name a file in the same way in every directory.
+        name.clone_into(&mut node.name);
+        Ok(node)
+    }
+
+    /// Returns the properties beside an env file that does not select KRaft mode yet. Debezium's image selects it by the
+    /// cluster id, which is unknown until ZooKeeper was read.
+    fn planned_kraft_node(&self, env_file: &Properties) -> Option<Properties> {
+        if self.stored.cluster_id.is_some() || env_file.is_kraft() {
+            return None;
+        }
+        let node = env_file.name.strip_suffix(".env")?;
+        self.read_node(&format!("{node}.properties")).ok().filter(Properties::is_kraft)
     }
 
     fn with_files(&self, context: &Context) -> Result<OpenFolder, CliError> {
@@ -371,7 +406,7 @@ impl Folder {
         let (sources, mut outdated) = match read_nodes(self.stored.options.get("properties"), context) {
             Ok(sources) => {
                 let mut changed = changed_sources(&sources, &self.stored.sources, &files);
-                if self.stored.files.contains_key(Upgrade::SCRIPT) {
+                if self.has_upgrade_script() {
                     changed.iter_mut().for_each(|symptom| symptom.fix = Some(PREPARE_AFTER_UPGRADE));
                 }
                 (sources, changed)
