@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
-use kr_log::testing::MemDisk;
+use kr_log::testing::{INJECTED_FAULT, MemDisk};
 use kr_node::{ConnId, Event, LinkId, Node, NodeConfig, Profile, QuorumMode, Roles, Voter};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::{Mono, Now};
@@ -132,6 +132,13 @@ impl Machine {
     /// Returns true if the process has ended during a disk operation.
     pub fn has_died(&self) -> bool {
         self.dies_at.is_some_and(|at| self.disk.operations() > at)
+    }
+
+    /// Returns true if a message reports the I/O error that was injected into this process.
+    pub fn is_injected_error(&self, message: &str) -> bool {
+        let has_failed =
+            self.disk_fault == Some(DiskFault::Failing) || self.disk_failed_in == Some(self.life);
+        has_failed && message.contains(INJECTED_FAULT)
     }
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use kr_log::testing::{Crash, INJECTED_FAULT};
+use kr_log::testing::Crash;
 use kr_log::{Cleaning, CleaningStep, Piece};
 use kr_node::{CleaningToken, Event, Listener, Node, Output};
 use kr_wire::frame::Frame;
@@ -193,6 +193,8 @@ impl Simulation {
             // The state may be inconsistent because the process is about to end.
             && !gives_up
             && let Err(what) = self.checks.check_node(id, machine.life, node.inspect(), &machine.disk)
+            // After a chore has failed, its directory cannot be read until the node notices that, and gives up.
+            && !machine.is_injected_error(&what)
         {
             self.fail(what);
         }
@@ -271,9 +273,7 @@ impl Simulation {
             Output::Fatal { reason } => match machine.disk_fault {
                 Some(DiskFault::Failing) => self.die(id, Death::Disk),
                 Some(DiskFault::Full) => self.die(id, Death::Kill),
-                None if machine.disk_failed_in == Some(machine.life) && reason.contains(INJECTED_FAULT) => {
-                    self.die(id, Death::Disk);
-                }
+                None if machine.is_injected_error(&reason) => self.die(id, Death::Disk),
                 None => self.fail(format!("node {id} gave up: {reason}")),
             },
         }
