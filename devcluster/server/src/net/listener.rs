@@ -1,6 +1,6 @@
 //! Accepts inbound connections within the limits.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
@@ -39,13 +39,23 @@ pub(crate) async fn accept(hub: Rc<Hub>, socket: TcpListener, listener: Listener
                 }
             }
             Err(error) => {
-                // A client that gives up early is no problem of the node.
-                if !matches!(error.kind(), ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset) {
-                    hub.warn(format!("cannot accept connections: {error}; {LIMIT_HINT}"));
+                if let Some(warning) = accept_warning(&error) {
+                    hub.warn(warning);
                 }
                 tokio::time::sleep(ACCEPT_RETRY).await;
             }
         }
+    }
+}
+
+/// Returns the warning for an error of `accept`, unless the error is no problem of the node.
+fn accept_warning(error: &io::Error) -> Option<String> {
+    match error.kind() {
+        // The client gave up early.
+        ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset => None,
+        // The socket no longer listens, because the node is being killed.
+        ErrorKind::InvalidInput => None,
+        _ => Some(format!("cannot accept connections: {error}; {LIMIT_HINT}")),
     }
 }
 
@@ -107,4 +117,18 @@ fn has_room(hub: &Hub, remote: SocketAddr) -> bool {
     channel.give_up();
     hub.push(Event::Closed { conn });
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn socket_that_no_longer_listens_causes_no_advice_about_limits() {
+        let socket = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
+        let not_listening = socket.accept().unwrap_err();
+
+        assert_eq!(accept_warning(&not_listening), None);
+        assert!(accept_warning(&kr_os::errors::too_many_open_files()).unwrap().contains("ulimit -n"));
+    }
 }
