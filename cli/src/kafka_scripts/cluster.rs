@@ -48,7 +48,6 @@ struct QuorumStatus {
     leader: Option<i32>,
     leader_epoch: Option<i64>,
     high_watermark: Option<i64>,
-    max_voter_lag: Option<i64>,
     replicas: Vec<QuorumReplica>,
 }
 
@@ -56,6 +55,23 @@ struct QuorumStatus {
 struct QuorumReplica {
     node: i32,
     role: String,
+    log_end_offset: Option<i64>,
+    last_caught_up_age_ms: Option<i64>,
+}
+
+impl QuorumStatus {
+    /// Returns the lag of the slowest voter in records and in milliseconds, as Kafka's tool computes it. An unknown log
+    /// end offset counts as -1, so a voter that has never fetched lacks the whole log.
+    fn max_follower_lag(&self) -> Option<(i64, Option<i64>)> {
+        let end = |replica: &QuorumReplica| replica.log_end_offset.unwrap_or(-1);
+        let voters = || self.replicas.iter().filter(|replica| replica.role != "observer");
+        let leader = voters().find(|voter| Some(voter.node) == self.leader)?;
+        let slowest = voters().min_by_key(|voter| end(voter))?;
+
+        let ages = slowest.last_caught_up_age_ms.zip(leader.last_caught_up_age_ms);
+        let lag_ms = if slowest.node == leader.node { Some(0) } else { ages.map(|(own, base)| own - base) };
+        Some((end(leader) - end(slowest), lag_ms))
+    }
 }
 
 pub(super) async fn active_brokers(call: &mut Call) -> Result<Vec<ListedBroker>, ScriptError> {
@@ -125,12 +141,15 @@ pub(super) async fn quorum(call: &mut Call) -> Result<(), ScriptError> {
             let chosen: Vec<String> = chosen.map(|replica| format!("{{\"id\": {}}}", replica.node)).collect();
             format!("[{}]", chosen.join(", "))
         };
+        let (lag, lag_ms) = status.max_follower_lag().unzip();
+
         for (label, value) in [
             ("ClusterId:", id.clone()),
             ("LeaderId:", number(status.leader.map(i64::from))),
             ("LeaderEpoch:", number(status.leader_epoch)),
             ("HighWatermark:", number(status.high_watermark)),
-            ("MaxFollowerLag:", number(status.max_voter_lag)),
+            ("MaxFollowerLag:", number(lag)),
+            ("MaxFollowerLagTimeMs:", number(lag_ms.flatten())),
             ("CurrentVoters:", replicas(false)),
             ("CurrentObservers:", replicas(true)),
         ] {

@@ -3,6 +3,7 @@
 //! Times are measured by the leader's clock, so the clocks of other machines do not matter.
 
 use kr_client::admin::QuorumStatus;
+use kr_text::list::comma_separated;
 
 use super::replication::{QuorumReplicaRow, age_cell, rows};
 use crate::commands::prelude::*;
@@ -15,8 +16,10 @@ struct Status {
     leader: Option<i32>,
     leader_epoch: Option<i32>,
     high_watermark: Option<i64>,
-    /// The largest lag of a voter, in records.
+    /// The largest lag of a voter, in records; null if the lag of a voter is unknown.
     max_voter_lag: Option<i64>,
+    /// Voters whose lag is unknown, because they have not fetched from the active controller.
+    unknown_lag_voters: Vec<i32>,
     replicas: Vec<Replica>,
 }
 
@@ -33,6 +36,18 @@ struct Replica {
     last_caught_up_age_ms: Option<i64>,
 }
 
+impl Status {
+    fn describe_lag(&self) -> String {
+        let ids = comma_separated(&self.unknown_lag_voters);
+        match (self.max_voter_lag, self.unknown_lag_voters.len()) {
+            (Some(lag), _) => lag.to_string(),
+            (None, 0) => "unknown".to_owned(),
+            (None, 1) => format!("unknown: voter {ids} has not fetched from the active controller"),
+            (None, _) => format!("unknown: voters {ids} have not fetched from the active controller"),
+        }
+    }
+}
+
 impl Item for Status {
     const KIND: &'static str = "kr.quorum.status/v1";
 
@@ -43,7 +58,7 @@ impl Item for Status {
                 ("Active controller", status.leader.map_or("none".to_owned(), |id| id.to_string())),
                 ("Controller epoch", number(status.leader_epoch.map(i64::from))),
                 ("High watermark", number(status.high_watermark)),
-                ("Max voter lag", number(status.max_voter_lag)),
+                ("Max voter lag", status.describe_lag()),
             ]);
             page.gap();
             page.table(&table(&status.replicas));
@@ -80,7 +95,12 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
 
 fn status(quorum: &QuorumStatus) -> Status {
     let rows = rows(quorum);
-    let max_voter_lag = rows.iter().take(quorum.voters.len()).filter_map(|voter| voter.lag).max();
+    let voters = &rows[..quorum.voters.len()];
+    let lags: Option<Vec<i64>> = voters.iter().map(|voter| voter.lag).collect();
+    let max_voter_lag = lags.and_then(|lags| lags.into_iter().max());
+    let unknown_lag_voters =
+        voters.iter().filter(|voter| voter.lag.is_none()).map(|voter| voter.node).collect();
+
     let replica = |row: QuorumReplicaRow| Replica {
         node: row.node,
         role: row.role,
@@ -95,6 +115,44 @@ fn status(quorum: &QuorumStatus) -> Status {
         leader_epoch: quorum.leader_epoch.map(|epoch| epoch.0),
         high_watermark: quorum.high_watermark.map(|offset| offset.0),
         max_voter_lag,
+        unknown_lag_voters,
         replicas: rows.into_iter().map(replica).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_client::admin::QuorumReplica;
+    use kr_wire::ids::{NodeId, Offset};
+
+    use super::*;
+
+    /// Describes the lag of voters with these log end offsets, of which the first leads. An observer has never fetched.
+    fn lag(ends: &[Option<i64>]) -> (Option<i64>, String) {
+        let replica = |(id, end): (i32, &Option<i64>)| QuorumReplica {
+            id: NodeId(id),
+            directory: None,
+            log_end_offset: end.map(Offset),
+            last_fetch_ms: None,
+            last_caught_up_ms: None,
+        };
+        let status = status(&QuorumStatus {
+            leader: Some(NodeId(1)),
+            leader_epoch: None,
+            high_watermark: None,
+            voters: (1..).zip(ends).map(replica).collect(),
+            observers: vec![replica((9, &None))],
+            nodes: Vec::new(),
+        });
+        (status.max_voter_lag, status.describe_lag())
+    }
+
+    #[test]
+    fn maximum_lag_is_unknown_if_that_of_one_voter_is() {
+        assert_eq!(lag(&[Some(9), Some(9), Some(9)]), (Some(0), "0".to_owned()));
+        assert_eq!(lag(&[Some(9), Some(2), Some(9)]), (Some(7), "7".to_owned()));
+
+        let unknown = "unknown: voter 3 has not fetched from the active controller";
+        assert_eq!(lag(&[Some(9), Some(9), None]), (None, unknown.to_owned()));
     }
 }
