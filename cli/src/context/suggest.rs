@@ -7,6 +7,7 @@ use std::error::Error as _;
 use std::time::Duration;
 
 use kr_client::ResourceName;
+use kr_kafka::topic_name::CLUSTER_METADATA;
 use kr_text::spelling::nearest;
 
 use crate::context::Context;
@@ -17,6 +18,9 @@ use crate::error::{CliError, Exit};
 const BUDGET: Duration = Duration::from_secs(1);
 /// Maximum number of suggestions for a failed command.
 const PROPOSALS_MAX: usize = 3;
+
+const METADATA_LOG_HINT: &str =
+    "the metadata log is not a topic of the brokers; read it with `kr decode __cluster_metadata`";
 
 /// Returns the topic or group whose absence caused an error.
 fn unknown_resource(error: &CliError) -> Option<ResourceName> {
@@ -63,6 +67,9 @@ async fn proposals(unknown: &[ResourceName], context: &mut Context) -> Vec<Strin
 
     let propose = |unknown: &ResourceName| {
         let (name, known) = match unknown {
+            ResourceName::Topic(name) if name == CLUSTER_METADATA => {
+                return Some(METADATA_LOG_HINT.to_owned());
+            }
             ResourceName::Topic(name) if name.contains('*') => return Some(wildcard_hint("topic")),
             ResourceName::Group(name) if name.contains('*') => return Some(wildcard_hint("group")),
             ResourceName::Topic(name) => (name, &topics),

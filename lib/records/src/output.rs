@@ -276,6 +276,7 @@ pub struct RecordOutput {
     count: u64,
     /// Number of records per partition. Empty without a limit per partition.
     partition_counts: BTreeMap<TopicPartition, u64>,
+    decoded_lines: decode::TextLines,
     text: Vec<u8>,
 }
 
@@ -296,6 +297,7 @@ impl RecordOutput {
             limiter,
             count: 0,
             partition_counts: BTreeMap::new(),
+            decoded_lines: decode::TextLines::default(),
             text: Vec::new(),
         }
     }
@@ -447,7 +449,7 @@ impl RecordOutput {
             }
             RecordLayout::Console(formatter) => self.text.extend(formatter.line(record, decoded)?),
             RecordLayout::Json(style) => json::write(&mut self.text, record, decoded, *style)?,
-            RecordLayout::DecodedText => self.text.extend(decode::text(record).into_bytes()),
+            RecordLayout::DecodedText => self.text.extend(self.decoded_lines.push(record).into_bytes()),
             RecordLayout::DecodedJson => self.text.extend(decode::json(record)?),
         }
         self.count = count;
@@ -456,6 +458,11 @@ impl RecordOutput {
             *self.partition_counts.entry(partition).or_default() += 1;
         }
         Ok(())
+    }
+
+    /// Appends the line that [`RecordLayout::DecodedText`] holds back for no-op records of the metadata log.
+    pub fn end_folding(&mut self) {
+        self.text.extend(self.decoded_lines.finish().into_bytes());
     }
 
     /// Passes the text to `write`. The buffer is empty afterwards, even if `write` fails.

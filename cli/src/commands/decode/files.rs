@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use kr_client::consume::LogMarks;
 use kr_client::{StartAt, StoredBatch};
 use kr_log::inspect::{BatchReader, FileBatch, InspectError};
+use kr_log::layout::METADATA_TOPIC;
 use kr_records::decode::{TOPICS, pairs};
 use kr_records::format::write::{DataStyle, RecordWriter};
 use kr_records::json::JsonStyle;
@@ -39,6 +40,7 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
             printer.print_entries(file, context)
         };
         let outcome = printer.report_damage(file, outcome, context);
+        printer.records.end_folding();
         let flushed = printer.flush(context).map_err(FileError::Output);
 
         match outcome.and(flushed) {
@@ -132,6 +134,7 @@ impl<'a> Printer<'a> {
     ) -> Result<(), FileError> {
         let Err(FileError::Input(damage @ InspectError::Damaged { .. })) = outcome else { return outcome };
 
+        self.records.end_folding();
         let flushed = self.flush(context);
         context.warn(&format!("error: {} is {damage}", file.path.display()));
         self.exit = Exit::CONDITION;
@@ -166,7 +169,7 @@ impl<'a> Printer<'a> {
             let Some(selected) = self.select(file, &batch) else { continue };
             if self.args.batches {
                 self.print_line(file, entries::of_batch(&batch), context)?;
-            } else if !is_control {
+            } else if !is_control || self.shows_elections(file) {
                 let outcome = self.print_records(file, &selected, batch.position, context).await;
                 self.report_damage(file, outcome, context)?;
             }
@@ -184,6 +187,13 @@ impl<'a> Printer<'a> {
             ));
         }
         Ok(())
+    }
+
+    /// Returns true if the control records of a file are those of the quorum, and are decoded like its other records.
+    fn shows_elections(&self, file: &LogFile) -> bool {
+        file.kind == FileKind::Segment
+            && &*file.partition.topic == METADATA_TOPIC
+            && self.args.format.is_none()
     }
 
     /// Returns the part of a batch that is within the window, if there is one.

@@ -9,7 +9,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse};
 use kr_client::{Address, BatchFacts, Client, ConsumedRecord, StartAt};
-use kr_records::decode as record_decode;
+use kr_records::decode::{self as record_decode, TextLines};
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
@@ -38,8 +38,8 @@ struct Leader {
     high_watermark: Offset,
 }
 
-/// Remaining range to print.
-struct OffsetBounds {
+/// Remaining range to print, and the format.
+struct Printer {
     /// Earliest timestamp in milliseconds since 1970.
     since_ms: Option<i64>,
     /// Latest timestamp, exclusive.
@@ -47,6 +47,7 @@ struct OffsetBounds {
     /// Maximum number of records.
     records_left: Option<u64>,
     is_json: bool,
+    lines: TextLines,
 }
 
 /// Runs `kr decode __cluster_metadata`.
@@ -67,7 +68,7 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
         Some(Until::Timestamp(_)) | None if args.follow => None,
         Some(Until::Timestamp(_)) | None => Some(leader.high_watermark),
     };
-    let bounds = OffsetBounds {
+    let mut printer = Printer {
         since_ms: match window.start {
             StartAt::Timestamp(ms) => Some(ms),
             _ => None,
@@ -78,14 +79,16 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
         },
         records_left: args.count,
         is_json: args.json,
+        lines: TextLines::default(),
     };
 
     let exit = tokio::select! {
-        read = print_records(&client, leader, from, until, bounds, context) => read.map(|()| Exit::DONE)?,
-        () = crate::process::signals::interrupted() => Exit::INTERRUPTED,
+        read = print_records(&client, leader, from, until, &mut printer, context) => read.map(|()| Exit::DONE),
+        () = crate::process::signals::interrupted() => Ok(Exit::INTERRUPTED),
     };
+    context.io.print(printer.lines.finish())?;
     context.io.flush()?;
-    Ok(exit)
+    exit
 }
 
 fn window(args: &DecodeArgs) -> Result<Window, CliError> {
@@ -145,11 +148,11 @@ async fn print_records(
     mut leader: Leader,
     mut from: Offset,
     until: Option<Offset>,
-    mut bounds: OffsetBounds,
+    printer: &mut Printer,
     context: &mut Context,
 ) -> Result<(), CliError> {
     let mut idle_reads = 0;
-    while until.is_none_or(|until| from < until) && bounds.records_left != Some(0) {
+    while until.is_none_or(|until| from < until) && printer.records_left != Some(0) {
         let wanted = MetadataLogRequest {
             epoch: leader.epoch,
             from,
@@ -166,7 +169,7 @@ async fn print_records(
                 }
                 // Records above the high watermark are not committed yet.
                 let end = until.map_or(leader.high_watermark, |until| until.min(leader.high_watermark));
-                from = print(&batches, from, end, &mut bounds, context)?;
+                from = print(&batches, from, end, printer, context)?;
                 context.io.flush()?;
             }
             MetadataLogResponse::Snapshot { log_start, .. } if log_start > from => {
@@ -193,13 +196,13 @@ async fn print_records(
     Ok(())
 }
 
-/// Prints the records of batches within a range of offsets, and returns the next offset. Counts `bounds.records_left`
+/// Prints the records of batches within a range of offsets, and returns the next offset. Counts `printer.records_left`
 /// down, and sets it to zero at the end of the time range, which stops the caller.
 fn print(
     bytes: &[u8],
     from: Offset,
     end: Offset,
-    bounds: &mut OffsetBounds,
+    printer: &mut Printer,
     context: &mut Context,
 ) -> Result<Offset, CliError> {
     let broken = |why: String| CliError::failed(format!("cannot read the metadata log at {from}: {why}"));
@@ -211,22 +214,18 @@ fn print(
         }
         batch.verify_crc().map_err(|error| broken(error.to_string()))?;
         next = next.max(batch.header.next_offset().min(end));
-        // Control records of the quorum do not contain metadata.
-        if batch.header.attributes.is_control() {
-            continue;
-        }
 
         let payload = batch.payload(Limit::default()).map_err(|error| broken(error.to_string()))?;
         for record in payload.records() {
             let record = record.map_err(|error| broken(error.to_string()))?;
             let is_in_offset_range = (from..end).contains(&record.offset);
-            let is_too_early = bounds.since_ms.is_some_and(|since| record.timestamp_ms < since);
+            let is_too_early = printer.since_ms.is_some_and(|since| record.timestamp_ms < since);
             if !is_in_offset_range || is_too_early {
                 continue;
             }
-            let is_too_late = bounds.until_ms.is_some_and(|until| record.timestamp_ms >= until);
-            if is_too_late || bounds.records_left == Some(0) {
-                bounds.records_left = Some(0);
+            let is_too_late = printer.until_ms.is_some_and(|until| record.timestamp_ms >= until);
+            if is_too_late || printer.records_left == Some(0) {
+                printer.records_left = Some(0);
                 return Ok(next);
             }
 
@@ -235,24 +234,32 @@ fn print(
                 partition: PartitionId(0),
                 offset: record.offset,
                 timestamp_ms: Some(record.timestamp_ms),
-                batch: BatchFacts::default(),
-                key: None,
+                batch: BatchFacts {
+                    leader_epoch: batch.header.partition_leader_epoch,
+                    attributes: batch.header.attributes,
+                    ..BatchFacts::default()
+                },
+                key: record.key.map(bytes::Bytes::copy_from_slice),
                 value: record.value.map(bytes::Bytes::copy_from_slice),
                 headers: Vec::new(),
             };
-            print_record(&record, bounds.is_json, context)?;
-            bounds.records_left = bounds.records_left.map(|left| left - 1);
+            print_record(&record, printer, context)?;
+            printer.records_left = printer.records_left.map(|left| left - 1);
         }
     }
     Ok(next)
 }
 
-fn print_record(record: &ConsumedRecord, is_json: bool, context: &mut Context) -> Result<(), CliError> {
+fn print_record(
+    record: &ConsumedRecord,
+    printer: &mut Printer,
+    context: &mut Context,
+) -> Result<(), CliError> {
     let record = record.borrow();
-    if is_json {
+    if printer.is_json {
         context.io.print(record_decode::json(&record).map_err(CliError::json)?)
     } else {
-        context.io.print(record_decode::text(&record))
+        context.io.print(printer.lines.push(&record))
     }
 }
 

@@ -30,6 +30,7 @@ pub struct DecodeArgs {
     /// __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata; or files, or the directory of a partition
     ///
     /// __cluster_metadata is read from the active controller and needs the permission CLUSTER_ACTION on the cluster.
+    /// Each election of a controller is a LeaderChange record. Without -J, consecutive no-op records share one line.
     #[arg(value_name = "TOPIC|FILE", required = true)]
     #[arg(add = Names::AnyOf(&[Names::Words(&kr_records::decode::TOPICS), Names::Paths]))]
     #[arg(add = Dash::AsTyped)]
@@ -77,6 +78,7 @@ const AFTER_HELP: &str = "\
 Examples:
   kr decode __consumer_offsets --tail 20
   kr decode __transaction_state -J | jq 'select(.value.transaction_status == 1)'
+  kr decode __cluster_metadata | grep LeaderChange
   kr decode __cluster_metadata --bootstrap-controller localhost:9093 -F -J
   kr decode /var/lib/kafka/orders-0 -f '%o %k %v\\n'
   kr decode 00000000000000000000.log --batches";
