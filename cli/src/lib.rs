@@ -180,6 +180,7 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
         let (cli, matches) = tree::parse(&words)
             .map_err(|error| CliError::internal("cannot read the command line").caused_by(error))?;
         let _rights = rights::declare(&matches);
+        context.declare_need_of_controller(&matches);
         commands::run(cli.command, context).await
     })
 }
@@ -187,6 +188,7 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 /// Runs a parsed command in its own runtime and reports its error, if any.
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
     let _rights = rights::declare(matches);
+    context.declare_need_of_controller(matches);
     let (path, _) = args::innermost(matches);
     if let Some(declaration) = Declaration::find(&path) {
         context.coverage = declaration.covers;

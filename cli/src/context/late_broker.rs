@@ -28,9 +28,15 @@ impl Context {
 
     /// Without a `limit`, the error says how to set one.
     async fn client_within(&mut self, limit: Option<Duration>) -> Result<Client, CliError> {
-        if let Some(client) = &self.client {
-            return Ok(client.clone());
-        }
+        let client = match &self.client {
+            Some(client) => client.clone(),
+            None => self.first_client(limit).await?,
+        };
+        self.watch_quorum(&client);
+        Ok(client)
+    }
+
+    async fn first_client(&mut self, limit: Option<Duration>) -> Result<Client, CliError> {
         let mut options = Options { tap: Some(self.quota_warning.clone()), ..self.client_options()? };
         if !options.controllers {
             options.needs = self.needs;

@@ -1,6 +1,6 @@
 //! Last step before a message is shown: suggested commands get their target.
 
-use kr_ops::error::Kind;
+use kr_ops::error::{Kind, UNKNOWN_OUTCOME};
 use kr_ops::report::Failure;
 use kr_text::causes::with_causes;
 
@@ -31,21 +31,39 @@ impl Context {
 
     /// Prints failures to standard error. A hint that several failures share is printed only once.
     pub fn print_failures(&mut self, failures: &[Failure]) {
-        let mut hints: Vec<&str> = Vec::new();
+        let mut hints = Vec::new();
         for failure in failures {
             self.warn(&format!("error: {}", failure.message));
             self.unknown.extend(failure.unknown.as_deref().cloned());
-            hints.extend(failure.hint.as_deref().filter(|hint| !hints.contains(hint)));
+            for hint in self.hints_of(failure) {
+                if !hints.contains(&hint) {
+                    hints.push(hint);
+                }
+            }
         }
+
         for hint in hints {
             self.warn(&format!("hint: {hint}"));
         }
     }
 
+    /// Returns the hints of a failure. The diagnosis of a lost quorum replaces a guess, such as a forwarded port.
+    fn hints_of(&self, failure: &Failure) -> Vec<String> {
+        let Some(mut hints) = self.lost_quorum_hints(failure) else {
+            return Vec::from_iter(failure.hint.clone());
+        };
+        hints.extend(failure.hint.clone().filter(|hint| hint == UNKNOWN_OUTCOME));
+        hints
+    }
+
     /// Prints the error of the command and returns the exit code.
     pub(crate) fn report_error(&mut self, error: &CliError) -> Exit {
+        // The failure has only the first hint of the error.
+        let mut hints = self.hints_of(&Failure::of_command(error));
+        hints.extend(error.hints.iter().skip(1).cloned());
+
         let shown = CliError::new(error.kind, self.shown_reason(error.kind, &with_causes(error)));
-        let shown = error.hints.iter().map(|hint| self.shown_message(hint)).fold(shown, CliError::hint);
+        let shown = hints.iter().map(|hint| self.shown_message(hint)).fold(shown, CliError::hint);
         error::report(shown, &mut self.io)
     }
 

@@ -8,6 +8,7 @@ mod connection_hints;
 pub mod dev_clusters;
 mod events;
 mod late_broker;
+mod lost_quorum;
 mod messages;
 pub(crate) mod open_change;
 mod optional_registry;
@@ -15,6 +16,7 @@ mod other_cluster;
 pub mod program;
 mod quota_warning;
 pub(crate) mod review_dialog;
+mod shared_stderr;
 pub(crate) mod suggest;
 pub(crate) mod unmatched;
 pub mod warnings;
@@ -32,6 +34,7 @@ use kr_client::unanswered::UnansweredRequests;
 use kr_client::{Client, Options, Route};
 use kr_connect::Connect;
 use kr_kafka::properties::Properties;
+use kr_ops::cluster::lost_quorum::QuorumWatch;
 use kr_ops::error::Kind;
 use kr_ops::identity::Identities;
 use kr_ops::reassign::throttle_alarm::ThrottleAlarm;
@@ -41,6 +44,7 @@ use kr_text::settings_file::SettingsFile;
 
 use self::open_change::JournalEntry;
 use self::program::Program;
+use self::shared_stderr::SharedStderr;
 use crate::args::GlobalArgs;
 use crate::config::controller_listener::ControllerListener;
 use crate::config::{Config, SecretResolver};
@@ -104,6 +108,12 @@ pub struct Context {
     pub(crate) unknown: Vec<kr_client::ResourceName>,
     /// Listener that warns when brokers throttle the client.
     quota_warning: kr_client::tap::Tap,
+    /// Standard error for the listeners.
+    stderr: SharedStderr,
+    /// True if a lost quorum can keep the command from succeeding.
+    needs_controller: bool,
+    /// Observer of the quorum, once such a command has a client.
+    quorum_watch: Option<QuorumWatch>,
     /// Gaps in the data of the command that has ended, for the document of its failure.
     pub(crate) last_incomplete: Vec<Incomplete>,
     /// Verdict of a dry run or a refusal, for the JSON document.
@@ -138,8 +148,15 @@ impl Context {
         environment: Environment,
         mut io: Io,
     ) -> Self {
+        let stderr = SharedStderr::install(&mut io);
+        let quota_warning =
+            quota_warning::listener(stderr.clone(), Target::of(&global, &config, &environment));
+
         Self {
-            quota_warning: quota_warning::listener(&mut io, Target::of(&global, &config, &environment)),
+            quota_warning,
+            stderr,
+            needs_controller: false,
+            quorum_watch: None,
             program,
             global,
             config,

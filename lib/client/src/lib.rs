@@ -40,6 +40,7 @@ pub mod login_history;
 mod metadata_request;
 mod mutex;
 pub mod options;
+mod pending_calls;
 mod pool;
 pub mod produce;
 mod records;
@@ -68,6 +69,7 @@ use kr_wire::ids::NodeId;
 use tokio::sync::Semaphore;
 
 use cluster_view::ClusterView;
+use pending_calls::PendingCalls;
 use pool::{ConnectionUse, Pool};
 use routing::CoordinatorKind;
 
@@ -109,6 +111,7 @@ struct Inner {
     lookup_turn: Semaphore,
     visibility: Mutex<admin::Visibility>,
     early_progress: Mutex<Option<head_start::EarlyProgress>>,
+    pending_calls: PendingCalls,
 }
 
 impl Inner {
@@ -168,8 +171,15 @@ impl Client {
             lookup_turn: Semaphore::new(1),
             visibility: Mutex::default(),
             early_progress: Mutex::default(),
+            pending_calls: PendingCalls::default(),
         };
         Ok(Self { inner: Arc::new(inner) })
+    }
+
+    /// Returns the time for which the oldest call has been waiting, with its retries. A producer waits since its last
+    /// response while it has unacknowledged records.
+    pub fn longest_wait(&self) -> Duration {
+        self.inner.pending_calls.longest_wait()
     }
 
     /// Returns the options of the client.

@@ -28,6 +28,7 @@ use crate::connection::Connection;
 use crate::error::Error;
 use crate::metadata_request::{Topics, controllers_request, metadata_request, of_controllers};
 use crate::options::Address;
+use crate::pending_calls::PendingCall;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision, StaleCache};
 use crate::{BoxFuture, Client, silence};
@@ -119,6 +120,7 @@ pub(crate) struct RetryLoop<'a> {
     attempt: u32,
     /// True while all attempts have failed to connect.
     is_unsent: bool,
+    _pending: PendingCall,
 }
 
 impl<'a> RetryLoop<'a> {
@@ -126,7 +128,8 @@ impl<'a> RetryLoop<'a> {
     pub(crate) fn new(client: &'a Client, what: &'a str) -> Self {
         let options = client.options();
         let limit = options.deadline.limit(options.timeout);
-        Self { client, what, began: Instant::now(), limit, attempt: 0, is_unsent: true }
+        let pending = client.inner.pending_calls.begin();
+        Self { client, what, began: Instant::now(), limit, attempt: 0, is_unsent: true, _pending: pending }
     }
 
     /// Returns the remaining time for a request.

@@ -11,6 +11,9 @@ use kr_text::time::TimeError;
 pub const SLOW_OR_BROKEN: &str =
     "if the cluster is only slow, allow more time with --timeout; otherwise see `kr doctor`";
 
+/// Hint for an error that leaves open whether the cluster made the change.
+pub const UNKNOWN_OUTCOME: &str = "the cluster may have made the change anyway: check before you repeat it";
+
 /// Category of an error. It determines the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {

@@ -78,6 +78,12 @@ impl Failure {
         [ErrorClass::TimedOut.name(), ErrorCode::REQUEST_TIMED_OUT.name()].contains(&self.name.as_str())
     }
 
+    /// Returns true if a cluster without an active controller can fail in this way.
+    pub fn may_lack_controller(&self) -> bool {
+        let is_temporary = self.code.is_some_and(|code| ErrorCode(code).is_retriable());
+        self.unknown.is_none() && (self.kind == Kind::Unreachable || is_temporary)
+    }
+
     /// Creates the failure of one target from an error of the schema registry or of Kafka Connect.
     pub fn of_service(target: impl Into<String>, error: &kr_registry::Error) -> Self {
         let failure = Self::new(error.class().name(), target, error.to_string());

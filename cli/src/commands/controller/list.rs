@@ -2,7 +2,6 @@
 
 use kr_client::admin::Node;
 use kr_kafka::profile::MetadataStore;
-use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
@@ -74,7 +73,7 @@ published!(ControllerRow, "controller list");
 /// Runs `kr controller list`.
 pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let nodes = lost_quorum::explaining(&client, client.describe_nodes(true)).await?;
+    let nodes = client.describe_nodes(true).await?;
     note_unknown_registrations(&nodes, context);
     if client.is_migrating().await {
         context.note(MIGRATION_HINT);

@@ -8,7 +8,6 @@ mod status;
 use kr_client::Route;
 use kr_client::admin::QuorumStatus;
 use kr_kafka::profile::MetadataStore;
-use kr_ops::cluster::lost_quorum;
 
 use crate::commands::prelude::*;
 use crate::output::hint::MIGRATION_HINT;
@@ -20,6 +19,7 @@ pub enum QuorumCommand {
     ///
     /// Lag is the number of metadata records that a node is behind the active controller,
     /// and times are measured by its clock. For one row per node in scripts, use `kr quorum replication`.
+    /// `kr decode __cluster_metadata` prints the metadata log itself, with all elections.
     #[command(alias = "describe")]
     #[command(after_help = "Examples:\n  kr quorum status")]
     Status,
@@ -58,14 +58,9 @@ pub async fn run(command: QuorumCommand, context: &mut Context) -> Result<Exit, 
 
 /// Returns the state of the quorum, or an error if there is none.
 async fn describe_quorum(client: &Client) -> Result<QuorumStatus, CliError> {
-    let describe = async {
-        match client.describe_quorum().await {
-            Err(kr_client::Error::Unsupported { .. }) => Ok(None),
-            quorum => quorum.map(Some),
-        }
-    };
-    if let Some(quorum) = lost_quorum::explaining(client, describe).await? {
-        return Ok(quorum);
+    match client.describe_quorum().await {
+        Err(kr_client::Error::Unsupported { .. }) => {}
+        quorum => return Ok(quorum?),
     }
 
     Err(if client.is_migrating().await {

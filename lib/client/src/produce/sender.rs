@@ -29,6 +29,7 @@ use crate::admin::TopicPartition;
 use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::metadata_request::Topics;
+use crate::pending_calls::PendingCall;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision};
 use crate::routing::METADATA_MAX_AGE;
@@ -102,6 +103,8 @@ struct Sender {
     /// End of the last throttle time of each leader.
     throttled: BTreeMap<NodeId, Instant>,
     flushers: Vec<oneshot::Sender<()>>,
+    /// Wait for the next Produce response, while there are unacknowledged records.
+    waiting: Option<PendingCall>,
 }
 
 /// Runs until all clones of the producer have been dropped.
@@ -129,6 +132,7 @@ pub(super) async fn run(
         in_flight: BTreeMap::new(),
         throttled: BTreeMap::new(),
         flushers: Vec::new(),
+        waiting: None,
     };
 
     let mut intake = Vec::with_capacity(DEQUEUE_MAX);
@@ -236,7 +240,7 @@ impl Sender {
         let now = Instant::now();
         self.expire(now);
         let wake_at = self.send_ready(now);
-        self.end_flushes();
+        self.update_waiters();
         self.next_expiry().into_iter().fold(wake_at, earlier)
     }
 
@@ -336,6 +340,9 @@ impl Sender {
                 if let Some(count) = self.in_flight.get_mut(&connection) {
                     *count = count.saturating_sub(1);
                 }
+                if outcome.is_ok() {
+                    self.waiting = None;
+                }
                 if let Some(time) = outcome.as_ref().ok().and_then(|results| results.throttle) {
                     self.throttle(connection.0, time);
                 }
@@ -371,7 +378,7 @@ impl Sender {
         for pending in self.topics.values_mut().flat_map(|topic| std::mem::take(&mut topic.unassigned)) {
             pending.ticket.send(Err(Arc::clone(error)));
         }
-        self.end_flushes();
+        self.update_waiters();
     }
 
     /// Adds partitions that have records for the first time to the transaction.
@@ -407,13 +414,18 @@ impl Sender {
         }
     }
 
-    fn end_flushes(&mut self) {
+    /// Ends the flushes if no record is left, and otherwise registers the wait with the client.
+    fn update_waiters(&mut self) {
         let is_idle = self.partitions.values().all(PartitionQueue::is_idle)
             && self.topics.values().all(|topic| topic.unassigned.is_empty());
-        if is_idle {
-            for done in self.flushers.drain(..) {
-                let _ = done.send(());
-            }
+        if !is_idle {
+            self.waiting.get_or_insert_with(|| self.client.inner.pending_calls.begin());
+            return;
+        }
+
+        self.waiting = None;
+        for done in self.flushers.drain(..) {
+            let _ = done.send(());
         }
     }
 
