@@ -31,6 +31,7 @@ mod spec;
 mod state_file;
 mod status;
 mod symlinks;
+mod temporary;
 mod traffic;
 mod up;
 
@@ -85,6 +86,7 @@ pub use crate::spec::{
 pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView};
 pub use crate::symlinks::Symlinks;
+pub use crate::temporary::{NAME_SUFFIX, temporary_name, up_temporary};
 pub use crate::traffic::TraceOptions;
 pub use crate::traffic::trace_stream::{Trace, TraceEvent};
 pub use crate::up::{Up, up, up_and_report};

@@ -148,6 +148,11 @@ impl NodeView {
         }
     }
 
+    /// Returns true if the node is neither down nor frozen.
+    pub fn is_running(&self) -> bool {
+        self.state == "running"
+    }
+
     /// Adds the status that the node reports.
     #[must_use]
     pub fn with(mut self, status: &NodeStatus) -> Self {

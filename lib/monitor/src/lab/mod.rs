@@ -1,6 +1,7 @@
 //! State of the Lab: the nodes of the development cluster and the injected faults.
 
 pub mod report;
+pub mod scenario;
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -32,6 +32,12 @@ pub struct Report {
     pub per_second: Vec<u32>,
     /// Last error.
     pub error: Option<Arc<str>>,
+    /// Time of the last acknowledgement.
+    #[serde(skip)]
+    pub acknowledged_at: Option<Time>,
+    /// Time before which every acknowledged record has been read or counted as lost.
+    #[serde(skip)]
+    pub checked_until: Time,
 }
 
 /// Number of records in each state.
@@ -39,7 +45,7 @@ pub struct Report {
 pub struct Counts {
     /// Records passed to the producer.
     pub sent: u64,
-    /// Records acknowledged by all in-sync replicas.
+    /// Records that were acknowledged.
     pub acknowledged: u64,
     /// Records that the producer gave up. They may have been written nevertheless.
     pub failed: u64,

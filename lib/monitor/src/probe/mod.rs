@@ -1,8 +1,8 @@
-//! Probe of the Lab: writes a small load with acks=all and reads it back, to measure the effect of faults on clients.
+//! Probe of the Lab: writes a small load and reads it back, to measure the effect of faults on clients.
 //!
 //! Each record contains its number within the partition. [`ledger`] finds lost, duplicated and reordered records, and
-//! [`pulse`] measures pauses. The probe does not block the screen. Its topic is not deleted, but retains records for
-//! only ten minutes.
+//! [`pulse`] measures pauses. The probe does not block the screen. The topic that it creates is not deleted, but
+//! retains records for only ten minutes.
 
 pub mod ledger;
 pub mod pulse;
@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use kr_client::admin::{NewTopic, TopicPartition};
-use kr_client::produce::Ack;
+use kr_client::produce::{Ack, Acks};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorCode, NewRecord, OffsetRange, Options, Producer,
@@ -31,7 +31,7 @@ use crate::clock::system_time;
 use crate::cluster_update::ClusterUpdate;
 use crate::lab::report::{Counts, Report};
 use crate::poller::convert::chain;
-use ledger::Ledger;
+use ledger::{Acknowledgement, Ledger};
 use pulse::ActivityTimeline;
 
 /// Name of the probe's topic.
@@ -49,37 +49,69 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 /// Request timeout, after which an unresponsive broker is given up.
 const REQUEST_WAIT: Duration = Duration::from_secs(1);
 
-/// Runs the probe and reports its results until the sender of `ended` is dropped. Blocks the calling thread.
+/// Partitions that a probe writes to, and the acknowledgement that it asks for.
+#[derive(Clone, Copy, Debug)]
+pub struct Load {
+    /// Name of the topic. It is created if it does not exist.
+    pub topic: &'static str,
+    /// Number of its partitions.
+    pub partitions: i32,
+    /// `acks`. Probes with different values can share a partition.
+    pub acks: Acks,
+}
+
+impl Load {
+    fn topic_partition(self, partition: i32) -> TopicPartition {
+        TopicPartition::new(self.topic, PartitionId(partition))
+    }
+
+    /// Returns the end of each partition as a position to look up.
+    fn ends(self) -> Vec<(TopicPartition, StartAt)> {
+        (0..self.partitions).map(|partition| (self.topic_partition(partition), StartAt::Latest)).collect()
+    }
+}
+
+/// Returns the setting as users write it. It is also the key of the probe's records.
+pub fn acks_setting(acks: Acks) -> &'static str {
+    match acks {
+        Acks::None => "acks=0",
+        Acks::Leader => "acks=1",
+        Acks::All => "acks=all",
+    }
+}
+
+/// Receiver of the reports of a probe. It must not block.
+pub type Reporter<'a> = &'a (dyn Fn(Report) + Sync);
+
+/// Runs the probe on [`TOPIC`] and reports its results until the sender of `ended` is dropped. Blocks the calling thread.
 pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::Sender<ClusterUpdate>) {
+    // If the queue is full, the next report replaces this one.
+    let report = |report| _ = sender.try_send(ClusterUpdate::Probe(Box::new(report)));
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
             let error = format!("cannot start the probe: {error}");
-            let report = Report { as_of: system_time(), error: Some(error.into()), ..Report::default() };
-            // Sending fails only if the terminal UI has ended.
-            let _ = sender.blocking_send(ClusterUpdate::Probe(Box::new(report)));
-            return;
+            return report(Report { as_of: system_time(), error: Some(error.into()), ..Report::default() });
         }
     };
+
+    let load = Load { topic: TOPIC, partitions: PARTITIONS, acks: Acks::All };
     runtime.block_on(async {
         tokio::select! {
             _ = ended => {}
-            () = run(options, sender) => {}
+            () = run(&options, load, &report) => {}
         }
     });
 }
 
-async fn run(options: Options, sender: mpsc::Sender<ClusterUpdate>) {
-    let mut report = Report::default();
+/// Runs a probe until the future is dropped. After an error, it starts again.
+pub async fn run(options: &Options, load: Load, report: Reporter<'_>) {
     loop {
-        let error = match Probe::start(&options).await {
-            Ok(mut probe) => probe.run(&sender).await,
+        let error = match Probe::start(options, load).await {
+            Ok(mut probe) => probe.run(report).await,
             Err(error) => error,
         };
-        report = Report { as_of: system_time(), error: Some(chain(&error)), ..report };
-        if sender.send(ClusterUpdate::Probe(Box::new(report.clone()))).await.is_err() {
-            return;
-        }
+        report(Report { as_of: system_time(), error: Some(chain(&error)), ..Report::default() });
         sleep(Duration::from_secs(1)).await;
     }
 }
@@ -97,6 +129,7 @@ struct SentRecord {
 }
 
 struct Probe {
+    load: Load,
     producer: Producer,
     reader: Client,
     consumer: Consumer,
@@ -113,7 +146,7 @@ struct Probe {
 
 impl Probe {
     /// Connects a writer and a reader, creates the topic unless it exists, and positions the consumer at its end.
-    async fn start(options: &Options) -> Result<Self, Error> {
+    async fn start(options: &Options, load: Load) -> Result<Self, Error> {
         // Allow the probe only the changes that it needs.
         let guard = Guard::strict(options.guard.read_only);
         guard.consent(Operation::TOPIC_CREATE);
@@ -132,26 +165,29 @@ impl Probe {
         let writer = Client::connect(options.clone()).await?;
         let reader = Client::connect(options).await?;
 
-        Self::create_topic_if_missing(&writer).await?;
+        Self::create_topic_if_missing(&writer, load).await?;
 
         let mut consumer = Consumer::new(&reader, ConsumerOptions::default());
-        let partitions = (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest));
-        let spans =
-            reader.spans(&partitions.collect::<Vec<_>>(), false, IsolationLevel::ReadUncommitted).await?;
-        let mut ledgers = vec![Ledger::default(); PARTITIONS as usize];
+        let spans = reader.spans(&load.ends(), false, IsolationLevel::ReadUncommitted).await?;
+        let mut ledgers = vec![Ledger::default(); load.partitions as usize];
         for span in &spans {
             ledgers[span.topic_partition.partition.0 as usize].passed(span.from);
         }
         consumer.assign(spans);
 
+        let idempotent = load.acks == Acks::All;
         Ok(Self {
-            producer: Producer::new(&writer, ProducerOptions::default()),
+            load,
+            producer: Producer::new(
+                &writer,
+                ProducerOptions { acks: load.acks, idempotent, ..Default::default() },
+            ),
             reader,
             consumer,
             numbers: vec![Self::first_record_number(); ledgers.len()],
             ledgers,
             turn: 0,
-            in_flight: InFlight::new(PARTITIONS as usize),
+            in_flight: InFlight::new(load.partitions as usize),
             latencies: VecDeque::new(),
             writes: ActivityTimeline::default(),
             reads: ActivityTimeline::default(),
@@ -164,10 +200,10 @@ impl Probe {
         u64::try_from(system_time().0).unwrap_or(0) * 1_000
     }
 
-    async fn create_topic_if_missing(client: &Client) -> Result<(), Error> {
+    async fn create_topic_if_missing(client: &Client, load: Load) -> Result<(), Error> {
         let topic = NewTopic {
-            name: TOPIC.to_owned(),
-            partitions: Some(PARTITIONS),
+            name: load.topic.to_owned(),
+            partitions: Some(load.partitions),
             replication_factor: None,
             assignments: Vec::new(),
             configs: BTreeMap::from([("retention.ms".to_owned(), "600000".to_owned())]),
@@ -182,8 +218,8 @@ impl Probe {
         Ok(())
     }
 
-    /// Runs until sending fails or the receiver of the reports is dropped.
-    async fn run(&mut self, sender: &mpsc::Sender<ClusterUpdate>) -> Error {
+    /// Runs until sending fails.
+    async fn run(&mut self, report: Reporter<'_>) -> Error {
         let mut pace = interval(PACE);
         pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut report_timer = interval(REPORT_INTERVAL);
@@ -199,9 +235,7 @@ impl Probe {
                     Ok(None) => {}
                     Err(error) => self.read_again(&error).await,
                 },
-                _ = report_timer.tick() => if sender.send(ClusterUpdate::Probe(Box::new(self.report()))).await.is_err() {
-                    return Error::Closed("the screen");
-                },
+                _ = report_timer.tick() => report(self.report()),
             }
         }
     }
@@ -211,8 +245,9 @@ impl Probe {
         self.turn += 1;
         let number = self.numbers[partition];
         let record = NewRecord {
-            topic: TOPIC.into(),
+            topic: self.load.topic.into(),
             partition: Some(PartitionId(partition as i32)),
+            key: Some(Bytes::from(acks_setting(self.load.acks))),
             value: Some(Bytes::from(number.to_string())),
             ..NewRecord::default()
         };
@@ -227,8 +262,9 @@ impl Probe {
         let ledger = &mut self.ledgers[delivery.partition];
         match delivery.outcome {
             Ok(ack) => {
-                ledger.acknowledged(delivery.record.number, ack.offset);
-                self.writes.beat(system_time());
+                let time = system_time();
+                ledger.acknowledged(delivery.record.number, Acknowledgement { offset: ack.offset, time });
+                self.writes.beat(time);
                 self.latencies.push_back(delivery.record.at.elapsed());
                 if self.latencies.len() > LATENCIES {
                     self.latencies.pop_front();
@@ -243,9 +279,10 @@ impl Probe {
 
     fn read(&mut self, chunk: &Chunk) {
         let Some(ledger) = self.ledgers.get_mut(chunk.topic_partition.partition.0 as usize) else { return };
+        let own_key = acks_setting(self.load.acks).as_bytes();
         match chunk.to_records() {
             Ok(records) => {
-                for record in records {
+                for record in records.iter().filter(|record| record.key.as_deref() == Some(own_key)) {
                     let text = record.value.as_deref().and_then(|value| std::str::from_utf8(value).ok());
                     if let Some(number) = text.and_then(|text| text.parse().ok()) {
                         ledger.read(number);
@@ -263,12 +300,10 @@ impl Probe {
     async fn read_again(&mut self, error: &Error) {
         self.error = Some(chain(error));
         sleep(REQUEST_WAIT / 5).await;
-        let partitions: Vec<_> =
-            (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest)).collect();
-        let ends = self.reader.spans(&partitions, false, IsolationLevel::ReadUncommitted).await;
+        let ends = self.reader.spans(&self.load.ends(), false, IsolationLevel::ReadUncommitted).await;
         let ends = ends.unwrap_or_default();
         let span = |(partition, ledger): (usize, &Ledger)| {
-            let topic_partition = topic_partition(partition as i32);
+            let topic_partition = self.load.topic_partition(partition as i32);
             let end = ends.iter().find(|span| span.topic_partition == topic_partition).map(|span| span.from);
             let from = end.map_or(ledger.position(), |end| end.min(ledger.position()));
             OffsetRange { topic_partition, from, until: None }
@@ -294,6 +329,8 @@ impl Probe {
             longest_read: self.reads.longest(now),
             per_second: self.writes.per_second(now),
             error: self.error.clone(),
+            acknowledged_at: self.writes.last(),
+            checked_until: self.ledgers.iter().filter_map(Ledger::awaited_since).min().unwrap_or(now),
         }
     }
 }
@@ -308,8 +345,4 @@ async fn next_results(in_flight: &mut InFlight<SentRecord>) -> Vec<DeliveryResul
     })
     .await;
     results
-}
-
-fn topic_partition(partition: i32) -> TopicPartition {
-    TopicPartition::new(TOPIC, PartitionId(partition))
 }

@@ -47,6 +47,11 @@ impl ActivityTimeline {
         }
     }
 
+    /// Returns the time of the last event.
+    pub fn last(&self) -> Option<Time> {
+        self.last
+    }
+
     /// Returns the current pause if it is long enough to report.
     fn open(&self, now: Time) -> Option<Pause> {
         let since = self.last?;
