@@ -5962,7 +5962,7 @@ module completions {
 
   # Open a live view of leaders, ISRs, epochs and consumer lag
   export extern "kr tui" [
-    --theme: string@"nu-complete kr tui theme" # Color theme [default: dark, or mono on terminals without colors]
+    --theme: string@"nu-complete kr tui theme" # Color theme [default: dark or light like the terminal's background, or mono without colors]
     --ascii                   # Use ASCII characters only
     --no-mouse                # Disable mouse support
     --read-only               # Refuse all changes, even if the context allows them

@@ -7,13 +7,17 @@ use kr_records::search::{PAGE_RECORDS, SearchStart};
 use kr_text::shell::{self, operand};
 use kr_wire::fetch::IsolationLevel;
 
+use crate::model::scenario::ScenarioRun;
 use crate::model::{Model, Page, Screen};
 use crate::tables::{Entity, TransactionKey, groups};
 use crate::theme::Tone;
 
-/// Returns the command line for the page.
+/// Returns the command line for the page, or for the current step of a scenario.
 pub fn of(model: &Model) -> String {
-    format!("{} {}", program(model), command_of_page(model))
+    match model.shown_scenario().and_then(ScenarioRun::progress) {
+        Some(progress) => progress.current_step().command.clone(),
+        None => format!("{} {}", program(model), command_of_page(model)),
+    }
 }
 
 /// Returns advice whose commands act on the cluster of the screen, which need not be that of the shell.

@@ -13,6 +13,8 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use kr_client::Options;
 use kr_connect::Connect;
 use kr_devcluster::{ActiveFault, NodeView, Remote};
+use kr_lab::UserCluster;
+use kr_monitor::lab::scenario::{ScenarioId, ScenarioProgress};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::Adviser;
 use kr_ops::identity::Identities;
@@ -21,6 +23,8 @@ use kr_text::zone;
 use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::change::{ChangeReview, Command, CommandInput, CommandResult};
 use kr_wire::ids::NodeId;
+use tokio::runtime::Runtime;
+use tokio::sync::mpsc;
 
 use super::written_record;
 use crate::args::GlobalArgs;
@@ -53,8 +57,8 @@ pub struct CommandRunner {
     pub migration: Option<MigrationFeed>,
     /// Source of the hints for a failed connection.
     pub adviser: Adviser,
-    /// Supervisor of a development cluster.
-    pub supervisor: Option<Remote>,
+    /// The cluster, if it is one of `kr dev`.
+    pub dev_cluster: Option<UserCluster>,
     /// Latest dry run. Only one dialog is open at a time.
     pub latest_preview: Mutex<Preview>,
 }
@@ -82,11 +86,20 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
     }
 
     fn nodes(&self) -> Result<Vec<Node>, String> {
-        let remote = self.supervisor.as_ref().ok_or("not a cluster of `kr dev`")?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| format!("cannot start the runtime: {error}"))?;
-        let status = runtime.block_on(remote.status()).map_err(|error| error.to_string())?;
+        let supervisor = Remote::new(self.dev_cluster()?.directory.control_socket());
+        let status = new_runtime()?.block_on(supervisor.status()).map_err(|error| error.to_string())?;
         Ok(status.nodes.iter().map(|view| node(view, &status.faults)).collect())
+    }
+
+    fn play(
+        &self,
+        scenario: ScenarioId,
+        next_step: mpsc::Receiver<()>,
+        report: &dyn Fn(ScenarioProgress),
+    ) -> Result<(), String> {
+        let scenario = kr_lab::scenario(scenario);
+        let playing = kr_lab::play(&scenario, self.dev_cluster()?, next_step, report);
+        new_runtime()?.block_on(playing).map_err(|error| error.to_string())
     }
 
     fn schemas(&self, topic: &str) -> RecordSchemas {
@@ -107,6 +120,10 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
 }
 
 impl CommandRunner {
+    fn dev_cluster(&self) -> Result<&UserCluster, String> {
+        self.dev_cluster.as_ref().ok_or_else(|| "not a cluster of `kr dev`".to_owned())
+    }
+
     /// Runs a command, after the one that produces its input. `dialog` receives the review of a dry run.
     fn execute(&self, command: &Command, typed: &str, dialog: Option<&Arc<ReviewDialog>>) -> CommandResult {
         let run_words = |words: &[String], input: Vec<u8>| {
@@ -188,6 +205,12 @@ impl CommandRunner {
         context.preview = self.preview_of(words);
         context
     }
+}
+
+/// Returns a runtime for a thread of the terminal UI. The error is a message for the user.
+pub fn new_runtime() -> Result<Runtime, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| format!("cannot start the runtime: {error}"))
 }
 
 fn dry_run_position(words: &[String]) -> Option<usize> {

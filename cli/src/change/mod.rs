@@ -28,7 +28,7 @@ use kr_client::journal::{ChangeEnd, Outcome};
 use kr_client::undo::UndoData;
 use kr_ops::change::{Change, Intent};
 use kr_ops::cluster::unconfirmed;
-use kr_ops::error::Kind;
+use kr_ops::error::{Kind, UNKNOWN_OUTCOME};
 use kr_ops::observer::warn_each;
 use kr_ops::report::{Failure, Report};
 pub use kr_ops::review::Reviewed;
@@ -47,9 +47,6 @@ use crate::context::open_change::open_journal_entry;
 use crate::error::{CliError, Exit};
 use crate::inputs::cluster_files::passwords;
 use crate::output::Item;
-
-/// Added to errors that leave open whether the cluster made the change.
-const UNKNOWN_OUTCOME: &str = "the cluster may have made the change anyway: check before you repeat it";
 
 /// Maximum number of effects that a dry run prints at the start of its list, and again at the end. JSON has all.
 const EFFECTS_MAX: usize = 15;

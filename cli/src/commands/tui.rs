@@ -13,7 +13,7 @@ use clap::ArgMatches;
 use kr_monitor::format::Zone;
 use kr_monitor::recording::RecordingStore;
 use kr_tui::app::command_runner::MigrationFeed;
-use kr_tui::app::{self, AppOptions, ScreenSource};
+use kr_tui::app::{self, AppError, AppOptions, ScreenSource};
 use kr_tui::theme::{Glyphs, Palette, Theme};
 
 use crate::commands::prelude::*;
@@ -75,8 +75,10 @@ pub async fn run(
     let editor = ["VISUAL", "EDITOR"]
         .into_iter()
         .find_map(|name| environment.var(name).filter(|line| !line.is_empty()));
+    let theme = theme(args, context.is_coloured(), environment);
     let options = AppOptions {
-        theme: theme(args, context.is_coloured(), environment),
+        theme,
+        detects_background: args.theme.is_none() && theme.palette == Palette::Dark,
         zone: Zone(zone::current()),
         with_mouse: !args.no_mouse,
         is_remote: environment.var("SSH_CONNECTION").is_some(),
@@ -88,8 +90,11 @@ pub async fn run(
 
     // The terminal UI handles signals itself.
     crate::process::signals::stop_handling();
-    app::run(options).await.map_err(|error| CliError::usage(format!("cannot use the terminal: {error}")))?;
-    Ok(Exit::DONE)
+    match app::run(options).await {
+        Ok(()) => Ok(Exit::DONE),
+        Err(AppError::Terminal(error)) => Err(CliError::usage(format!("cannot use the terminal: {error}"))),
+        Err(AppError::Scenario(message)) => Err(CliError::failed(message)),
+    }
 }
 
 /// Returns the colours and symbols that the terminal supports.

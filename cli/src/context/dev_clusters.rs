@@ -1,11 +1,11 @@
-//! Access to the clusters of `kr dev`, which `kr migrate` and `kr tui` use too: their directories, their supervisors, and
-//! temporary clusters.
+//! Access to the clusters of `kr dev`, which `kr migrate` and `kr tui` use too: their directories, and temporary
+//! clusters.
 
 use std::path::{Path, PathBuf};
 
 use kr_devcluster::{
-    Cluster, ClusterDir, DeletedCluster, RUN_PREFIX, RUN_VARIABLE, Remote, Spec, StateError, Up, UpError,
-    is_valid_name, name_hint, up,
+    Cluster, ClusterDir, DeletedCluster, RUN_VARIABLE, Spec, StateError, UpError, is_valid_name, name_hint,
+    up_temporary,
 };
 use kr_ops::error::Kind;
 use kr_os::file::{is_own_dir, is_writable, user_dir_in};
@@ -67,11 +67,6 @@ pub fn cluster_directory(context: &Context, name: &str) -> Result<ClusterDir, Cl
     Ok(ClusterDir::of(&root(context)?, name))
 }
 
-/// Returns the supervisor of a cluster, which need not be running.
-pub fn supervisor(context: &Context, name: &str) -> Option<Remote> {
-    cluster_directory(context, name).ok().map(|cluster_dir| Remote::new(cluster_dir.control_socket()))
-}
-
 /// Removes ephemeral clusters whose process was killed, and their contexts. Names each one.
 pub async fn remove_leftovers(context: &mut Context) -> Result<(), CliError> {
     let own_run = context.environment.var(RUN_VARIABLE);
@@ -108,28 +103,9 @@ pub fn state_hint(cluster_dir: &ClusterDir, error: &StateError) -> Option<String
     }
 }
 
-/// Returns the first name to try for a temporary cluster. The process id alone is not unique, because containers with a
-/// shared data directory may have the same ids. While the name is in use, callers append [`NAME_SUFFIX`].
-pub fn temporary_name() -> String {
-    format!("{RUN_PREFIX}{}", std::process::id())
-}
-
-/// Suffix for the name of a temporary cluster that is already in use.
-pub const NAME_SUFFIX: &str = "-2";
-
 /// Starts a cluster for this process under an unused name. The caller ends it with [`Cluster::crash`];
 /// if the process is killed before, the next one deletes the data.
 pub async fn start_temporary(spec: Spec, context: &mut Context) -> Result<Cluster, CliError> {
     remove_leftovers(context).await?;
-    let root = root(context)?;
-    let mut spec = Spec { name: temporary_name(), port: spec.port.or(Some(0)), ephemeral: true, ..spec };
-    loop {
-        match up(&root, &spec).await {
-            Ok(Up::Started(cluster)) => return Ok(cluster),
-            Ok(Up::Running(_)) | Err(UpError::Running(_) | UpError::KeepsData { .. }) => {
-                spec.name.push_str(NAME_SUFFIX)
-            }
-            Err(error) => return Err(up_error(error)),
-        }
-    }
+    up_temporary(&root(context)?, spec).await.map_err(up_error)
 }

@@ -232,7 +232,7 @@ fn run_examples(user: &User, page: &str, start: fn(&User, &str) -> Session) -> V
         let line = &example.command;
         let (code, printed) = if line == "kr tui" {
             let mut session = start(user, line);
-            watch_failover(&mut session);
+            play_zombie_controller(&mut session);
             (session.finish().0, String::new())
         } else {
             start(user, &format!("stty cols {PAGE_COLUMNS}; {line}")).finish()
@@ -255,16 +255,14 @@ fn run_readme(user: &User, start: fn(&User, &str) -> Session) {
 }
 
 /// Presses the keys that the README names, each after the effect of the one before.
-fn watch_failover(session: &mut Session) {
+fn play_zombie_controller(session: &mut Session) {
     let steps = [
         ("LIVE", "8"),
-        ("LEADERS", "L"),
-        ("0 lost", "K"),
-        ("After: kill", "5"),
-        ("out)", "1"),
-        ("broker 1 is down", "8"),
-        ("LEADERS", "H"),
-        ("done: dev heal", "q"),
+        ("zombie", "z"),
+        ("enter:", "\r"),
+        ("missed", "\r"),
+        ("offset", "\r"),
+        ("stepped", "q"),
     ];
     for (shown, keys) in steps {
         session.answer(shown, keys);

@@ -18,6 +18,7 @@ mod guesses;
 mod hints;
 mod interchange;
 mod kafka_scripts;
+mod lab;
 mod nodes;
 mod on_call;
 mod other_clusters;
@@ -31,6 +32,7 @@ mod prompts;
 #[expect(dead_code, reason = "the tests in `it` use the rest")]
 #[path = "../it/pty.rs"]
 mod pty;
+mod quorum;
 mod random_plans;
 mod recipes;
 mod recovery;

@@ -16,7 +16,7 @@ use kr::process::environment::Environment;
 use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::safety::Guard;
 use kr_client::{Client, Options};
-use kr_devcluster::{Action, Cluster, Remote, Spec, Target, Up, up};
+use kr_devcluster::{Action, Cluster, Spec, Target, Up, up};
 use kr_monitor::event::{Change, Event};
 use kr_monitor::poller::PollerCommand;
 use kr_monitor::snapshot::Time;
@@ -52,7 +52,9 @@ impl Screen {
         let config = Config::load(&global, &environment).expect("the configuration is valid");
         let mut client = Options::default();
         client.set_bootstrap(&[cluster.bootstrap()]).expect("the addresses are valid");
-        let supervisor = Some(Remote::new(cluster.cluster_dir().control_socket()));
+        let directory = cluster.cluster_dir().clone();
+        let dev_cluster =
+            Some(kr_lab::UserCluster { directory, client: client.clone(), cli_options: String::new() });
         let runner = Arc::new(CommandRunner {
             connect: None,
             migration: None,
@@ -63,7 +65,7 @@ impl Screen {
             environment,
             client: client.clone(),
             registry: Ok(None),
-            supervisor,
+            dev_cluster,
             latest_preview: Default::default(),
         });
         let (outbox, messages) = inbox::queues();

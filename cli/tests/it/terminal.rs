@@ -266,6 +266,38 @@ fn no_colours_are_written_if_disabled() {
 }
 
 #[test]
+fn light_background_selects_the_light_theme_unless_one_is_named() {
+    const QUERY: &str = "\x1b]11;?";
+    /// Colour of titles in the light palette.
+    const LIGHT_TITLE: &str = "38;5;18";
+
+    let cluster = cluster();
+    for (theme, color, is_light) in
+        [(None, "ff/ff/ff", true), (None, "00/00/00", false), (Some("dark"), "ff/ff/ff", false)]
+    {
+        let arguments = arguments(&cluster);
+        let mut words: Vec<&str> = arguments.iter().map(String::as_str).collect();
+        words.extend(theme.iter().flat_map(|theme| ["--theme", theme]));
+        let terminal = Terminal::start(env!("CARGO_BIN_EXE_kr"), &words, &[]);
+        let has_written =
+            |text: &str| String::from_utf8_lossy(&terminal.output.0.lock().unwrap().bytes).contains(text);
+
+        // The TUI works before the reply, whose characters would otherwise be keys.
+        terminal.wait_text("LIVE");
+        assert_eq!(has_written(QUERY), theme.is_none());
+        terminal.write("5");
+        terminal.wait_text("Partitions: 3");
+        if theme.is_none() {
+            terminal.write(&format!("\x1b]11;rgb:{color}\x1b\\"));
+        }
+        terminal.write("-");
+        terminal.wait_text("Leaders and ISR");
+
+        assert_eq!(has_written(LIGHT_TITLE), is_light, "{theme:?} {color}");
+    }
+}
+
+#[test]
 fn pipe_is_rejected_with_alternatives() {
     let (pty, pts) = crate::pty::open();
     let home = tempfile::tempdir().unwrap();

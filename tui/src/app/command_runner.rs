@@ -18,6 +18,7 @@ use kr_client::Options;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::lab::Node;
+use kr_monitor::lab::scenario::{ScenarioId, ScenarioProgress};
 use kr_monitor::poller::{self, Adviser, PollOptions, PollerCommand};
 use kr_monitor::probe;
 use kr_monitor::snapshot::external::{ExternalObservation, MigrationOutage};
@@ -34,7 +35,7 @@ use crate::model::msg::{Msg, RunningCommand, TaskCommand};
 /// Interval between checks of the nodes while the Lab is open.
 const NODES_EVERY: Duration = Duration::from_millis(500);
 
-/// Runs commands and reports the state of nodes. These two calls may take long and run in their own thread.
+/// Runs commands, reports the state of nodes, and plays scenarios. These three calls may take long and run in their own thread.
 pub trait CommandRunner: Send + Sync + 'static {
     /// Runs a `kr` command against the displayed cluster and answers its confirmation: with yes if that is enough, with
     /// `typed` if a name is required.
@@ -42,6 +43,15 @@ pub trait CommandRunner: Send + Sync + 'static {
 
     /// Returns the state of the nodes of the development cluster, or the reason for a failure.
     fn nodes(&self) -> Result<Vec<Node>, String>;
+
+    /// Plays a scenario until the sender of `next_step` is dropped, and then undoes its faults. The error is a message for
+    /// the user.
+    fn play(
+        &self,
+        scenario: ScenarioId,
+        next_step: mpsc::Receiver<()>,
+        report: &dyn Fn(ScenarioProgress),
+    ) -> Result<(), String>;
 
     /// Returns the schema registry of the displayed cluster and the format of a topic at once.
     fn schemas(&self, topic: &str) -> RecordSchemas;

@@ -1,6 +1,7 @@
 //! Event loop: passes messages from the terminal, the poller, the clock and signals to the core, and executes the
 //! commands that the core returns. It contains no decisions.
 
+mod background;
 pub mod clipboard;
 mod column_store;
 pub mod command_runner;
@@ -10,6 +11,7 @@ pub mod inbox;
 mod keyboard;
 pub mod record_loader;
 pub mod record_search;
+mod scenario_player;
 pub mod session;
 pub mod terminal;
 
@@ -26,7 +28,7 @@ use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 use kr_os::signal::{ScreenSignal, ScreenSignals};
 use tokio::sync::mpsc;
-use tokio::time::MissedTickBehavior;
+use tokio::time::{Instant, MissedTickBehavior, timeout_at};
 
 use crate::export;
 use crate::model::contexts::ContextSummary;
@@ -48,11 +50,24 @@ const BATCH: usize = 256;
 pub const GAP: Duration = Duration::from_millis(16);
 /// Minimum time between two frames over SSH, where each frame is a packet.
 const GAP_REMOTE: Duration = Duration::from_millis(100);
+/// Time for which the terminal's reply about its background is awaited before the program ends. The shell would read it.
+const REPLY_TIME: Duration = Duration::from_millis(250);
+
+/// Reason why the terminal UI has failed.
+#[derive(Debug)]
+pub enum AppError {
+    /// The terminal cannot be used.
+    Terminal(io::Error),
+    /// A scenario could not clean up when the user quit. The message says what to do.
+    Scenario(String),
+}
 
 /// Options of the terminal UI.
 pub struct AppOptions {
     /// Colours and symbols.
     pub theme: Theme,
+    /// True if the light palette replaces the dark one on a light terminal.
+    pub detects_background: bool,
     /// Time zone of displayed times.
     pub zone: Zone,
     /// True if the mouse is used.
@@ -93,8 +108,14 @@ pub enum ScreenSource {
     },
 }
 
-/// Runs until the user quits. Returns an error if the terminal cannot be used.
-pub async fn run(options: AppOptions) -> io::Result<()> {
+/// Runs until the user quits.
+pub async fn run(options: AppOptions) -> Result<(), AppError> {
+    let session = run_session(options).await.map_err(AppError::Terminal)?;
+    session.end().map_err(AppError::Scenario)
+}
+
+/// Returns the last session, after the terminal has been restored.
+async fn run_session(options: AppOptions) -> io::Result<Session> {
     let cluster = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
     let mut model = Model::new(Settings::default(), options.theme, cluster);
     terminal::watch_size()?;
@@ -103,6 +124,7 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
     model.column_choices = Arc::new(
         options.columns_file.as_ref().and_then(|file| column_store::load(file).ok()).unwrap_or_default(),
     );
+
     let (session, contexts, store) = match options.show {
         ScreenSource::Live { access, contexts, store } => {
             model.settings = access.settings.clone();
@@ -114,18 +136,22 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
             (Session::replay(&mut model, *buffer, from, speed)?, None, None)
         }
     };
-    let gap = if options.is_remote { GAP_REMOTE } else { GAP };
+
     // From here on, neither a signal nor a panic may end the program without restoring the terminal.
     let signals = ScreenSignals::take()?;
     terminal::install_panic_hook();
     terminal::enter(&title(&model), options.with_mouse)?;
+    let has_asked = options.detects_background && terminal::ask_for_background();
+
+    let gap = if options.is_remote { GAP_REMOTE } else { GAP };
     let (renderer, keyboard) =
         Renderer::start(title(&model), options.with_mouse, gap).inspect_err(|_| terminal::leave())?;
     let (sender, inputs) = mpsc::channel(MESSAGES);
     let resume_input = terminal::read(keyboard, sender).inspect_err(|_| renderer.leave())?;
+
     let (results, finished) = mpsc::channel(8);
     let clipboard = Clipboard::of(std::env::consts::OS, options.is_remote);
-    Core {
+    let core = Core {
         model,
         renderer,
         clipboard,
@@ -138,9 +164,9 @@ pub async fn run(options: AppOptions) -> io::Result<()> {
         editor_command: options.editor,
         editor: None,
         resume_input,
-    }
-    .run(inputs, finished, signals)
-    .await
+        reply_due: has_asked.then(|| Instant::now() + REPLY_TIME),
+    };
+    Ok(core.run(inputs, finished, signals).await)
 }
 
 fn title(model: &Model) -> String {
@@ -163,6 +189,8 @@ struct Core {
     editor: Option<ExternalEditor>,
     /// Lets the terminal be read again, see [`terminal::read`].
     resume_input: std::sync::mpsc::Sender<()>,
+    /// Time until which the terminal may still report its background.
+    reply_due: Option<Instant>,
 }
 
 /// Result of work that is too slow for the event loop.
@@ -183,7 +211,7 @@ impl Core {
         mut inputs: mpsc::Receiver<Msg>,
         mut finished: mpsc::Receiver<TaskResult>,
         mut signals: ScreenSignals,
-    ) -> io::Result<()> {
+    ) -> Session {
         let mut clock = tokio::time::interval(Duration::from_secs(1));
         clock.set_missed_tick_behavior(MissedTickBehavior::Skip);
 
@@ -193,8 +221,9 @@ impl Core {
             commands.extend(update::update_lists(&mut self.model));
             for cmd in commands {
                 if cmd == Cmd::Quit {
+                    self.await_reply(&mut inputs).await;
                     self.renderer.leave();
-                    return Ok(());
+                    return self.session;
                 }
                 self.carry_out(cmd);
             }
@@ -220,6 +249,14 @@ impl Core {
         }
     }
 
+    /// Waits for the reply about the background, if the user quits right after the start.
+    async fn await_reply(&self, inputs: &mut mpsc::Receiver<Msg>) {
+        let Some(due) = self.reply_due else { return };
+        let reply = async { while !matches!(inputs.recv().await, None | Some(Msg::Background { .. })) {} };
+        // Many terminals never answer.
+        let _ = timeout_at(due, reply).await;
+    }
+
     /// Processes a message and those queued behind it, so that many messages cause only one frame.
     fn fold(&mut self, first: Msg, inputs: &mut mpsc::Receiver<Msg>) -> Vec<Cmd> {
         let mut wanted = self.take(first);
@@ -239,9 +276,12 @@ impl Core {
         if self.model.live.cluster.is_some() {
             terminal::panic_if_wanted("core");
         }
-        if let Msg::Cluster(ClusterUpdate::Traffic(traffic)) = &mut msg {
-            traffic.recorded = self.session.recorder.bytes();
+        match &mut msg {
+            Msg::Cluster(ClusterUpdate::Traffic(traffic)) => traffic.recorded = self.session.recorder.bytes(),
+            Msg::Background { .. } => self.reply_due = None,
+            _ => {}
         }
+
         if !matches!(msg, Msg::Typed(_) | Msg::Mouse(_) | Msg::Paste(_)) {
             self.record(&msg);
             return update::fold(&mut self.model, msg);
@@ -273,6 +313,9 @@ impl Core {
             // Sending fails only without a poller, which the growing ages on the screen show.
             Cmd::Poll(command) => _ = self.session.polls.send(command),
             Cmd::Task(task) => _ = self.session.tasks.send(task),
+            Cmd::Scenario(request) => {
+                self.session.scenarios.iter_mut().for_each(|player| player.request(request))
+            }
             Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(self.clipboard, text)),
             Cmd::Playback(request) => self.session.recorder.request(request),
             Cmd::Edit(text) => self.edit(&text),

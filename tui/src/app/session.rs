@@ -15,6 +15,7 @@ use tokio::sync::mpsc;
 
 use crate::app::command_runner::{self, CommandRunner};
 use crate::app::inbox::{self, Inbox};
+use crate::app::scenario_player::ScenarioPlayer;
 use crate::model::contexts::ContextSummary;
 use crate::model::msg::TaskCommand;
 use crate::model::{Model, Settings};
@@ -50,6 +51,8 @@ pub(crate) struct Session {
     pub tasks: mpsc::UnboundedSender<TaskCommand>,
     /// Recorder or player.
     pub recorder: Recorder,
+    /// Player of the Lab's scenarios; absent in a replay.
+    pub scenarios: Option<ScenarioPlayer>,
 }
 
 impl Session {
@@ -60,6 +63,8 @@ impl Session {
         let (polls, wanted_polls) = mpsc::unbounded_channel();
         let (tasks, wanted_tasks) = mpsc::unbounded_channel();
         let recorder = Recorder::record(model.recorded_state(), store, outbox.recorder.clone())?;
+        let scenarios = Some(ScenarioPlayer::new(Arc::clone(&access.runner), outbox.other.clone()));
+
         let options = PollOptions {
             adviser: access.runner.adviser(),
             connect: access.runner.connect(),
@@ -71,7 +76,13 @@ impl Session {
             runtime.block_on(command_runner::run(access.runner, options, wanted_polls, wanted_tasks, outbox))
         };
         std::thread::Builder::new().name("kr-tui-poll".to_owned()).spawn(work)?;
-        Ok(Self { inbox, polls, tasks, recorder })
+        Ok(Self { inbox, polls, tasks, recorder, scenarios })
+    }
+
+    /// Ends the session after its scenario has cleaned up. The error says what is left of that.
+    pub fn end(self) -> Result<(), String> {
+        drop(self.inbox);
+        self.scenarios.map_or(Ok(()), ScenarioPlayer::finish)
     }
 
     /// Prepares the model for a recording, and starts to play it from a time on.
@@ -101,6 +112,7 @@ impl Session {
         // A replay has no poller and runs no commands.
         let (polls, _) = mpsc::unbounded_channel();
         let (tasks, _) = mpsc::unbounded_channel();
-        Ok(Self { inbox, polls, tasks, recorder: Recorder::play(buffer, from, speed, outbox.recorder)? })
+        let recorder = Recorder::play(buffer, from, speed, outbox.recorder)?;
+        Ok(Self { inbox, polls, tasks, recorder, scenarios: None })
     }
 }

@@ -27,6 +27,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 
+use super::background::{self, ReplyFilter};
 use super::clipboard::Clipboard;
 use super::console_input;
 use super::keyboard::{self, Keyboard, QuestionGate};
@@ -68,6 +69,12 @@ pub fn enter(title: &str, with_mouse: bool) -> io::Result<()> {
         false => {}
     }
     out.flush()
+}
+
+/// Asks for the colour of the background, which [`read`] reports if the terminal answers. Returns false if it was not asked.
+pub(super) fn ask_for_background() -> bool {
+    // The console of Windows would deliver the reply as other keys.
+    !HAS_INPUT_RECORDS && execute!(io::stdout(), Print(background::QUERY)).is_ok()
 }
 
 /// Restores the terminal if [`enter`] was called.
@@ -307,7 +314,8 @@ pub(super) fn read(
 ) -> io::Result<mpsc::Sender<()>> {
     let (resume, resumed) = mpsc::channel();
     thread::Builder::new().name("kr-tui-input".to_owned()).spawn(move || {
-        while let Ok(messages) = read_messages(&mut keyboard) {
+        let mut replies = ReplyFilter::default();
+        while let Ok(messages) = read_messages(&mut keyboard, &mut replies) {
             for msg in messages {
                 let must_wait = pauses_input(&msg);
                 if sender.blocking_send(msg).is_err() || (must_wait && resumed.recv().is_err()) {
@@ -326,15 +334,17 @@ pub(super) fn pauses_input(msg: &Msg) -> bool {
 }
 
 /// Waits for messages that arrive together.
-fn read_messages(keyboard: &mut Keyboard) -> io::Result<Vec<Msg>> {
+fn read_messages(keyboard: &mut Keyboard, replies: &mut ReplyFilter) -> io::Result<Vec<Msg>> {
     let opens_editor = |event: &Event| event.as_key_event().and_then(key) == Some(EXTERNAL_EDITOR_KEY);
     let (mut events, drawn_question) = keyboard.read(opens_editor)?;
     if HAS_INPUT_RECORDS {
         events = console_input::converted(events);
     }
 
+    let background = replies.extract(&mut events).map(|is_light| Msg::Background { is_light });
     let burst = Burst::from_text(&console_input::pasted_text(&events));
-    Ok(events.into_iter().filter_map(|event| message(event, drawn_question, burst)).collect())
+    let messages = events.into_iter().filter_map(|event| message(event, drawn_question, burst));
+    Ok(background.into_iter().chain(messages).collect())
 }
 
 /// Converts a terminal event to a message; `None` for irrelevant events.

@@ -1,6 +1,7 @@
 //! Actions that commands stand for. `update` carries them out.
 
 use kr_monitor::lab::Fault;
+use kr_monitor::lab::scenario::ScenarioId;
 
 use crate::model::Screen;
 
@@ -83,6 +84,12 @@ pub enum CommandAction {
     BringBack,
     /// Starts or stops the probe.
     Probe,
+    /// Starts a scenario.
+    PlayScenario(ScenarioId),
+    /// Begins the next step of the scenario.
+    NextStep,
+    /// Ends the scenario, and undoes its faults.
+    LeaveScenario,
     /// Opens the page of the selected topic.
     DescribeTopic,
     /// Opens the form for a new topic.

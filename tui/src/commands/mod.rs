@@ -8,6 +8,7 @@ pub use actions::{CommandAction, InspectAction, RecordAction};
 pub use key_names::parse_key;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::lab::Fault;
+use kr_monitor::lab::scenario::ScenarioId;
 use kr_monitor::recording::input::Key;
 
 use crate::model::{Model, Page, Screen};
@@ -104,6 +105,16 @@ const fn of_lab(
     Command { danger: CommandRisk::Lab, hint: Some(hint), is_possible: is_in_lab, ..command }
 }
 
+/// Creates the command that starts a scenario. The Lab lists it above the nodes, and not among the key hints.
+const fn play_scenario(
+    id: ScenarioId,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    Command { hint: None, ..of_lab(CommandAction::PlayScenario(id), name, keys, "", title) }
+}
+
 /// Creates a command of the list of records.
 const fn of_records(
     action: RecordAction,
@@ -146,6 +157,14 @@ impl Command {
             _ => [MOVE, TIME, PROGRAM].contains(&self.group),
         };
         !is_everywhere && (self.is_possible)(model)
+    }
+
+    /// Returns true if the command starts, advances or ends a scenario.
+    pub fn is_of_scenario(&self) -> bool {
+        matches!(
+            self.what,
+            CommandAction::PlayScenario(_) | CommandAction::NextStep | CommandAction::LeaveScenario
+        )
     }
 
     /// Returns the keys, without those that another command takes on a page that has both.
@@ -217,7 +236,7 @@ pub static COMMANDS: &[Command] = &[
         Screen::Lab,
         "lab",
         &["8"],
-        "the lab: inject faults into a development cluster and watch the effects",
+        "the lab: play scenarios or inject single faults on a development cluster",
     )
     .when(|model| model.settings.has_lab),
     open_screen(Screen::Transactions, "transactions", &["9"], "transactions (txn): open, hanging, abort"),
@@ -479,6 +498,38 @@ pub static COMMANDS: &[Command] = &[
         .when(|model| model.subject_topic().is_some()),
     open_form(CommandAction::EditConfig, "edit-config", &["="], "set or remove a config of the topic")
         .when(|model| model.subject_topic().is_some()),
+    play_scenario(ScenarioId::LeaderDies, "play-leader", &["p"], "scenario: a partition leader dies"),
+    play_scenario(
+        ScenarioId::ControllerDies,
+        "play-controller",
+        &["c"],
+        "scenario: the active controller dies",
+    ),
+    play_scenario(ScenarioId::ZombieController, "play-zombie", &["z"], "scenario: the zombie controller"),
+    play_scenario(
+        ScenarioId::LostMajority,
+        "play-majority",
+        &["m"],
+        "scenario: the quorum loses its majority",
+    ),
+    play_scenario(ScenarioId::Acks, "play-acks", &["a"], "scenario: acks=1 against acks=all"),
+    play_scenario(
+        ScenarioId::EmptyDisk,
+        "play-disk",
+        &["d"],
+        "scenario: a broker returns with an empty disk",
+    ),
+    of_lab(
+        CommandAction::NextStep,
+        "next-step",
+        &["enter"],
+        "next step",
+        "begin the next step of the scenario",
+    )
+    .when(|model| model.shown_scenario().is_some()),
+    command(CommandAction::LeaveScenario, "leave", &["esc"], LAB, "end the scenario, and undo its faults")
+        .hint("undo and leave")
+        .when(|model| model.shown_scenario().is_some()),
     inject_fault(Fault::Kill, "kill", &["K"], "kill", "kill the node (SIGKILL)"),
     inject_fault(Fault::Pause, "freeze", &["P"], "pause", "pause the node (SIGSTOP)"),
     inject_fault(Fault::Partition, "cut-off", &["C"], "isolate", "isolate the node from all other nodes"),
@@ -576,7 +627,7 @@ fn is_held(model: &Model) -> bool {
 
 fn is_in_lab(model: &Model) -> bool {
     let is_open = matches!(model.page(), Page::List { screen: Screen::Lab, .. });
-    is_open && model.settings.has_lab && !model.settings.is_read_only
+    is_open && model.settings.has_lab && !model.settings.is_read_only && model.scenario.is_none()
 }
 
 fn has_list(model: &Model) -> bool {
@@ -615,7 +666,8 @@ mod tests {
     #[test]
     fn every_key_belongs_to_one_command() {
         let mut owners: BTreeMap<&str, &str> = BTreeMap::new();
-        for command in COMMANDS {
+        // A test of the Lab shows that the keys of scenarios are free there.
+        for command in COMMANDS.iter().filter(|command| !command.is_of_scenario()) {
             for key in command.keys.iter().filter(|key| !SHARED.contains(key)) {
                 let other = owners.insert(key, command.name);
                 assert_eq!(other, None, "{key} is also the key of {}", command.name);

@@ -19,6 +19,7 @@ mod tabs;
 
 pub use tabs::{Tab, tab_at, tabs};
 
+use kr_monitor::lab::scenario::ScenarioId;
 use ratatui::layout::Constraint::{self, Fill, Length};
 use ratatui::layout::{Layout, Margin, Rect};
 
@@ -155,7 +156,7 @@ impl Areas {
     pub fn list(&self, model: &Model) -> Rect {
         let pane = match model.page() {
             Page::List { screen: Screen::Pulse, .. } => return map::rows(model, self.overview.map),
-            Page::List { screen: Screen::Lab, .. } => lab(self.main).nodes,
+            Page::List { screen: Screen::Lab, .. } => lab(model, self.main).nodes,
             _ => self.main,
         };
         // A pane is left out or hidden by the zoom if it has no width.
@@ -230,6 +231,8 @@ pub fn list_head_rows(model: &Model) -> u16 {
 /// Panes of the Lab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lab {
+    /// List of scenarios, or a single line with their keys.
+    pub scenarios: Rect,
     /// Nodes and their actions.
     pub nodes: Rect,
     /// Effects of the last fault.
@@ -238,9 +241,20 @@ pub struct Lab {
     pub probe: Rect,
 }
 
-/// Returns the panes of the Lab.
-pub fn lab(body: Rect) -> Lab {
-    let [upper, probe] = rows(body, [Fill(1), Length(if body.height < 14 { 4 } else { 7 })]);
+/// Returns the panes of the Lab. On a small screen, the list of scenarios gives way to single faults and to the probe.
+pub fn lab(model: &Model, body: Rect) -> Lab {
+    const LIST_ROWS: u16 = ScenarioId::ALL.len() as u16 + 2 * PANE_MARGIN.vertical;
+    /// Heights of the other panes together, before and after the user has begun to use them.
+    const UNUSED_ROWS: u16 = 10;
+    const USED_ROWS: u16 = 20;
+
+    let lab = &model.cluster_state().lab;
+    let has_probe = model.has_probe || lab.probe.is_some();
+    let other_rows = if has_probe || lab.last_fault().is_some() { USED_ROWS } else { UNUSED_ROWS };
+    let list_rows = if body.height >= LIST_ROWS + other_rows { LIST_ROWS } else { 1 };
+    let probe_rows = if has_probe && body.height >= 14 { 7 } else { 4 };
+
+    let [scenarios, upper, probe] = rows(body, [Length(list_rows), Fill(1), Length(probe_rows)]);
     let [nodes, consequences] = columns(upper, [Length((body.width / 5 * 2).clamp(30, 64)), Fill(1)]);
-    Lab { nodes, consequences, probe }
+    Lab { scenarios, nodes, consequences, probe }
 }

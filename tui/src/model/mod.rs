@@ -16,6 +16,7 @@ pub mod record_detail;
 pub mod record_lines;
 pub mod record_window;
 pub mod records;
+pub mod scenario;
 pub mod verdict;
 
 use std::collections::BTreeMap;
@@ -53,6 +54,7 @@ use question::{PASTE_PAUSE, Question};
 use record_columns::ColumnChoices;
 use record_window::RecordWindow;
 use records::{RecordBrowser, RecordField};
+use scenario::ScenarioRun;
 
 kr_text::named_enum! {
     /// Screens in the order of their number keys.
@@ -345,6 +347,8 @@ pub struct Model {
     pub under_way: usize,
     /// True if the probe of the Lab is running.
     pub has_probe: bool,
+    /// Scenario of the Lab. It continues while other pages are open.
+    pub scenario: Option<ScenarioRun>,
     /// Counter of changes. Two models with the same revision look the same.
     pub revision: u64,
     /// True if totals and lists must be updated.
@@ -386,6 +390,7 @@ impl Model {
             focus: DisplayedContent::default(),
             under_way: 0,
             has_probe: false,
+            scenario: None,
             revision: 0,
             is_stale: true,
         }
@@ -478,8 +483,14 @@ impl Model {
         match self.page() {
             Page::Detail(entity) => Some(entity),
             Page::List { screen: Screen::Pulse, .. } if self.picked.is_some() => self.picked.as_ref(),
+            Page::List { .. } if self.shown_scenario().is_some() => None,
             Page::List { .. } => self.list().cursor.as_ref(),
         }
+    }
+
+    /// Returns the scenario if the page is the Lab, where it replaces the other panes.
+    pub fn shown_scenario(&self) -> Option<&ScenarioRun> {
+        if *self.page() == Page::whole(Screen::Lab) { self.scenario.as_ref() } else { None }
     }
 
     /// Returns true if the page is the overview.

@@ -25,6 +25,7 @@ use crate::model::question::TypedKey;
 use crate::model::record_columns::ColumnChoice;
 use crate::model::record_window::{LoadRequest, Loaded};
 use crate::model::records::SearchUpdate;
+use crate::model::scenario::{ScenarioRequest, ScenarioUpdate};
 
 /// Number of bytes that terminals copy to the clipboard. Some ignore longer texts.
 pub const TERMINAL_COPY_BYTES: usize = 70_000;
@@ -65,6 +66,13 @@ pub enum Msg {
     Contexts(Result<Vec<ContextSummary>, String>),
     /// The connection to the selected context failed for this reason.
     ContextFailed(String),
+    /// A scenario of the Lab has made progress, or has ended.
+    Scenario(ScenarioUpdate),
+    /// The terminal has reported the colour of its background.
+    Background {
+        /// True if it is a light colour.
+        is_light: bool,
+    },
     /// The program should end because of SIGTERM or SIGHUP.
     Stop,
 }
@@ -82,6 +90,7 @@ impl Msg {
             // The effects of commands are recorded as events. The content of topics must not be stored.
             Self::CommandEnded(..) | Self::Records(_) | Self::Loaded(..) | Self::Edited(_) => return None,
             Self::Recorder(_) | Self::Contexts(_) | Self::ContextFailed(_) | Self::Stop => return None,
+            Self::Scenario(_) | Self::Background { .. } => return None,
         })
     }
 }
@@ -106,6 +115,8 @@ pub enum Cmd {
     Poll(PollerCommand),
     /// Sends a request to the command runner.
     Task(TaskCommand),
+    /// Sends a request to the player of scenarios.
+    Scenario(ScenarioRequest),
     /// Copies text to the clipboard.
     Copy(String),
     /// Opens a text in `$EDITOR`.

@@ -53,6 +53,8 @@ pub struct Symbols {
     pub folded: &'static str,
     /// Topic whose partitions are listed.
     pub unfolded: &'static str,
+    /// Step of a scenario that is done.
+    pub done: &'static str,
 }
 
 pub(super) static UNICODE: Symbols = Symbols {
@@ -80,6 +82,7 @@ pub(super) static UNICODE: Symbols = Symbols {
     head_right: "▶",
     folded: "▸",
     unfolded: "▾",
+    done: "✓",
 };
 
 pub(super) static ASCII: Symbols = Symbols {
@@ -126,4 +129,5 @@ pub(super) static ASCII: Symbols = Symbols {
     head_right: ">",
     folded: "+",
     unfolded: "-",
+    done: "+",
 };

@@ -29,6 +29,10 @@ fn connect(model: &mut Model, mut picker: ContextPicker, name: String) -> Vec<Cm
     if name == model.settings.cluster {
         return model.notify(format!("already connected to {name}"));
     }
+    if model.scenario.is_some() {
+        picker.error = Some("a scenario is playing: leave it first, with esc on page 8".to_owned());
+        return model.open(Overlay::Contexts(picker));
+    }
     // The result of the change would never be shown.
     if model.under_way > 0 {
         picker.error = Some("a change is still running: wait for its result".to_owned());

@@ -14,6 +14,7 @@ pub mod record_browser;
 mod record_columns;
 mod record_editor;
 mod record_windows;
+mod scenario;
 mod stray_text;
 mod text_input;
 mod time_travel;
@@ -45,6 +46,7 @@ use crate::model::question::TypedKey;
 use crate::model::{Model, Overlay, Page, Screen, overview};
 use crate::tables::filter::Filter;
 use crate::tables::{Column, Entity, events};
+use crate::theme::Palette;
 
 /// Processes a message and updates the totals and lists.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Cmd> {
@@ -95,6 +97,12 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
         Msg::Edited(result) => record_editor::edited(model, result),
         Msg::Contexts(contexts) => context_switch::listed(model, contexts),
         Msg::ContextFailed(reason) => context_switch::failed(model, &reason),
+        Msg::Scenario(update) => scenario::apply_update(model, update),
+        // The user may have switched the theme already.
+        Msg::Background { is_light: true } if model.theme.palette == Palette::Dark => {
+            model.theme.palette = Palette::Light;
+        }
+        Msg::Background { .. } => {}
         Msg::Stop => return vec![Cmd::Quit],
     }
     Vec::new()
@@ -325,6 +333,9 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::InjectFault(_)
         | CommandAction::BringBack
         | CommandAction::Probe => return run_change_command(model, what),
+        CommandAction::PlayScenario(id) => return scenario::start(model, id),
+        CommandAction::NextStep => return scenario::next_step(model),
+        CommandAction::LeaveScenario => return scenario::leave(model),
         CommandAction::Refresh => {
             model.show_notice("refreshing");
             return vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Everything))];

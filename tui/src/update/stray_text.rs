@@ -92,7 +92,10 @@ pub fn reject(model: &mut Model, key: Key) {
     if key.code == KeyCode::Char('/') {
         return open(model, "this page has no filter or search");
     }
-    let owners: Vec<&Command> = COMMANDS.iter().filter(|command| command.has_key(key)).collect();
+
+    // Scenarios borrow their keys from other commands, which the user is more likely to mean.
+    let is_owner = |command: &&Command| command.has_key(key) && !command.is_of_scenario();
+    let owners: Vec<&Command> = COMMANDS.iter().filter(is_owner).collect();
     let name = key_name(key);
     model.show_notice(match owners[..] {
         [only] => format!("{name} ({}) does nothing here; {SEE_HELP}", only.name),

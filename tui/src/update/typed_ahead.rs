@@ -10,6 +10,7 @@ use crate::change::dialog::ChangeProgress;
 use crate::layout::Areas;
 use crate::model::msg::{Cmd, TaskCommand};
 use crate::model::question::{Burst, PASTE_PAUSE, Question, QuestionKind, TYPING_PAUSE, TypedKey};
+use crate::model::scenario::ScenarioRequest;
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::update::key_pressed;
 
@@ -89,6 +90,7 @@ fn is_change(cmd: &Cmd) -> bool {
     match cmd {
         Cmd::Task(TaskCommand::Act(command)) => !command.is_trial,
         Cmd::Task(TaskCommand::Probe(_)) => true,
+        Cmd::Scenario(request) => *request != ScenarioRequest::Leave,
         _ => false,
     }
 }

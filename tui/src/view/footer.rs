@@ -14,13 +14,18 @@ use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk, RecordActio
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::theme::{Part, Tone};
 
+use super::scenario;
 use super::text::fit;
 
 /// Draws the equivalent command, or the latest failure.
 pub fn cli_equivalent(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
     let failures = &model.cluster_state().failures;
-    let line = match failures.values().max_by_key(|failure| (failure.is_total, failure.at)) {
+    let worst = failures.values().max_by_key(|failure| (failure.is_total, failure.at));
+    // A scenario causes failures on purpose, and the line has the command of its step.
+    let worst = if model.shown_scenario().is_some() { None } else { worst };
+
+    let line = match worst {
         Some(failure) => {
             let more = failures.len() - 1;
             let more = if more > 0 { format!("  ({more} more: press @)") } else { String::new() };
@@ -70,6 +75,7 @@ fn deserves_room(model: &Model, command: &Command) -> bool {
         CommandAction::Records => !model.shows_records(),
         CommandAction::Pause => !model.shows_records() || model.frozen.is_some(),
         CommandAction::WriteRecord => model.lists_records() && !model.settings.is_read_only,
+        CommandAction::NextStep => scenario::is_step_done(model),
         CommandAction::EditRecord => !model.settings.is_read_only,
         _ => true,
     }
@@ -83,6 +89,7 @@ fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     let is_here = |command: &&Command| {
         !is_lab
             || command.danger == CommandRisk::Lab
+            || command.is_of_scenario()
             || matches!(command.what, CommandAction::Help | CommandAction::Quit)
     };
     let hinted = COMMANDS.iter().filter(|command| (command.is_possible)(model)).filter(is_here);

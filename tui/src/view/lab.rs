@@ -1,26 +1,55 @@
-//! Page of the Lab: nodes on the left, effects of the last fault on the right, and the probe below.
+//! Page of the Lab: the list of scenarios, then the nodes beside the effects of the last fault, and the probe.
 
 use kr_monitor::format;
 use kr_monitor::lab::report::Report;
+use kr_monitor::lab::scenario::ScenarioId;
 use kr_monitor::state::tally::Tally;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::list;
-use super::text::wrap;
+use super::text::{fit, wrap};
 use super::widgets::{Pane, paragraph, sparkline};
+use crate::commands::{COMMANDS, Command, CommandAction};
 use crate::layout;
 use crate::model::Model;
 use crate::tables::lab::{FaultEffect, consequences};
-use crate::theme::{Theme, Tone};
+use crate::theme::{Part, Theme, Tone};
 
 /// Draws the page.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
-    let panes = layout::lab(area);
+    let panes = layout::lab(model, area);
+    scenarios(frame, model.theme, panes.scenarios);
     nodes(frame, model, panes.nodes);
     draw_effects(frame, model, panes.consequences);
     probe(frame, model, panes.probe);
+}
+
+/// Draws the scenarios with their keys: in a pane, or by their short names in one line.
+fn scenarios(frame: &mut Frame<'_>, theme: Theme, area: Rect) {
+    let listed = COMMANDS.iter().filter_map(|command| match command.what {
+        CommandAction::PlayScenario(id) => Some((id, command)),
+        _ => None,
+    });
+
+    if area.height == 1 {
+        let mut line = theme.line(" Scenarios:", Part::Title);
+        for (_, command) in listed {
+            line.push_span(theme.span(format!("  {}", command.keys[0]), Part::Key));
+            line.push_span(theme.plain(format!(" {}", command.name.trim_start_matches("play-"))));
+        }
+        return frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
+    }
+
+    let inner = Pane::new(theme, "Scenarios").tip("press a letter to play one").draw(frame, area);
+    let title_width = ScenarioId::ALL.iter().map(|id| id.title().len()).max().unwrap_or(0);
+    let line = |(id, command): (ScenarioId, &Command)| {
+        theme.span(command.keys[0], Part::Key)
+            + theme.plain(format!("  {:title_width$}  ", id.title()))
+            + theme.dim(id.question())
+    };
+    paragraph(frame, theme, inner, listed.map(line).collect(), 0);
 }
 
 fn nodes(frame: &mut Frame<'_>, model: &Model, area: Rect) {
@@ -49,7 +78,7 @@ fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
                 "A node was stopped or paused from outside this page. Page 7 has the events, and H undoes all faults."
             }
             None => {
-                "No faults yet. Select a node and press a key from the bottom line to inject one. \
+                "To inject a single fault, select a node and press a key from the bottom line. \
                  Its effects are listed here."
             }
         };

@@ -29,6 +29,7 @@ mod record_table;
 mod record_windows;
 mod records;
 mod replicas;
+mod scenario;
 mod tabs;
 pub mod text;
 mod timeline;
@@ -89,7 +90,10 @@ pub fn render(model: &Model) -> Buffer {
 fn page(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
     match model.page() {
         Page::List { screen: Screen::Pulse, .. } => pulse::draw(frame, model, &layout.overview),
-        Page::List { screen: Screen::Lab, .. } => lab::draw(frame, model, layout.main),
+        Page::List { screen: Screen::Lab, .. } => match &model.scenario {
+            Some(run) => scenario::draw(frame, model.theme, run, layout.main),
+            None => lab::draw(frame, model, layout.main),
+        },
         Page::List { .. } => {
             main_list(frame, model, layout.main);
             match (layout.detail, &model.list().cursor) {

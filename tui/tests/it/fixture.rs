@@ -259,7 +259,7 @@ pub fn lab_story() -> Vec<Msg> {
         longest_write: Some(pause),
         longest_read: Some(pause),
         per_second: vec![100, 100, 58, 0, 98, 100],
-        error: None,
+        ..Report::default()
     };
     vec![
         Msg::Cluster(ClusterUpdate::FaultInjected(Time(NOW.0 - 11_050), Fault::Kill, Some(node(2)))),

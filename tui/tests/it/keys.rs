@@ -114,7 +114,7 @@ fn effects(model: &Model, msg: Msg) -> (Model, Vec<Cmd>) {
 fn is_change(cmd: &Cmd) -> bool {
     match cmd {
         Cmd::Task(TaskCommand::Act(command_run)) => !command_run.is_trial,
-        Cmd::Task(TaskCommand::Probe(_)) => true,
+        Cmd::Task(TaskCommand::Probe(_)) | Cmd::Scenario(_) => true,
         _ => false,
     }
 }
@@ -131,7 +131,8 @@ fn a_change_is_sent_only_by_the_key_that_the_screen_names() {
         }
     }
     let letter = |letter| Key { code: KeyCode::Char(letter), ctrl: false, alt: false };
-    let mut named: HashSet<_> = FAULTS.into_iter().chain(['L']).map(|key| ("lab", letter(key))).collect();
+    let mut named: HashSet<_> =
+        FAULTS.into_iter().chain("Lpczmad".chars()).map(|key| ("lab", letter(key))).collect();
     named.extend([("question", letter('y')), ("question", letter('Y'))]);
     assert_eq!(sent, named);
 }

@@ -21,6 +21,7 @@ mod record_browser;
 mod records;
 mod replay;
 mod robot;
+mod scenarios;
 mod states;
 mod switching;
 mod typed_ahead;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use kr_health::{BlockingTransaction, StuckRebalance};
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::event::{Change, Event, EventTime};
+use kr_monitor::lab::scenario::StepState;
 use kr_monitor::poller::{DataRequest, PollerCommand};
 use kr_monitor::recording::input::{Mouse, MouseAction};
 use kr_monitor::requests::{Failure, Purpose};
@@ -88,6 +89,14 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("export", "5 x", "the screen as a picture"),
     ("elect-preferred", "5 / a u d i t enter g p", "elect --preferred audit-0"),
     ("act", "4 !", "delete topic audit"),
+    ("play-leader", "8 p", "- A partition leader dies -"),
+    ("play-controller", "8 c", "- The active controller dies -"),
+    ("play-zombie", "8 z", "- The zombie controller -"),
+    ("play-majority", "8 m", "- The quorum loses its majority -"),
+    ("play-acks", "8 a", "- acks=1 against acks=all -"),
+    ("play-disk", "8 d", "- A broker returns with an empty disk -"),
+    ("next-step", "enter", "enter: Wake controller 1."),
+    ("leave", "esc", "Cleaning up"),
     ("kill", "8 K", "Nodes"),
     ("freeze", "8 P", "Nodes"),
     ("cut-off", "8 C", "Nodes"),
@@ -123,6 +132,9 @@ const RECORD_ROADS: [(&str, &str, &str); 8] = [
 
 /// Returns a robot on the page where the road of a command begins.
 fn robot_for(command: &str) -> Robot {
+    if ["next-step", "leave"].contains(&command) {
+        return Robot::in_scenario(120, 40, StepState::Done("It is frozen.".to_owned()));
+    }
     if RECORD_ROADS.iter().all(|(name, ..)| *name != command) {
         return Robot::new(120, 40, Palette::Mono);
     }

@@ -1,9 +1,10 @@
 //! Pasted keys, and keys that were typed before a question was drawn, start no change. The same keys do so afterwards.
 
 use kr_monitor::lab::Fault;
+use kr_monitor::lab::scenario::StepState;
 use kr_tui::change::dialog::{ActionEntry, NextDialog};
 use kr_tui::change::{ChangeRequest, CommandResult, RiskLevel, TopicDraft};
-use kr_tui::commands::{COMMANDS, CommandRisk, parse_key};
+use kr_tui::commands::{COMMANDS, CommandAction, CommandRisk, parse_key};
 use kr_tui::model::Overlay;
 use kr_tui::model::msg::{Cmd, Msg, TaskCommand};
 use kr_tui::model::question::{Burst, PASTE_PAUSE, TYPING_PAUSE, TypedKey};
@@ -54,7 +55,7 @@ impl Robot {
     fn changes(&self) -> usize {
         let is_change = |cmd: &&Cmd| match cmd {
             Cmd::Task(TaskCommand::Act(command)) => !command.is_trial,
-            other => matches!(other, Cmd::Task(TaskCommand::Probe(_))),
+            other => matches!(other, Cmd::Task(TaskCommand::Probe(_)) | Cmd::Scenario(_)),
         };
         self.wanted.iter().filter(is_change).count()
     }
@@ -150,8 +151,12 @@ fn preview_of_an_edited_record_needs_an_answer_that_was_typed_after_it() {
 #[test]
 fn every_command_of_the_lab_must_be_typed_after_the_lab_was_drawn() {
     for command in COMMANDS.iter().filter(|command| command.danger == CommandRisk::Lab) {
-        assert_only_a_typed_answer_counts(&mut robot("8"), command.keys[0], command.name);
-        assert_only_a_typed_answer_counts(robot("8 :").write(command.name), "enter", command.name);
+        let in_lab = || match command.what {
+            CommandAction::NextStep => Robot::in_scenario(120, 40, StepState::Done(String::new())),
+            _ => robot("8"),
+        };
+        assert_only_a_typed_answer_counts(&mut in_lab(), command.keys[0], command.name);
+        assert_only_a_typed_answer_counts(in_lab().press(":").write(command.name), "enter", command.name);
     }
 }
 

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use kr_devcluster::{
-    Cluster, ClusterDir, DeletedCluster, Remote, SecurityDir, Spec, TopicSpec, Up, UpError, up_and_report,
+    Cluster, ClusterDir, DeletedCluster, NAME_SUFFIX, Remote, SecurityDir, Spec, TopicSpec, Up, UpError,
+    temporary_name, up_and_report,
 };
 use kr_interchange::{InterchangeError, Snapshot, Snapshots};
 use serde::Deserialize;
@@ -17,8 +18,7 @@ use super::transfer::{interchange_error, with_progress};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
 use crate::context::dev_clusters::{
-    NAME_SUFFIX, cluster_directory, ensure_writable_root, remove_leftovers, root, start_temporary,
-    temporary_name, up_error,
+    cluster_directory, ensure_writable_root, remove_leftovers, root, start_temporary, up_error,
 };
 use kr_os::signal::Signals;
 

@@ -21,7 +21,7 @@ const EXAMPLES: &str = "Examples:
 pub struct TuiArgs {
     #[command(flatten)]
     pub(super) command_line: CommandLine,
-    /// Color theme [default: dark, or mono on terminals without colors]
+    /// Color theme [default: dark or light like the terminal's background, or mono without colors]
     #[arg(long, value_enum, value_name = "NAME")]
     pub(super) theme: Option<ThemeName>,
     /// Use ASCII characters only

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::safety::Guard;
+use kr_lab::UserCluster;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_text::shell::option;
@@ -17,9 +18,10 @@ use kr_tui::model::Settings;
 use kr_tui::model::contexts::{ContextColor, ContextSummary};
 
 use crate::args::GlobalArgs;
-use crate::change::command_runner::CommandRunner;
+use crate::change::command_runner::{CommandRunner, new_runtime};
 use crate::config::{Color, Config, ContextEntry, Safety};
 use crate::context::Context;
+use crate::context::dev_clusters::cluster_directory;
 use crate::context::program::Program;
 use crate::error::CliError;
 use crate::process::environment::Environment;
@@ -106,9 +108,8 @@ impl Contexts for ConfiguredContexts {
         let wait = options.lengthened(CONNECT_WAIT);
         options.connect_timeout = options.connect_timeout.min(wait);
         options.request_timeout = options.request_timeout.min(wait);
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| format!("cannot start the runtime: {error}"))?;
-        let connected = runtime.block_on(async { Client::connect(options).await.map(drop) });
+
+        let connected = new_runtime()?.block_on(async { Client::connect(options).await.map(drop) });
         connected.map_err(|error| describe(&error.into()))?;
         Ok(access)
     }
@@ -144,7 +145,9 @@ fn access(
         expectations: Arc::clone(&config.expectations),
     };
 
-    let supervisor = dev_name.and_then(|name| crate::context::dev_clusters::supervisor(context, &name));
+    let dev_cluster = dev_name.and_then(|name| cluster_directory(context, &name).ok()).map(|directory| {
+        UserCluster { directory, client: client.clone(), cli_options: settings.cli_options.clone() }
+    });
     let environment = context.environment.clone();
     // An invalid registry setting is kept as an error message, so that the UI still starts.
     let registry = context.registry().map_err(|error| with_causes(&error).into());
@@ -157,7 +160,7 @@ fn access(
         registry,
         connect: context.connect()?,
         adviser: context.adviser(),
-        supervisor,
+        dev_cluster,
         migration,
         latest_preview: Default::default(),
     };

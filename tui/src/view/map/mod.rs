@@ -31,7 +31,8 @@ use crate::model::page_age::page_age;
 use crate::model::placement::ReplicaRole;
 use crate::tables::map::MAP;
 use crate::theme::{Theme, Tone};
-use painter::{MapPainter, symbol};
+use painter::MapPainter;
+pub use painter::symbol;
 
 const TITLE: &str = "Leaders and ISR";
 /// Width of the corners, rules and blanks around the title and the legend.
