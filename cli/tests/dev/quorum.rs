@@ -90,6 +90,8 @@ fn changes_name_a_lost_quorum() {
                 said.contains(&format!("hint: the quorum is lost: controllers {dead} do not answer")),
                 "{change}: {said}"
             );
+            // The leaders on separate brokers still run.
+            assert!(options.is_empty() || !said.contains("reach the leader"), "{change}: {said}");
             assert!(!said.contains("--address-map") && !said.contains("only slow"), "{change}: {said}");
         }
     }

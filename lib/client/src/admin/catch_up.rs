@@ -63,6 +63,7 @@ impl Client {
 
     fn catch_up_within<'a>(&'a self, limit: Duration, routes: &'a [Route<'a>]) -> BoxFuture<'a, bool> {
         Box::pin(async move {
+            let _pending = self.inner.pending_calls.begin();
             let selected = timeout(self.patience(limit), self.select_current_broker()).await;
             self.set_outdated(match selected {
                 Ok(Some(_)) => None,

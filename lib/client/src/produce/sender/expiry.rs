@@ -45,7 +45,11 @@ impl Sender {
             let has_leader = self.client.view().leader(&key.topic, key.partition).is_some();
             let last_failure = queue.head().and_then(|head| head.failure.clone());
             let timed_out = || {
-                let what = format!("reach the leader of {key}");
+                let what = if self.is_identifying {
+                    "get a producer id".to_owned()
+                } else {
+                    format!("reach the leader of {key}")
+                };
                 let cause = if has_leader {
                     timeout_cause(what, last_failure.as_deref())
                 } else {
