@@ -36,7 +36,7 @@ pub(crate) fn follower_leads(seen: &Observed) -> Option<String> {
 
     Some(format!(
         "After {}, the controller removed broker {old} from the ISR, and made broker {} the leader in leader epoch {}. \
-         It had all acknowledged records, because it was in the ISR; {}.",
+         The new leader had all acknowledged records, because it was in the ISR; {}.",
         seen.time_until(change.time),
         change.node,
         change.epoch,
@@ -61,8 +61,8 @@ pub(crate) fn quorum_at_start(seen: &Observed) -> Option<String> {
     seen.running_partition()?;
     let (active, epoch) = seen.active_controller()?;
     Some(format!(
-        "Controller {active} is active in epoch {epoch}: only it may change the metadata, such as topics and their \
-         leaders. A change is committed when a majority, {}, has stored it.",
+        "Controller {active} is active in epoch {epoch}, a number that each election raises. Only it may change metadata \
+         such as topics, and a change is committed when a majority, {}, has stored it.",
         majority(seen),
     ))
 }
@@ -126,8 +126,8 @@ pub(crate) fn change_committed(seen: &Observed) -> Option<String> {
 pub(crate) fn zombie_steps_down(seen: &Observed) -> Option<String> {
     let (active, epoch) = seen.followed_by_former_controller()?;
     Some(format!(
-        "It met epoch {epoch}, stepped down, and copied the change from controller {active}. It could not have committed \
-         anything itself: every majority includes a controller that is in epoch {epoch}, and rejects older epochs.",
+        "It learned of epoch {epoch}, stepped down, and copied the change from controller {active}. It could not have \
+         committed anything itself: a majority needs one of the controllers in epoch {epoch}, and they reject older epochs.",
     ))
 }
 
@@ -139,8 +139,8 @@ pub(crate) fn producers_continue(seen: &Observed) -> Option<String> {
     }
 
     Some(format!(
-        "No controller is active, because {running} of {} is no majority. The brokers need none for writes, and have \
-         acknowledged {} since.",
+        "No controller is active, because {running} of {} is no majority. Running producers need none, and the brokers \
+         have acknowledged {} since.",
         seen.cast.voters.len(),
         counted(acknowledged as i64, "more record"),
     ))
@@ -192,8 +192,8 @@ pub(crate) fn majority_returns(seen: &Observed) -> Option<String> {
 pub(crate) fn acks_at_start(seen: &Observed) -> Option<String> {
     let partition = seen.running_partition()?;
     Some(format!(
-        "Broker {} leads, and acknowledges an acks=1 record as soon as it has stored it. It acknowledges an acks=all record \
-         only when all in-sync replicas (ISR), brokers {}, have it.",
+        "Broker {} leads, and acknowledges a record of a producer with acks=1 as soon as it has stored it. With acks=all, \
+         it waits until all in-sync replicas (ISR), brokers {}, have a copy.",
         partition.leader?,
         listed(&partition.isr),
     ))

@@ -16,7 +16,7 @@ pub fn scenario(id: ScenarioId) -> Scenario {
         ScenarioId::ControllerDies => (CONTROLLER_DIES, None),
         ScenarioId::ZombieController => (ZOMBIE_CONTROLLER, None),
         ScenarioId::LostMajority => {
-            (LOST_MAJORITY, Some("it stops the whole quorum, on separate controllers"))
+            (LOST_MAJORITY, Some("it needs separate controllers, and kills most of them"))
         }
         ScenarioId::Acks => (ACKS, Some("it loses records on purpose")),
         ScenarioId::EmptyDisk => (EMPTY_DISK, Some("it deletes the data of a broker")),
@@ -112,7 +112,7 @@ const ZOMBIE_CONTROLLER: &[Step] = &[
         awaited: "controller {controller} to step down",
         caption: captions::zombie_steps_down,
         zookeeper: Some(
-            "In ZooKeeper mode, the brokers and ZooKeeper had to reject the old controller epoch.",
+            "In ZooKeeper mode, an old controller could still send commands, and each broker had to reject them.",
         ),
     },
 ];
