@@ -4,9 +4,9 @@ import json
 import unittest
 
 import tool_output
-from apache_cluster import ApacheCluster
+from apache_cluster import KR, ApacheCluster
 from versions import NEWEST, ZOOKEEPER
-from waiting import until
+from waiting import run, until
 
 VOTERS = (1, 2, 3, 4, 5)
 STATUS = ("describe", "--status")
@@ -22,7 +22,8 @@ class QuorumSuite(unittest.TestCase):
         return tool_output.quorum(done.out)
 
     def script(self):
-        return tool_output.quorum(self.cluster.admin("kafka-metadata-quorum", *STATUS).stdout.decode())
+        done = run([KR, "kafka-metadata-quorum", "--bootstrap-server", self.servers(), *STATUS], env=self.cluster.env)
+        return tool_output.quorum(done.stdout.decode())
 
     def servers(self):
         addresses = self.cluster.bootstrap.split(",")

@@ -110,6 +110,9 @@ enum RequestResult {
     Located(BTreeMap<TopicPartition, Result<LocatedRange, Error>>),
 }
 
+/// Result of a metadata update, with the error code of each topic that has one.
+type RefreshResult = Result<Vec<(String, ErrorCode)>, Error>;
+
 /// Event of a reader.
 #[derive(Debug)]
 pub enum ReadEvent {
@@ -172,6 +175,8 @@ pub struct Consumer {
     chunk_count: u64,
     /// Time of the next metadata update.
     refresh_at: Option<Instant>,
+    /// Metadata update in progress. As a task, it outlives a cancelled call.
+    refreshing: TaskSet<RefreshResult>,
 }
 
 impl Consumer {
@@ -192,6 +197,7 @@ impl Consumer {
             ready_bytes: 0,
             chunk_count: 0,
             refresh_at: None,
+            refreshing: TaskSet::new(),
         }
     }
 
@@ -255,6 +261,8 @@ impl Consumer {
     /// Returns the next event, or `None` when all partitions have been read to their end or are lost. Cancel safe.
     pub async fn next_event(&mut self) -> Result<Option<ReadEvent>, Error> {
         loop {
+            self.finish_refresh().await?;
+
             // Planning examines all partitions, so it is not repeated for each event of a response.
             let wake_at = if self.may_fetch || self.events.is_empty() { self.send_fetches() } else { None };
             if let Some(event) = self.events.pop_front() {
@@ -278,7 +286,7 @@ impl Consumer {
                     Err(lost) if lost.is_panic() => std::panic::resume_unwind(lost.into_panic()),
                     Err(_) => {}
                 },
-                () = sleep => self.refresh().await?,
+                () = sleep => self.start_refresh(),
             }
             self.may_fetch = true;
         }
@@ -437,28 +445,35 @@ impl Consumer {
         });
     }
 
-    /// Updates the leaders of the partitions if that is due, and reports watched topics that have grown. Gives up
-    /// partitions that no longer exist, and postpones others without a leader. Fails if the login fails while a partition
-    /// waits for its leader.
-    async fn refresh(&mut self) -> Result<(), Error> {
-        if self.refresh_at.is_none_or(|at| at > Instant::now()) {
-            return Ok(());
+    /// Requests the leaders of the partitions if that is due.
+    fn start_refresh(&mut self) {
+        if self.refresh_at.take_if(|at| *at <= Instant::now()).is_none() {
+            return;
         }
 
-        self.refresh_at = None;
+        let client = self.client.clone();
         let names: BTreeSet<Arc<str>> =
             self.assignment().map(|topic_partition| Arc::clone(&topic_partition.topic)).collect();
-        let names: Vec<&str> = names.iter().map(|name| &**name).collect();
-        let wait = self.client.options().request_timeout;
-        let failed: BTreeMap<String, ErrorCode> =
-            match self.client.refresh_elsewhere(Topics::Named(&names), wait).await {
-                Ok(failed) => failed.into_iter().collect_map(),
-                Err(error) if error.is_failed_login() && self.waits_for_leader() => return Err(error),
-                Err(error) => {
-                    tracing::debug!(%error, "the metadata did not change");
-                    return Ok(());
-                }
-            };
+        self.refreshing.spawn(async move {
+            let names: Vec<&str> = names.iter().map(|name| &**name).collect();
+            client.refresh_elsewhere(Topics::Named(&names), client.options().request_timeout).await
+        });
+    }
+
+    /// Waits for the metadata update, if one is in progress, and reports watched topics that have grown. Gives up
+    /// partitions that no longer exist, and postpones others without a leader. Fails if the login fails while a partition
+    /// waits for its leader.
+    async fn finish_refresh(&mut self) -> Result<(), Error> {
+        let failed: BTreeMap<String, ErrorCode> = match self.refreshing.join_next().await {
+            Some(Ok(Ok(failed))) => failed.into_iter().collect_map(),
+            Some(Ok(Err(error))) if error.is_failed_login() && self.waits_for_leader() => return Err(error),
+            Some(Ok(Err(error))) => {
+                tracing::debug!(%error, "the metadata did not change");
+                return Ok(());
+            }
+            Some(Err(lost)) if lost.is_panic() => std::panic::resume_unwind(lost.into_panic()),
+            Some(Err(_)) | None => return Ok(()),
+        };
 
         self.report_grown_topics();
         for topic_partition in self.leaderless_partitions() {

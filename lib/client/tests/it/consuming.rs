@@ -201,6 +201,31 @@ async fn consumer_continues_at_the_new_leader() {
     assert_eq!(offsets[&1], (0..20).collect::<Vec<i64>>());
 }
 
+/// A caller with a fast timer cancels each call before a broker can answer.
+#[tokio::test]
+async fn cancelled_calls_do_not_keep_a_consumer_at_the_old_leader() {
+    let cluster = cluster_with_records();
+    let client = connect(&cluster).await;
+    let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
+    {
+        let mut state = cluster.state();
+        let partition = state.partition("t", 0);
+        partition.leader = 3 - partition.leader;
+        partition.epoch += 1;
+    }
+
+    let first_chunk = async {
+        loop {
+            tokio::select! {
+                biased;
+                chunk = consumer.next() => return chunk,
+                () = tokio::task::yield_now() => {}
+            }
+        }
+    };
+    assert!(tokio::time::timeout(Duration::from_secs(60), first_chunk).await.unwrap().unwrap().is_some());
+}
+
 /// The leader's process is frozen; the others fence it and elect another.
 #[tokio::test]
 async fn consumer_abandons_an_unresponsive_leader_once_it_is_fenced() {
