@@ -40,7 +40,8 @@ fn every_way_out_of_a_scenario_undoes_its_faults() {
     user.done(&words("dev up -d --port 0 --topic orders:3"));
     user.produce("orders", 0..10);
 
-    let ways_out: [(&str, fn(&Terminal)); 4] = [
+    type Exit = fn(&Terminal);
+    let ways_out: [(&str, Exit); 4] = [
         ("z", |terminal| terminal.write("\x03")),
         ("p", |terminal| terminal.signal(Signal::HUP)),
         ("d", |terminal| terminal.write("q")),

@@ -214,7 +214,8 @@ fn info_and_nodes_show_the_cluster() {
               "last_fetch_age_ms": 20,
               "last_caught_up_age_ms": 50
             }
-          ]
+          ],
+          "unknown_lag_voters": []
         }
       ],
       "errors": []

@@ -18,9 +18,9 @@ struct Status {
     high_watermark: Option<i64>,
     /// The largest lag of a voter, in records; null if the lag of a voter is unknown.
     max_voter_lag: Option<i64>,
+    replicas: Vec<Replica>,
     /// Voters whose lag is unknown, because they have not fetched from the active controller.
     unknown_lag_voters: Vec<i32>,
-    replicas: Vec<Replica>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
