@@ -6,7 +6,6 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
 use kr_text::count::counted;
-use kr_text::list::remainder;
 use kr_wire::ids::{NodeId, PartitionId};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -128,13 +127,6 @@ pub struct Cause {
     pub scope: Scope,
 }
 
-/// Names the first group that is late or stands still, and counts the others. Every verdict has this in its first line.
-pub fn describe_delayed_groups(causes: &[Cause]) -> Option<String> {
-    let mut delays = causes.iter().filter_map(|cause| cause.delay.as_deref());
-    let first = delays.next()?;
-    Some(remainder(delays.count()).map_or_else(|| first.to_owned(), |others| format!("{first}, {others}")))
-}
-
 impl Cause {
     /// Creates a warning without evidence.
     pub fn new(kind: CauseKind, target: impl Into<String>, title: impl Into<String>) -> Self {
@@ -185,6 +177,14 @@ impl Cause {
     /// Returns true if somebody should act.
     pub fn is_alarm(&self) -> bool {
         self.severity >= Severity::Warning
+    }
+
+    /// Returns true for an alarm, and for a note that may become one. With such a cause, the verdict is not "Healthy".
+    pub fn is_notable(&self) -> bool {
+        self.is_alarm()
+            || self.delay.is_some()
+            || self.kind == CauseKind::BrokerDown
+            || self.effects != Effects::default()
     }
 
     /// Returns the title with the effects.

@@ -61,6 +61,35 @@ impl Data {
     }
 }
 
+/// Lists the rights that a user needs to read this denied data, with those that a first denial hides. Returns `None` if
+/// no right helps.
+pub fn describe_missing_rights(denied: &BTreeSet<Data>) -> Option<String> {
+    use Data::*;
+
+    // Hidden topics and groups are never asked for, so the rights on them may be missing too.
+    const RIGHTS: [(&str, &str, &[Data]); 5] = [
+        ("the cluster", "Describe", &[LogDirs, Quorum, Reassignments, Groups]),
+        ("the cluster", "DescribeConfigs", &[BrokerConfigs]),
+        ("all topics", "Describe", &[Topics]),
+        ("all topics", "DescribeConfigs", &[Topics, TopicConfigs]),
+        ("all groups", "Describe", &[Groups, GroupProgress]),
+    ];
+    let needed: Vec<_> =
+        RIGHTS.iter().filter(|(.., data)| data.iter().any(|data| denied.contains(data))).collect();
+
+    let mut missing = Vec::new();
+    for on_resource in needed.chunk_by(|one, other| one.0 == other.0) {
+        let operations: Vec<&str> = on_resource.iter().map(|(_, operation, _)| *operation).collect();
+        missing.push(format!("{} on {}", operations.join(" and "), on_resource[0].0));
+    }
+    if denied.contains(&Transactions) {
+        missing.push(
+            "Read on the topics with open transactions, and Describe on their transactional ids".to_owned(),
+        );
+    }
+    (!missing.is_empty()).then(|| missing.join("; "))
+}
+
 /// Data that is not checked, although that is no failure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Excused {

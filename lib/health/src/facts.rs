@@ -36,6 +36,13 @@ pub struct ConnectFacts {
     pub other_cluster: Option<String>,
 }
 
+impl ConnectFacts {
+    /// Returns a sentence if the workers belong to another cluster.
+    pub fn describe_other_cluster(&self) -> Option<String> {
+        Some(format!("the Connect workers belong to another Kafka cluster, {}", self.other_cluster.as_ref()?))
+    }
+}
+
 /// Facts about a cluster. Collectors leave out what is too old to rely on.
 ///
 /// There is no default, because an empty value looks healthy. Collectors start from [`Facts::unread`].
@@ -71,7 +78,7 @@ pub struct Facts {
     pub unread_groups: Vec<Arc<str>>,
     /// Groups that the context declares by name, and that are known not to exist.
     pub missing_groups: Vec<Arc<str>>,
-    /// Throttles that this machine has saved as standing.
+    /// Throttles that this machine has saved as standing, or has set for a plan that is still running.
     pub standing_throttles: StandingThrottles,
     /// Transactions that hang or may hang.
     pub transactions: Fact<Vec<BlockingTransaction>>,

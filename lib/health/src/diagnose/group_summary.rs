@@ -58,6 +58,7 @@ impl GroupEvidence {
         for problem in &mut problems {
             problem.waiting_since = judged.longest_wait(&problem.stalled);
             problem.limit_ms = late_group::limit(&judged).map(Limit::ms);
+            problem.keeps_restarting = seen.times.membership.keeps_restarting(seen.at_ms);
         }
 
         let mut problems = problems.into_iter();

@@ -106,6 +106,11 @@ impl Churn {
         self.has_changed(FAST_MS, now_ms)
     }
 
+    /// Returns true if a member was just seen to leave.
+    pub(crate) fn has_lost_member(&self, now_ms: i64) -> bool {
+        self.left.is_some() && now_ms - self.round_ms < FAST_MS
+    }
+
     /// Describes the loop, if the group is in one.
     pub fn describe_loop(&self, now_ms: i64) -> Option<String> {
         if self.repeats >= REPEATS && self.is_recent(now_ms) {

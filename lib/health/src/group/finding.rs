@@ -60,6 +60,10 @@ kr_text::named_enum! {
         UnknownWait = "unknown-wait",
         /// Only a running view can tell whether the group is late.
         NeedsWatching = "needs-watching",
+        /// Records have waited for half of the limit, and the group does not catch up.
+        NearLimit = "near-limit",
+        /// The group waits for the commit of a transaction whose producer is writing.
+        LiveTransaction = "live-transaction",
     }
 
     /// Returns the stable name in output.

@@ -1,6 +1,7 @@
 //! The words for a group in the first line of an answer. All commands and the screen take them from here. Pure.
 
 use kr_text::duration::{millis, show_duration};
+use kr_text::list::and_more;
 
 use super::{GroupProblem, GroupSummary, GroupVerdict};
 use crate::kind::CauseKind;
@@ -40,24 +41,50 @@ impl GroupSummary {
         })
     }
 
-    /// Returns the words with which the verdict on the cluster names this group: if it is late, or if it should be running
-    /// and stands still. A group with neither members nor a limit is not expected to run.
+    /// Returns the words with which the verdict on the cluster names this group: if it is late, if it should be running and
+    /// stands still, or if its members have used half of their limit.
     pub(crate) fn describe_delay(&self, problem: &GroupProblem) -> Option<String> {
         let has_lag = self.topics.iter().any(|topic| !topic.is_abandoned && topic.lag.at_least() > Some(0));
+        // A group without members is stuck only if it was seen to commit in other partitions.
+        let has_just_worked = self.verdict == GroupVerdict::Stuck && problem.waiting_since.is_some();
+        let should_run = self.members > 0 || problem.limit_ms.is_some() || has_just_worked;
+        let place =
+            problem.stalled.first().map(|first| and_more(&format!(" at {first}"), problem.stalled.len() - 1));
+        let place = place.unwrap_or_default();
+
         let state = match problem.kind {
-            CauseKind::LateGroup => return Some(format!("group {} is late", self.id)),
-            _ if self.members == 0 && problem.limit_ms.is_none() => return None,
-            CauseKind::StuckGroup => "is stuck",
-            CauseKind::BlockedGroup => "is blocked",
-            CauseKind::StuckRebalance if has_lag => "is stuck",
+            CauseKind::LateGroup => return Some(self.describe_lateness(problem)),
+            CauseKind::StuckGroup | CauseKind::RebalanceLoop
+                if problem.keeps_restarting && !place.is_empty() =>
+            {
+                format!("keeps restarting, and is stuck{place}")
+            }
             CauseKind::RebalanceLoop if has_lag => {
                 return Some(format!("group {} keeps rebalancing", self.id));
+            }
+            _ if !should_run => return None,
+            CauseKind::StuckGroup => format!("is stuck{place}"),
+            CauseKind::BlockedGroup => "is blocked by an open transaction".to_owned(),
+            CauseKind::StuckRebalance if has_lag => "is stuck in a rebalance".to_owned(),
+            CauseKind::SlowGroup if self.members > 0 && self.has_used_half_of_limit(problem) => {
+                "is too slow: records have waited".to_owned()
             }
             _ => return None,
         };
 
         let wait = self.describe_wait(problem).map(|wait| format!(" {wait}")).unwrap_or_default();
         Some(format!("group {} {state}{wait}", self.id))
+    }
+
+    fn describe_lateness(&self, problem: &GroupProblem) -> String {
+        let restarts = if problem.keeps_restarting { " and keeps restarting" } else { "" };
+        let reason = problem.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
+        format!("group {} is late{restarts}{reason}", self.id)
+    }
+
+    fn has_used_half_of_limit(&self, problem: &GroupProblem) -> bool {
+        let wait_and_limit = problem.waiting_since.zip(problem.limit_ms);
+        wait_and_limit.is_some_and(|(since, limit_ms)| self.at_ms - since.at_ms >= limit_ms / 2)
     }
 
     /// Formats a wait as `for 5m (alarm at 12m)`. The limit appears only while it lies ahead.
@@ -79,7 +106,7 @@ mod tests {
 
     use crate::checks::tests::healthy;
     use crate::group::scenarios::*;
-    use crate::{describe_delayed_groups, diagnose};
+    use crate::{Checked, GroupEvidence, Verdict, diagnose};
 
     /// Watches a group while ten records arrive each second. Returns its headline, and its part of the cluster's verdict.
     fn lines(members: &[GroupMember], committed: fn(i64) -> i64) -> (String, Option<String>) {
@@ -88,12 +115,14 @@ mod tests {
         let cases = (940..=1_000)
             .step_by(5)
             .map(|second| group.see(second, state, members.to_vec(), &[committed(second)]));
-        let summary =
-            crate::GroupSummary { id: "g".into(), ..cases.reduce(|_, newer| newer).unwrap().summary() };
+        judge(&cases.reduce(|_, newer| newer).unwrap())
+    }
 
+    fn judge(case: &GroupEvidence) -> (String, Option<String>) {
+        let summary = crate::GroupSummary { id: "g".into(), ..case.summary() };
         let mut facts = healthy();
         facts.groups.push(summary.clone().into());
-        (summary.headline().unwrap(), describe_delayed_groups(&diagnose(&facts)))
+        (summary.headline().unwrap(), Verdict::new(&diagnose(&facts), &[], Checked::Cluster).worst)
     }
 
     #[test]
@@ -105,7 +134,47 @@ mod tests {
             ("group g is stopped: 3000 records wait, the oldest for 5m".to_owned(), None)
         );
 
-        assert_eq!(lines(&members, |_| 700).1.unwrap(), "group g is stuck for 5m (alarm at 12m)");
-        assert_eq!(lines(&members, |_| 100).1.unwrap(), "group g is late");
+        assert_eq!(lines(&members, |_| 700).1.unwrap(), "group g is stuck at t-0 for 5m (alarm at 12m)");
+        assert_eq!(lines(&members, |_| 100).1.unwrap(), "group g is late: it makes no progress");
+    }
+
+    #[test]
+    fn group_is_named_from_half_of_its_limit_unless_it_gains_on_the_producers() {
+        let members = [member("a", &[0])];
+        let named = |committed| lines(&members, committed).1;
+
+        assert_eq!(named(|second| 550 + second / 6), None);
+        assert_eq!(
+            named(|second| 414 + second / 6).unwrap(),
+            "group g is too slow: records have waited for 7m (alarm at 12m)"
+        );
+        assert!(named(|second| second - 420).unwrap().contains("for 7m"));
+        assert_eq!(named(|second| 3 * second - 2_420), None);
+    }
+
+    #[test]
+    fn crash_loop_is_named_between_its_restarts_and_a_batch_job_is_not() {
+        // The consumers run for a moment every 15 seconds, and either fail on the record at 1,700 or finish their work.
+        let named = |sees_members: bool, crashes: bool, until: i64| {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            let cases = (1_950..=until).step_by(5).map(|second| {
+                let is_running = sees_members && second % 15 == 0;
+                let members = Vec::from_iter(is_running.then(|| member(&second.to_string(), &[0, 1])));
+                let done = second / 15 * 15;
+                let state = if is_running { "Stable" } else { "Empty" };
+                group.see(second, state, members, &[done, if crashes { 1_700 } else { done }])
+            });
+            judge(&cases.reduce(|_, newer| newer).unwrap()).1
+        };
+
+        for until in [1_995, 2_000, 2_005] {
+            assert!(
+                named(true, true, until)
+                    .unwrap()
+                    .starts_with("group g keeps restarting, and is stuck at t-1")
+            );
+            assert!(named(false, true, until).unwrap().starts_with("group g is stuck at t-1"));
+            assert_eq!((named(true, false, until), named(false, false, until)), (None, None), "{until}");
+        }
     }
 }

@@ -166,15 +166,27 @@ impl Pace {
         let [first, .., last] = samples else { return None };
         let is_due = |sample: &&LagSample| last.at_ms - sample.at_ms >= COMMITTED_WITHIN_MS;
         let due = samples.iter().rfind(is_due).unwrap_or(first);
-        let span_ms = Some(last.at_ms - first.at_ms).filter(|span| *span > 0)?;
+        let variation = variation(samples)?;
         if last.lag <= last.end - due.end {
             return Some(Self::KeepsUp);
         }
-        let commit_interval_ms = COMMIT_INTERVAL_MS.min(last.at_ms - samples[samples.len() - 2].at_ms);
-        let variation = (last.end - first.end) as f64 * commit_interval_ms as f64 / span_ms as f64;
         let grows = last.lag > due.lag && (last.lag - first.lag) as f64 > variation;
         Some(if grows { Self::FallsBehind } else { Self::Behind })
     }
+
+    /// Returns true if the lag shrinks by more than the time between two commits can explain.
+    pub(crate) fn gains(samples: &[LagSample]) -> bool {
+        let [first, .., last] = samples else { return false };
+        variation(samples).is_some_and(|variation| (first.lag - last.lag) as f64 > variation)
+    }
+}
+
+/// Returns the number of records that are written between two commits, or `None` unless the samples cover some time.
+fn variation(samples: &[LagSample]) -> Option<f64> {
+    let [first, .., last] = samples else { return None };
+    let span_ms = Some(last.at_ms - first.at_ms).filter(|span| *span > 0)?;
+    let commit_interval_ms = COMMIT_INTERVAL_MS.min(last.at_ms - samples[samples.len() - 2].at_ms);
+    Some((last.end - first.end) as f64 * commit_interval_ms as f64 / span_ms as f64)
 }
 
 #[cfg(test)]

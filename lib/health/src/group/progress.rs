@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
 use kr_text::count::counted;
 use kr_text::duration::{millis, show_seconds};
+use kr_wire::ids::Offset;
 
 use super::finding::{FindingId, GroupFinding, names, note};
 use super::{
@@ -50,14 +51,25 @@ impl StalledPartition<'_> {
 /// Returns true if the group has read everything up to an open transaction. Members that have not committed yet may have
 /// started there.
 pub(crate) fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> bool {
+    waits_for_transaction(observation, partition, next_record(observation, partition))
+}
+
+/// Returns the offset of the first record after the committed one. Markers of earlier transactions can lie between them.
+fn next_record(observation: &GroupObservation, partition: &TopicPartition) -> Option<Offset> {
+    match observation.times.partitions.get(partition)?.next.as_ref()? {
+        NextRecord::Found(record) => Some(record.offset),
+        NextRecord::Missing | NextRecord::Denied { .. } => None,
+    }
+}
+
+fn waits_for_transaction(
+    observation: &GroupObservation,
+    partition: &TopicPartition,
+    next: Option<Offset>,
+) -> bool {
     let log = observation.log(partition);
     let (Some(stable), Some(end)) = (log.stable_end, log.end) else { return false };
 
-    // The markers of earlier transactions can lie between the committed offset and the open one.
-    let next = match observation.times.partitions.get(partition).and_then(|times| times.next.as_ref()) {
-        Some(NextRecord::Found(record)) => Some(record.offset),
-        _ => None,
-    };
     let has_arrived = match observation.committed(partition) {
         // A group beyond the last stable offset does not use `read_committed`.
         Some(committed) => committed == stable || committed < stable && next >= Some(stable),
@@ -97,6 +109,8 @@ pub(crate) fn stands_still(case: &GroupEvidence, partition: &TopicPartition) -> 
         && case.second.log(partition).end.is_some()
         && !case.has_only_markers(partition)
         && !is_blocked(&case.second, partition)
+        // The transaction may have ended only a moment ago.
+        && !waits_for_transaction(&case.first, partition, next_record(&case.second, partition))
 }
 
 /// Returns the partitions that stand still: the assigned ones, and those that the group leaves behind.

@@ -104,6 +104,9 @@ pub struct GroupProblem {
     /// Wait in milliseconds from which the group is late, if it has a limit.
     #[serde(default, with = "json_only")]
     pub limit_ms: Option<i64>,
+    /// True if all members were seen to be replaced again and again.
+    #[serde(default, with = "json_only")]
+    pub keeps_restarting: bool,
 }
 
 impl GroupProblem {
@@ -124,6 +127,7 @@ impl GroupProblem {
             advice: None,
             waiting_since: None,
             limit_ms: None,
+            keeps_restarting: false,
         }
     }
 }

@@ -195,6 +195,9 @@ impl GroupTimes {
         let mut membership = previous.map(|previous| previous.times.membership).unwrap_or_default();
         if !members.is_empty() {
             membership.observe(now.at_ms, previous.map(|previous| previous.at_ms));
+            if previous.is_some_and(|previous| previous.member_ids().is_disjoint(&now.member_ids())) {
+                membership.note_start(now.at_ms);
+            }
         }
 
         Self {

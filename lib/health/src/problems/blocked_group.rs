@@ -1,4 +1,6 @@
-//! A group has read everything up to an open transaction.
+//! A group has read everything up to an open transaction. That is normal while its producer writes and commits in time.
+
+use std::collections::BTreeSet;
 
 use kr_client::admin::{ActiveProducer, TopicPartition};
 use kr_kafka::finding::Severity;
@@ -6,8 +8,9 @@ use kr_text::count::counted;
 use kr_text::shell::operand;
 
 use super::declaration::{GroupRule, Problem};
+use super::late_group;
 use crate::check_id::CheckId;
-use crate::group::finding::problem;
+use crate::group::finding::{note, problem};
 use crate::group::{FindingId, GroupEvidence, GroupFinding, stays_blocked};
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
@@ -31,10 +34,11 @@ pub(crate) const CHECK: Check = Check {
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::BlockedGroup) },
 };
 
+/// Time without a write from which the producer of an open transaction is silent.
+const SILENT_AFTER_MS: i64 = 20_000;
+
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
-    let is_blocked =
-        |partition: &&TopicPartition| stays_blocked(case, partition) && !has_ended(case, partition);
-    let partitions: Vec<&TopicPartition> = case.second.positions.keys().filter(is_blocked).collect();
+    let (_, partitions) = waiting_partitions(case);
     let first = partitions.first()?;
 
     let what = format!("an open transaction blocks {}", counted(partitions.len(), "partition"));
@@ -42,10 +46,47 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     problem(FindingId::Blocked, what, evidence, advice(case, first))
 }
 
+/// Notes the partitions in which the group only waits for the next commit of a producer.
+pub(crate) fn live_transaction(case: &GroupEvidence) -> Option<GroupFinding> {
+    let (partitions, _) = waiting_partitions(case);
+    note(
+        FindingId::LiveTransaction,
+        "the group waits for the commit of a transaction whose producer is writing",
+        partitions.iter().map(|partition| describe(case, partition)).collect(),
+        "the lag drops with that commit",
+    )
+}
+
+/// Returns the partitions in which the group waits for a live transaction, and those in which a transaction blocks it:
+/// its producer is silent or unknown, or the wait is long.
+fn waiting_partitions(case: &GroupEvidence) -> (Vec<&TopicPartition>, Vec<&TopicPartition>) {
+    let seen = &case.second;
+    let has_just_written =
+        |producer: &&ActiveProducer| producer.last_timestamp_ms > Some(seen.at_ms - SILENT_AFTER_MS);
+    let writing: BTreeSet<i64> =
+        case.open.values().flatten().filter(has_just_written).map(|producer| producer.id).collect();
+    let near_limit: BTreeSet<&TopicPartition> = late_group::near_limit(case).collect();
+
+    let waiting = seen
+        .positions
+        .keys()
+        .filter(|partition| stays_blocked(case, partition) && !has_ended(case, partition));
+    waiting.partition(|partition| {
+        let is_writing = oldest_open(case, partition).is_some_and(|producer| writing.contains(&producer.id));
+        is_writing && !near_limit.contains(partition)
+    })
+}
+
+/// Returns the producer whose transaction holds the last stable offset.
+fn oldest_open<'a>(case: &'a GroupEvidence, partition: &TopicPartition) -> Option<&'a ActiveProducer> {
+    case.open.get(partition)?.iter().min_by_key(|producer| producer.transaction_start)
+}
+
 /// Returns true if only later transactions are open. Producers are read after the offsets.
 fn has_ended(case: &GroupEvidence, partition: &TopicPartition) -> bool {
-    let oldest = case.open.get(partition).into_iter().flatten().filter_map(|it| it.transaction_start).min();
-    oldest > case.second.log(partition).stable_end
+    // An empty list can also mean a denial, so it shows nothing.
+    let start = oldest_open(case, partition).and_then(|producer| producer.transaction_start);
+    start > case.second.log(partition).stable_end
 }
 
 fn describe(case: &GroupEvidence, partition: &TopicPartition) -> String {
@@ -67,9 +108,7 @@ fn describe(case: &GroupEvidence, partition: &TopicPartition) -> String {
 fn advice(case: &GroupEvidence, partition: &TopicPartition) -> String {
     const ENDS: &str = "it ends when the producer commits or aborts, or after transaction.timeout.ms";
 
-    let oldest =
-        case.open.get(partition).into_iter().flatten().min_by_key(|producer| producer.transaction_start);
-    match oldest.and_then(|producer| case.transactional_ids.get(&producer.id)) {
+    match oldest_open(case, partition).and_then(|producer| case.transactional_ids.get(&producer.id)) {
         Some(id) => {
             format!("{ENDS}; if the producer has died, abort it now: `kr txn terminate {}`", operand(id))
         }
@@ -128,6 +167,39 @@ mod tests {
 
         case.open.values_mut().flatten().for_each(|producer| producer.transaction_start = Some(Offset(13)));
         assert_eq!(found(&case), [""; 0], "it has ended, and the next one has begun");
+    }
+
+    #[test]
+    fn transaction_blocks_only_if_its_producer_is_silent_or_the_wait_is_long() {
+        const NOW_MS: i64 = 1_000_000;
+        for (silent_ms, waited_ms, expected) in
+            [(1_000, 55_000, "live-transaction"), (30_000, 55_000, "!blocked"), (1_000, 400_000, "!blocked")]
+        {
+            let mut case =
+                case(observation(NOW_MS - 6_000, Some(7), 0, 7, 10), observation(NOW_MS, Some(7), 0, 7, 12));
+            let producer = ActiveProducer {
+                id: 42,
+                epoch: 3,
+                last_sequence: None,
+                last_timestamp_ms: Some(NOW_MS - silent_ms),
+                coordinator_epoch: None,
+                transaction_start: Some(Offset(7)),
+            };
+            case.open.insert(topic_partition(0), vec![producer]);
+            case.second.times.partitions.entry(topic_partition(0)).or_default().unread =
+                Some(crate::Since { at_ms: NOW_MS - waited_ms, is_exact: true });
+
+            assert_eq!(found(&case), [expected], "{silent_ms} {waited_ms}");
+        }
+    }
+
+    #[test]
+    fn reader_gets_time_for_the_records_of_a_transaction_that_has_just_committed() {
+        let waiting = observation(0, Some(7), 0, 7, 500);
+        let [released, later] = [6_000, 12_000].map(|at_ms| observation(at_ms, Some(7), 0, 560, 570));
+
+        assert_eq!(found(&case(waiting, released.clone())), [""; 0]);
+        assert_eq!(found(&case(released, later)), ["!stuck"]);
     }
 
     #[test]

@@ -145,6 +145,11 @@ fn waited_ms(seen: &GroupObservation, partition: &TopicPartition) -> Option<i64>
     Some(seen.at_ms.saturating_sub(waiting_since(seen, partition)?.at_ms))
 }
 
+/// Returns the partitions whose wait has reached half of the group's limit.
+pub(crate) fn near_limit(case: &GroupEvidence) -> impl Iterator<Item = &TopicPartition> {
+    limit(case).into_iter().flat_map(|limit| waiting_longer_than(case, limit.ms() / 2))
+}
+
 fn waiting_longer_than(case: &GroupEvidence, limit_ms: i64) -> impl Iterator<Item = &TopicPartition> {
     // Only a declared limit covers the partitions that a group without members has never read.
     let is_declared = case.expectations.max_lag_of(&case.second.group.id).is_some();
@@ -282,7 +287,7 @@ pub(crate) fn finding(case: &GroupEvidence, alarm: &LateAlarm) -> Option<GroupFi
     Some(GroupFinding { is_alarm: true, reason, ..found })
 }
 
-fn describe_wait(seen: &GroupObservation, partition: &TopicPartition) -> String {
+pub(crate) fn describe_wait(seen: &GroupObservation, partition: &TopicPartition) -> String {
     let Some(since) = waiting_since(seen, partition) else {
         return format!("{partition}: was over the limit, and cannot be measured now");
     };

@@ -5,6 +5,7 @@ use kr_kafka::finding::Severity;
 use kr_text::count::counted;
 
 use super::declaration::{GroupRule, Problem};
+use super::late_group;
 use crate::check_id::CheckId;
 use crate::group::finding::{names, note, problem};
 use crate::group::progress::{is_blocked, stalled_partitions};
@@ -17,7 +18,11 @@ use crate::symptoms::groups::{LAG_DATA, problems};
 pub(super) const PROBLEM: Problem = Problem::of_group(
     280,
     &[CHECK.id],
-    GroupRule { findings: &[FindingId::Slow, FindingId::Quota], explanation: Some("it is too slow"), title },
+    GroupRule {
+        findings: &[FindingId::Slow, FindingId::Quota, FindingId::NearLimit],
+        explanation: Some("it is too slow"),
+        title,
+    },
 );
 
 pub(crate) const CHECK: Check = Check {
@@ -142,6 +147,28 @@ pub(crate) fn behind(case: &GroupEvidence) -> Option<GroupFinding> {
     )
 }
 
+/// Notes a group that is read, but has used half of its limit and does not gain on the producers.
+pub(crate) fn near_limit(case: &GroupEvidence) -> Option<GroupFinding> {
+    let seen = &case.second;
+    if seen.group.members.is_empty() || case.is_catching_up() || late_group::alarm(case).is_some() {
+        return None;
+    }
+
+    let stays_behind =
+        |partition: &&TopicPartition| case.has_moved(partition) && !Pace::gains(&case.samples(partition));
+    let behind = late_group::near_limit(case).filter(stays_behind);
+    let found = note(
+        FindingId::NearLimit,
+        "the group has used half of its limit",
+        behind.map(|partition| late_group::describe_wait(seen, partition)).collect(),
+        format!(
+            "add members, or process each record faster; see `kr group lag {}`",
+            case.operand_with("--time")
+        ),
+    )?;
+    Some(found.because(Some("it does not catch up".to_owned())))
+}
+
 /// Returns the partitions that the group reads at this pace while their lag grows.
 fn growing(case: &GroupEvidence, pace: Pace) -> Growth<'_> {
     let seen = &case.second;
@@ -178,7 +205,7 @@ fn describe_rates(case: &GroupEvidence, partition: &TopicPartition, pace: Pace) 
     let before = samples.first()?;
     let after = samples.last()?;
     let is_growing = case.has_moved(partition) && after.lag > before.lag && Pace::of(&samples) == Some(pace);
-    if !is_growing || is_blocked(&case.second, partition) {
+    if !is_growing || case.observations().any(|seen| is_blocked(seen, partition)) {
         return None;
     }
 

@@ -72,7 +72,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     } else {
         // A quota that is only possible comes second, after the first stalled partition.
         evidence.splice(1..1, possible_quota(case, &owners));
-        let possible = if case.second.times.churn.is_recent(case.second.at_ms) {
+        let possible = if case.second.times.churn.has_lost_member(case.second.at_ms) {
             "its members leave before they commit, as when they crash or exceed max.poll.interval.ms"
         } else {
             "it commits rarely, hangs, exceeds max.poll.interval.ms, fails on a record, or may no longer read the topic"
@@ -272,6 +272,20 @@ mod tests {
         assert!(advice(only_static, true).ends_with("`kr group peek g --topic t:1`"));
         assert!(advice(only_static, false).ends_with("`kr group member remove g --instance shop-0`"));
         assert!(advice(|| vec![member("a", &[0, 1])], false).ends_with("`kr group peek g`"));
+    }
+
+    #[test]
+    fn members_are_said_to_leave_only_if_one_has_left() {
+        for (steps, has_left) in [(",,a,a,a,a", false), ("a,a,a,b,b,b", true)] {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            let cases = (1_000..).step_by(5).zip(steps.split(',')).map(|(second, id)| {
+                let members = Vec::from_iter((!id.is_empty()).then(|| member(id, &[0])));
+                group.see(second, if id.is_empty() { "Empty" } else { "Stable" }, members, &[900])
+            });
+            let advice = find(&cases.reduce(|_, newer| newer).unwrap()).unwrap().advice;
+
+            assert_eq!(advice.contains("members leave"), has_left, "{advice}");
+        }
     }
 
     #[test]
