@@ -7756,7 +7756,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    file: string              # Plan of `kr reassign plan` or `kafka-reassign-partitions`; `-` reads standard input
+    ...file: string           # Plan of `kr reassign plan` or `kafka-reassign-partitions`, or assignments such as orders-0=2,3,1; `-` reads standard input
   ]
 
   def "nu-complete kr reassign status output" [] {
@@ -7824,7 +7824,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    file?: string             # Cancel the reassignments of this plan; `-` reads it from standard input
+    ...file: string           # Cancel the reassignments of this plan, given as for `kr reassign run`; `-` reads it from standard input
   ]
 
   # List and remove replication throttles

@@ -1,6 +1,8 @@
 //! Parts of `kr reassign` that other commands share: the option `--by`, and the elections and the environment of an
 //! execution.
 
+use std::collections::BTreeSet;
+
 use clap::ValueEnum;
 use kr_client::Client;
 use kr_client::safety::Operation;
@@ -10,6 +12,7 @@ use kr_ops::reassign::earlier_runs::EarlierRuns;
 use kr_ops::reassign::execution::ExecutionEnvironment;
 use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanError, PlanRequest, Strategy};
 use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
+use kr_ops::send::finish_earlier_runs;
 use kr_text::list::comma_separated;
 use kr_text::shell::option;
 
@@ -55,6 +58,18 @@ pub fn environment(client: &Client, context: &Context) -> ExecutionEnvironment {
         throttle_file: throttles::store_file(context, client),
         may_restore_throttles: throttles::may_restore(context, client),
     }
+}
+
+/// Ends the throttles that earlier runs have left, for a command that moves nothing in these topics. `plan` has no
+/// remaining move.
+pub async fn end_earlier_throttles(
+    plan: &ReplicaMoves,
+    topics: &BTreeSet<&str>,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let client = context.client().await?;
+    finish_earlier_runs(&client, plan, topics, &environment(&client, context), context).await;
+    Ok(())
 }
 
 /// Adds the elections that give the partitions their planned leaders, also those that an earlier run has moved. If the

@@ -28,13 +28,20 @@ pub(super) fn store_file(context: &Context, client: &Client) -> Option<PathBuf> 
     Some(context.environment.state_dir()?.join("throttles").join(format!("{name}.json")))
 }
 
-/// Returns the throttles that this machine has saved as standing. A damaged file only causes a warning.
+/// Returns the throttles that this machine has saved as standing.
 pub fn standing(context: &mut Context, client: &Client) -> StandingThrottles {
+    open_or_warn(context, client).standing()
+}
+
+/// Returns the standing throttles, and those of a plan that is running on this machine.
+pub fn intended(context: &mut Context, client: &Client) -> StandingThrottles {
+    open_or_warn(context, client).intended()
+}
+
+/// Reads the saved throttles. A damaged file only causes a warning.
+fn open_or_warn(context: &mut Context, client: &Client) -> ThrottleStore {
     let store = ThrottleStore::open(store_file(context, client).as_deref());
-    store
-        .inspect_err(|error| context.warn(&format!("warning: {}", with_causes(error))))
-        .unwrap_or_default()
-        .standing()
+    store.inspect_err(|error| context.warn(&format!("warning: {}", with_causes(error)))).unwrap_or_default()
 }
 
 /// Returns true if the context lets a command restore the throttles of earlier runs in passing.

@@ -118,24 +118,73 @@ fn undo_of_a_resumed_run_takes_back_the_whole_plan_with_its_throttle() {
     assert!(!user.done(&words("throttle list")).contains("throttled"));
 }
 
-#[test]
-fn repeated_set_rf_takes_over_the_moves_of_a_killed_apply() {
-    let user = cluster("first");
+/// Raises the replication factor of `first` with a throttle, and kills that run during the copy. Returns its command line.
+fn kill_throttled_apply(user: &User) -> String {
+    user.done(&words("broker config set 1 leader.replication.throttled.rate=7000000 --yes"));
     let file = user.file("cluster.yaml", "topics:\n  - {name: first, replication_factor: 3}\n");
-    let apply = ["apply", &file, "--throttle", "1M", "--yes"];
-    let mut run = user.command(&apply).stderr(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
+    let apply = format!("apply {file} --throttle 1M --yes");
+    let mut run = user.command(&words(&apply)).stderr(Stdio::null()).stdout(Stdio::null()).spawn().unwrap();
     assert!(within(Duration::from_secs(120), || user.done(&words("reassign status")).contains("first")));
     run.kill().unwrap();
     run.wait().unwrap();
+    apply
+}
 
-    let advice = "topic set-rf --throttle 1MB/s first 3";
-    assert!(text(&user.kr(&apply).stderr).contains(advice));
-    assert!(user.done(&words(&format!("{advice} --dry-run"))).contains("would be reassigned"));
+#[test]
+fn repeated_apply_or_set_rf_finishes_a_killed_apply_and_keeps_the_standing_rate() {
+    for repetition in ["apply", "apply after the copy", "set-rf"] {
+        let user = cluster("first");
+        let apply = kill_throttled_apply(&user);
+        let line = if repetition == "set-rf" { "topic set-rf first 3 --throttle 1M --yes" } else { &apply };
+        assert!(user.done(&words(&format!("{line} --dry-run"))).contains("first"), "{repetition}");
 
+        end_fault(&user);
+        if repetition == "apply after the copy" {
+            user.done(&words("wait --for reassign=done"));
+        }
+        user.done(&words(line));
+
+        let throttles = user.done(&words("throttle list -o json"));
+        assert!(
+            throttles.matches(".throttled.").count() == 1 && throttles.contains("7000000"),
+            "{repetition}: {throttles}"
+        );
+        assert!(!user.done(&words("reassign status")).contains("first"), "{repetition}");
+    }
+}
+
+#[test]
+fn throttle_of_a_later_wave_is_stale_only_after_the_run_is_killed() {
+    let user = cluster("first");
+    let mut run = start_run(&user, "first");
+    let doctor = || user.kr(&words("doctor --only A02 --fail-on warning"));
+    assert!(doctor().status.success(), "{:?}", doctor());
+
+    run.kill().unwrap();
+    run.wait().unwrap();
+    assert_eq!(doctor().status.code(), Some(3));
+}
+
+#[test]
+fn assignments_move_partitions_unless_a_file_has_their_name() {
+    let user = cluster("first");
     end_fault(&user);
-    user.done(&words(&format!("{advice} --yes")));
-    assert!(!user.done(&words("throttle list")).contains("throttled"));
-    assert!(!text(&user.kr(&apply).stderr).contains("set-rf"));
+    for wrong in
+        ["first-0=", "first=1,2", "first-0=1,1", "first-0=1,x", "first-0=1 first-0=2", "first-0=1 plan.json"]
+    {
+        assert_eq!(user.fails(&words(&format!("reassign run {wrong} --yes"))).0, 2, "{wrong}");
+    }
+    assert_eq!(user.fails(&words("reassign run first-0=2,3")).0, 6);
+
+    user.done(&words("reassign run first-0=2,3 second-0=1,3 --throttle 1M --interval 100ms --yes"));
+    assert_eq!(replicas(&user), ["[2,3]", "[1,3]"]);
+    user.done(&words("undo last --yes"));
+    assert_eq!(replicas(&user), ["[3,1]", "[3,1]"]);
+
+    user.file("first-0=2,3", PLAN);
+    let run = user.command(&words("reassign run first-0=2,3 --yes")).current_dir(user.home.path()).output();
+    assert!(run.unwrap().status.success());
+    assert_eq!(replicas(&user), ["[1,2]", "[1,2]"]);
 }
 
 #[test]

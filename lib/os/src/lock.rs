@@ -98,6 +98,13 @@ pub fn is_locked(path: &Path) -> io::Result<bool> {
     Ok(!was_taken(probe.0.try_lock_shared())?)
 }
 
+/// Returns true if somebody holds a shared lock of a file or directory. Creates no file.
+pub fn is_shared(path: &Path) -> io::Result<bool> {
+    let probe = LockedFile(Lockable::open(path)?);
+    // Another caller of this function may hold the exclusive lock.
+    Ok(!was_taken(probe.0.try_lock())? && was_taken(probe.0.try_lock_shared())?)
+}
+
 /// Lock of a directory, for which the caller waits without a time limit. It fails if the file system has no locks.
 #[derive(Debug)]
 #[must_use]

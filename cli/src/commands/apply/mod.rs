@@ -13,17 +13,16 @@ use kr_ops::acl::right::Right;
 use kr_ops::apply::batch::{Batch, batches, results};
 use kr_ops::apply::positions::located;
 use kr_ops::apply::saved::SavedPlan;
-use kr_ops::apply::{intent, mistakes, note_omissions};
-use kr_ops::change::Password;
+use kr_ops::apply::{intent, mistakes, note_omissions, replicas};
+use kr_ops::change::{Password, ReplicaMoves};
 use kr_ops::cluster_state::read_to_compare;
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, Stage};
-use kr_ops::manifest::{Loaded, Object};
+use kr_ops::manifest::{Loaded, Object, Topic};
 use kr_ops::observer::warn_each;
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use kr_ops::send::validate;
 use kr_ops::topic::connectors::Workers;
-use kr_text::shell::operand;
-use kr_text::size::{exact_bytes, parse_bytes};
+use kr_text::size::parse_bytes;
 
 use crate::change::Reviewed;
 use crate::commands::prelude::*;
@@ -136,6 +135,8 @@ struct Planned {
     /// Files, for the positions of their entries.
     loaded: Loaded,
     password_sources: BTreeMap<String, PasswordSource>,
+    /// Topics as they are wanted, also those that need no change.
+    topics: BTreeMap<String, Topic>,
     throttle: Option<u64>,
     kept_rights: Vec<Right>,
     accepted: Option<BTreeSet<String>>,
@@ -153,6 +154,9 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     };
 
     let client = context.client().await?;
+    if planned.throttle.is_some() {
+        add_unfinished_moves(&client, &mut planned).await?;
+    }
     let (all_batches, steps) = if planned.failures.is_empty() {
         validated_steps(&client, &mut planned, context).await?
     } else {
@@ -179,9 +183,6 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     // A missing right should stop the plan before its first step.
     client.check_operations(&reviewed.review().operations).await?;
 
-    if planned.throttle.is_some() {
-        warn_of_earlier_moves(&client, &planned, context).await;
-    }
     let exit = carry_out(args, &planned, &reviewed, &all_batches, context).await?;
     if let Some(path) = &args.plan_out {
         let cluster_id = cluster_identity(&client, &context.environment);
@@ -194,24 +195,14 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     Ok(exit)
 }
 
-/// Warns that the throttle does not apply to moves which are running already. They count as done in the comparison.
-async fn warn_of_earlier_moves(client: &Client, planned: &Planned, context: &mut Context) {
-    // Without the right to list moves, this user cannot have started any.
-    let under_way = client.without_gaps(client.list_reassignments(None)).await.unwrap_or_default();
-    let declared = planned.loaded.manifest.topics.as_ref();
-    let mut moving = under_way.iter().filter(|(name, moving)| {
-        declared.is_some_and(|topics| topics.contains_key(&*name.topic))
-            && moving.adding.len() > moving.removing.len()
-    });
-    if let Some((name, moving)) = moving.next() {
-        context.warn(&format!(
-            "warning: {name} is still being copied, and --throttle does not apply to moves of an earlier run; to \
-             throttle and finish them, run `kr topic set-rf --throttle {}/s {} {}`",
-            exact_bytes(planned.throttle.unwrap_or_default()),
-            operand(&name.topic),
-            moving.target().len()
-        ));
+/// Adds the changes of replicas that an earlier run has begun, so that this one throttles them and waits for their end.
+async fn add_unfinished_moves(client: &Client, planned: &mut Planned) -> Result<(), CliError> {
+    let mut not_planned = planned.topics.clone();
+    for name in replicas::wanted_by(&planned.changes).keys() {
+        not_planned.remove(name);
     }
+    planned.changes.extend(replicas::unfinished(client, &not_planned).await?);
+    Ok(())
 }
 
 async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, CliError> {
@@ -232,6 +223,7 @@ async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, 
     Ok(Planned {
         password_sources: users_of(&plan.changes).into_iter().map(source).collect_map(),
         kept_rights: intent::rights_to_read(wanted),
+        topics: wanted.topics.clone().unwrap_or_default(),
         changes: plan.changes,
         failures,
         impossible,
@@ -256,6 +248,7 @@ async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, C
         password_sources: users_of(&changes).into_iter().map(source).collect_map(),
         changes,
         failures,
+        topics: replicas::wanted_by(&saved.changes),
         throttle: saved.throttle,
         accepted: Some(saved.consequences),
         ..Planned::default()
@@ -279,7 +272,13 @@ async fn validated_steps(
     };
     let deletes_topics = all_batches.iter().any(|batch| batch.stage == Stage::DeleteTopics);
     let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
-    let inputs = intent::StepInputs { throttle: planned.throttle, password: &password, workers: &workers };
+    let earlier_runs = planned.throttle.map(|_| change::reassignment::earlier_runs(client, context));
+    let inputs = intent::StepInputs {
+        throttle: planned.throttle,
+        earlier_runs: earlier_runs.as_ref(),
+        password: &password,
+        workers: &workers,
+    };
     let steps = intent::of(client, &all_batches, inputs, context).await?;
 
     let (_, rejected) = results(&all_batches, &mut validate(client, &steps).await?);
@@ -322,8 +321,14 @@ async fn carry_out(
     })
     .await?;
 
-    if has_moved && !change.dry_run && planned.throttle.is_none() {
-        context.note("follow the copying of replicas with `kr reassign status`");
+    match (has_moved, planned.throttle) {
+        _ if change.dry_run => {}
+        (true, None) => context.note("follow the copying of replicas with `kr reassign status`"),
+        (false, Some(_)) => {
+            let topics = planned.topics.keys().map(String::as_str).collect();
+            change::reassignment::end_earlier_throttles(&ReplicaMoves::default(), &topics, context).await?;
+        }
+        _ => {}
     }
 
     let unsent: usize = batches[sent.steps..].iter().map(|batch| batch.changes.len()).sum();

@@ -140,8 +140,12 @@ impl ClusterFiles {
             self.create_certificates(dir, state, context)?;
             let batches = batches(&client, &changes).await?;
             let password = |user: &str| Password::Known(self.passwords[user].clone());
-            let inputs =
-                intent::StepInputs { throttle: None, password: &password, workers: &Workers::NotConfigured };
+            let inputs = intent::StepInputs {
+                throttle: None,
+                earlier_runs: None,
+                password: &password,
+                workers: &Workers::NotConfigured,
+            };
             let intent = intent::of(&client, &batches, inputs, context).await?;
             let mut sent = crate::change::send_to_dev_cluster(context, &client, intent, self.is_new).await?;
             failures = located(results(&batches, &mut sent).1, &self.loaded);

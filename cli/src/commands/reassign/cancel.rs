@@ -7,7 +7,7 @@ use kr_client::ErrorCode;
 use kr_client::admin::{Reassignment, TopicPartition};
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::ids;
-use kr_ops::send::{Target, finish_earlier_runs};
+use kr_ops::send::Target;
 use kr_text::list::comma_separated;
 
 use super::files;
@@ -19,9 +19,9 @@ declare!("reassign cancel", selects: Cluster, needs: []);
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("which").args(["file", "all", "stalled"]).required(true)))]
 pub struct CancelArgs {
-    /// Cancel the reassignments of this plan; `-` reads it from standard input
+    /// Cancel the reassignments of this plan, given as for `kr reassign run`; `-` reads it from standard input
     #[arg(add = Names::Paths, add = Dash::AsTyped)]
-    file: Option<String>,
+    file: Vec<String>,
     /// Cancel all running reassignments
     #[arg(long)]
     all: bool,
@@ -57,7 +57,7 @@ published!(CancelledMoveRow, "reassign cancel");
 
 /// Runs `kr reassign cancel`.
 pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let chosen = args.file.as_deref().map(|file| files::read_plan(file, context)).transpose()?;
+    let chosen = (!args.file.is_empty()).then(|| files::read_plan(&args.file, context)).transpose()?;
     let client = context.client().await?;
     let mut under_way = client.list_reassignments(None).await?;
     if let Some(chosen) = &chosen {
@@ -103,8 +103,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
 
     if under_way.is_empty() {
         let topics = plan.keys().map(|name| &*name.topic).collect();
-        let environment = change::reassignment::environment(&client, context);
-        finish_earlier_runs(&client, &ReplicaMoves::default(), &topics, &environment, context).await;
+        change::reassignment::end_earlier_throttles(&ReplicaMoves::default(), &topics, context).await?;
     } else if change::throttles::has_stale(context, &client).await {
         context.note("replication is still throttled; see `kr throttle list`, and end that with `kr throttle clear --stale`");
     }

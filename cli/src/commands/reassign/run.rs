@@ -12,11 +12,11 @@ use kr_ops::reassign::plan::Move;
 use kr_ops::reassign::planned_leaders::not_elected;
 use kr_ops::reassign::requested::{check, check_directories, done_before, left_behind, remaining_moves};
 use kr_ops::reassign::{ids, plan_cluster};
-use kr_ops::send::{Target, finish_earlier_runs};
+use kr_ops::send::Target;
 use kr_text::count::counted;
 use kr_text::duration::parse_duration;
 use kr_text::list::comma_separated;
-use kr_text::shell::operand;
+use kr_text::shell::{operand, word};
 use kr_text::size::parse_bytes;
 
 use super::files;
@@ -27,15 +27,16 @@ declare!("reassign run", selects: Cluster, needs: []);
 const EXAMPLES: &str = "Examples:
   kr reassign run plan.json --dry-run
   kr reassign run plan.json --throttle 50MiB/s --wave 20 --yes
+  kr reassign run orders-0=2,3,1 orders-1=3,1,2
   kr reassign plan drain 3 --out - | kr reassign run - --yes";
 
 /// Arguments of `kr reassign run`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct RunArgs {
-    /// Plan of `kr reassign plan` or `kafka-reassign-partitions`; `-` reads standard input
-    #[arg(add = Names::Paths, add = Dash::AsTyped)]
-    file: String,
+    /// Plan of `kr reassign plan` or `kafka-reassign-partitions`, or assignments such as orders-0=2,3,1; `-` reads standard input
+    #[arg(required = true, add = Names::Paths, add = Dash::AsTyped)]
+    file: Vec<String>,
     /// Limit replication to this rate per broker, such as 50MiB/s
     #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]
     throttle: Option<u64>,
@@ -117,7 +118,13 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let wanted = files::read_plan(&args.file, context)?;
     if !args.change.dry_run {
         // An earlier run may have started moves.
-        let file = if args.file == "-" { "FILE".to_owned() } else { operand(&args.file) };
+        let file = match &args.file[..] {
+            [dash] if dash == "-" => "FILE".to_owned(),
+            [one] => operand(one),
+            assignments => {
+                assignments.iter().map(|assignment| word(assignment)).collect::<Vec<_>>().join(" ")
+            }
+        };
         context.interruption_hints = change::reassignment::interruption_hints(&format!(
             "run the same command again to finish, or stop the moves with `kr reassign cancel {file}`"
         ));
@@ -155,7 +162,7 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let moves = step.moves.clone();
     change::reassignment::add_elections(&client, &mut step, context).await;
     if moves.is_empty() {
-        finish_earlier_run(&client, &mut step, &args.change, context).await;
+        finish_earlier_run(&mut step, &args.change, context).await?;
     }
     let reviewed =
         change::review(context, Intent { is_unsafe: args.is_unsafe, ..Change::MoveReplicas(step).into() })
@@ -178,11 +185,10 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
 
 /// Completes a plan whose replicas are all in place: ends its throttle, and keeps its elections only if the user can agree.
 async fn finish_earlier_run(
-    client: &Client,
     step: &mut ReplicaMoves,
     args: &ChangeArgs,
     context: &mut Context,
-) {
+) -> Result<(), CliError> {
     // Someone may have moved the leaders on purpose since the plan ended.
     let can_agree = args.confirm.yes || args.dry_run || context.io.is_interactive();
     if !can_agree && !step.elections.is_empty() {
@@ -196,7 +202,7 @@ async fn finish_earlier_run(
     // Otherwise the throttle ends after the elections.
     if step.elections.is_empty() && !args.dry_run {
         let topics = step.requested.keys().map(|name| &*name.topic).collect();
-        let environment = change::reassignment::environment(client, context);
-        finish_earlier_runs(client, step, &topics, &environment, context).await;
+        change::reassignment::end_earlier_throttles(step, &topics, context).await?;
     }
+    Ok(())
 }

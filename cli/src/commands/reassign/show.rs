@@ -54,7 +54,7 @@ published!(PlannedMoveRow, "reassign show");
 
 /// Runs `kr reassign show`.
 pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let wanted = files::read_plan(&args.file, context)?;
+    let wanted = files::read_plan(std::slice::from_ref(&args.file), context)?;
     let client = context.client().await?;
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     let under_way = client.list_reassignments(None).await?;

@@ -8,18 +8,18 @@
 use std::collections::BTreeSet;
 
 use kr_client::cluster_view::Topic;
-use kr_maps::CollectMap;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionOptions;
-use kr_ops::reassign::plan::{Move, PlanCluster, PlanRequest, Strategy};
+use kr_ops::reassign::plan::{Move, PlanRequest, Strategy};
 use kr_ops::reassign::plan_cluster;
-use kr_ops::reassign::requested::remaining_moves;
-use kr_ops::send::{Target, finish_earlier_runs};
+use kr_ops::send::Target;
 use kr_text::list::comma_separated;
 use kr_text::size::{human_bytes, parse_bytes};
 use kr_wire::ids::NodeId;
 
-use crate::change::reassignment::{BalanceArg, add_elections, earlier_runs, environment, make_plan};
+use crate::change::reassignment::{
+    BalanceArg, add_elections, earlier_runs, end_earlier_throttles, make_plan,
+};
 use crate::commands::prelude::*;
 use crate::inputs::selection::exclusions::BrokerExclusionArgs;
 
@@ -133,14 +133,16 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         ..ReplicaMoves::default()
     };
     if args.throttle.is_some() {
-        resume(&client, &mut planned, &plan_cluster, &names, context);
+        earlier_runs(&client, context).add_running(&mut planned, &plan_cluster, |name, moving| {
+            names.contains(&*name.topic) && moving.adding.len() != moving.removing.len()
+        });
     }
     add_elections(&client, &mut planned, context).await;
 
     let moves = planned.moves.clone();
     if moves.is_empty() && args.throttle.is_some() && !is_dry_run {
         let topics = names.iter().map(String::as_str).collect();
-        finish_earlier_runs(&client, &planned, &topics, &environment(&client, context), context).await;
+        end_earlier_throttles(&planned, &topics, context).await?;
     }
     let changed_topics: BTreeSet<String> =
         moves.iter().map(|change| change.partition.topic.to_string()).collect();
@@ -169,26 +171,6 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         context.note("new replicas are being copied; follow the progress with `kr reassign status`");
     }
     context.show(&report)
-}
-
-/// Adds the running moves that already change the replication factor of these topics, so that they get the throttle too.
-fn resume(
-    client: &Client,
-    planned: &mut ReplicaMoves,
-    plan_cluster: &PlanCluster,
-    topics: &BTreeSet<String>,
-    context: &Context,
-) {
-    let under_way = &plan_cluster.reassignments.under_way;
-    let replaced = planned.partitions();
-    let running = under_way.iter().filter(|(name, moving)| {
-        topics.contains(&*name.topic)
-            && !replaced.contains(name)
-            && moving.adding.len() != moving.removing.len()
-    });
-    planned.requested = running.map(|(name, moving)| (name.clone(), moving.target().into())).collect_map();
-    planned.moves.extend(remaining_moves(&planned.requested, plan_cluster, under_way));
-    earlier_runs(client, context).resume(planned, under_way);
 }
 
 async fn select_topics(

@@ -15,6 +15,7 @@ use crate::error::OpsError;
 use crate::manifest::plan::{Change, Stage};
 use crate::manifest::{Manifest, Object};
 use crate::observer::Observer;
+use crate::reassign::earlier_runs::EarlierRuns;
 use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::topic::connectors::Workers;
@@ -25,6 +26,8 @@ use crate::topic_creation::{new_topic, nodes};
 pub struct StepInputs<'a> {
     /// Limit for moves of replicas, in bytes per second.
     pub throttle: Option<u64>,
+    /// Moves in the journal, if the step must also finish those that are running.
+    pub earlier_runs: Option<&'a EarlierRuns>,
     /// Source of the password of a user.
     pub password: &'a dyn Fn(&str) -> Password,
     /// Workers whose connectors may use the topics to delete.
@@ -36,7 +39,7 @@ pub struct StepInputs<'a> {
 pub async fn of(
     client: &Client,
     batches: &[Batch],
-    StepInputs { throttle, password, workers }: StepInputs<'_>,
+    StepInputs { throttle, earlier_runs, password, workers }: StepInputs<'_>,
     observer: &mut dyn Observer,
 ) -> Result<Intent, OpsError> {
     let objects: BTreeSet<Object> =
@@ -45,14 +48,20 @@ pub async fn of(
     for batch in batches {
         changes.push(match batch.stage {
             Stage::Replicas => {
-                let moves = replicas::moves(&batch.changes, &describe_cluster(client, observer).await?)?;
-
-                change::Change::MoveReplicas(ReplicaMoves {
-                    moves,
+                let cluster = describe_cluster(client, observer).await?;
+                let mut step = ReplicaMoves {
+                    moves: replicas::moves(&batch.changes, &cluster)?,
                     how: ExecutionOptions::with(throttle),
                     grown: grown(batches),
                     ..ReplicaMoves::default()
-                })
+                };
+                if let Some(earlier_runs) = earlier_runs {
+                    let wanted = replicas::wanted_by(&batch.changes);
+                    earlier_runs.add_running(&mut step, &cluster, |name, moving| {
+                        replicas::leads_to(&wanted, name, moving)
+                    });
+                }
+                change::Change::MoveReplicas(step)
             }
             Stage::DeleteTopics => {
                 let names: Vec<String> = batch.changes.iter().map(|change| change.object().name()).collect();

@@ -11,7 +11,8 @@ use kr_client::undo::UndoData;
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
-use super::plan::{Move, RequestedReplicas};
+use super::plan::{Move, PlanCluster, RequestedReplicas};
+use super::requested::remaining_moves;
 use super::{nodes, partition_of};
 use crate::change::ReplicaMoves;
 
@@ -97,6 +98,24 @@ impl EarlierRuns {
             }
         }
         step.earlier = part;
+    }
+
+    /// Adds the running moves that a repeated command has no need to start again, so that they get its throttle, and it
+    /// waits for them. `is_own` selects them.
+    pub fn add_running(
+        &self,
+        step: &mut ReplicaMoves,
+        cluster: &PlanCluster,
+        is_own: impl Fn(&TopicPartition, &Reassignment) -> bool,
+    ) {
+        let under_way = &cluster.reassignments.under_way;
+        let replaced = step.partitions();
+        let running =
+            under_way.iter().filter(|(name, moving)| is_own(name, moving) && !replaced.contains(name));
+        step.requested = running.map(|(name, moving)| (name.clone(), moving.target().into())).collect_map();
+
+        step.moves.extend(remaining_moves(&step.requested, cluster, under_way));
+        self.resume(step, under_way);
     }
 
     /// Returns the original replicas of running moves in their order, as far as that is known.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use kr_client::admin::{LogDirReplica, Reassignment, TopicPartition};
 use kr_client::{Client, Error};
+use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::{NodeId, PartitionId};
@@ -12,6 +13,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::ids;
+use super::plan::Move;
+use crate::observer::StepProgress;
 use crate::report::Failure;
 
 /// Partition that is being reassigned.
@@ -66,6 +69,67 @@ impl MoveTally {
         self.total = self.sizes.values().sum();
         self.done = self.total.saturating_sub(rows.iter().map(MoveProgress::bytes_left).sum());
     }
+}
+
+/// Progress of a plan that runs in waves.
+#[derive(Debug)]
+pub(crate) struct PlanProgress {
+    /// Bytes of the waves that have started.
+    tally: MoveTally,
+    /// Planned bytes of the later waves.
+    bytes_waiting: u64,
+    partitions: usize,
+    started: usize,
+    wave: usize,
+    waves: usize,
+}
+
+impl PlanProgress {
+    pub(crate) fn new(moves: &[Move], waves: usize) -> Self {
+        let bytes_waiting = moves.iter().map(planned_bytes).sum();
+        Self {
+            tally: MoveTally::default(),
+            bytes_waiting,
+            partitions: moves.len(),
+            started: 0,
+            wave: 0,
+            waves,
+        }
+    }
+
+    /// Begins the next wave. Its planned sizes count until brokers report others.
+    pub(crate) fn start_wave(&mut self, wave: &[Move]) {
+        self.wave += 1;
+        self.started += wave.len();
+        for change in wave {
+            self.bytes_waiting -= planned_bytes(change);
+            self.tally.sizes.insert(change.partition.clone(), planned_bytes(change));
+        }
+    }
+
+    /// Returns the progress of the whole plan, from the moves of the current wave that still run.
+    pub(crate) fn update(&mut self, running: &[MoveProgress]) -> StepProgress {
+        self.tally.update(running);
+
+        let wave =
+            if self.waves > 1 { format!("wave {} of {}, ", self.wave, self.waves) } else { String::new() };
+        let ended = self.started - running.len();
+        let mut state = format!("{wave}{ended} of {} done", counted(self.partitions, "partition"));
+        if let Some(slowest) = slowest(running) {
+            state.push_str(&format!("; {slowest}"));
+        }
+        StepProgress {
+            label: "moving replicas",
+            done: self.tally.done,
+            total: self.tally.total + self.bytes_waiting,
+            state,
+        }
+    }
+}
+
+/// Returns the bytes that the new replicas of a move will copy, as far as the plan knows.
+fn planned_bytes(change: &Move) -> u64 {
+    change.bytes.unwrap_or(0).saturating_mul(change.adding().count() as u64)
 }
 
 /// Measured rate of a copy, and the time that the rest takes at this rate.
@@ -208,6 +272,22 @@ mod tests {
             unreachable: unreachable.to_vec(),
             is_measured: bytes.is_some(),
         }
+    }
+
+    #[test]
+    fn progress_counts_the_earlier_and_the_later_waves() {
+        let moves = [0, 1, 2].map(|id| Move {
+            partition: TopicPartition::new("t", PartitionId(id)),
+            from: vec![NodeId(1)],
+            to: vec![NodeId(2)],
+            bytes: Some(100),
+        });
+        let mut plan = PlanProgress::new(&moves, 3);
+        moves[..2].chunks(1).for_each(|wave| plan.start_wave(wave));
+
+        let StepProgress { done, total, state, .. } = plan.update(&[row(1, Some((30, 110)), &[])]);
+        assert_eq!((done, total), (130, 310));
+        assert!(state.starts_with("wave 2 of 3, 1 of 3 partitions done; the slowest is t-1"), "{state}");
     }
 
     #[test]

@@ -20,7 +20,7 @@ pub fn check(
     for (name, wanted) in wanted {
         if !plan_cluster.partitions.contains_key(name) {
             return Err(refused(format!("the plan moves {name}, which does not exist"))
-                .hint("create a new plan, or remove the topic from it"));
+                .hint("check the name with `kr partition list`, or create a new plan"));
         }
         let moving = plan_cluster.reassignments.under_way.get(name);
         let present = moving.map_or(&plan_cluster.partitions[name].replicas, |moving| &moving.replicas);

@@ -17,7 +17,7 @@ use crate::error::OpsError;
 use crate::identity::Identities;
 use crate::observer::{Event, Observer, StepProgress};
 use crate::reassign::plan::{Move, RequestedReplicas};
-use crate::reassign::progress::{self, MoveTally};
+use crate::reassign::progress::{self, PlanProgress};
 use crate::reassign::throttle::Throttler;
 use crate::reassign::throttle_alarm::ThrottleAlarm;
 use crate::report::{Failure, Report, failures};
@@ -50,6 +50,7 @@ impl PlanExecution<'_> {
             .notify(Event::Planned(earlier.clone().and(undo::of_moves(self.step, self.step.moves.iter()))));
         observer.notify(Event::PartCompleted(earlier));
 
+        let mut plan_progress = PlanProgress::new(&self.step.moves, waves.len());
         while let Some(wave) = waves.next() {
             if self.step.how.pauses_on_urp {
                 self.wait_for_health(observer).await?;
@@ -70,7 +71,8 @@ impl PlanExecution<'_> {
                 continue;
             }
 
-            let copied = self.wait(&started, observer).await;
+            plan_progress.start_wave(wave);
+            let copied = self.wait(&started, &mut plan_progress, observer).await;
             observer.notify(Event::ProgressEnded);
             copied?;
             let copied = self.wait_for_directories(&started, observer).await;
@@ -168,11 +170,15 @@ impl PlanExecution<'_> {
         Ok(unmoved)
     }
 
-    /// Waits until a wave is complete, showing its progress and the slowest partition.
-    async fn wait(&self, wave: &[&Move], observer: &mut dyn Observer) -> Result<(), OpsError> {
+    /// Waits until a wave is complete, showing the progress of the plan and the slowest partition.
+    async fn wait(
+        &self,
+        wave: &[&Move],
+        plan_progress: &mut PlanProgress,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
         let names: Vec<TopicPartition> = wave.iter().map(|change| change.partition.clone()).collect();
 
-        let mut tally = MoveTally::default();
         let mut alarm = ThrottleAlarm::default();
         loop {
             let under_way = self.client.list_reassignments(Some(&names)).await?;
@@ -189,13 +195,7 @@ impl PlanExecution<'_> {
             }
 
             let (rows, _) = progress::progress(self.client, &under_way).await;
-            tally.update(&rows);
-            let mut state = format!("{} of {} partitions in progress", under_way.len(), names.len());
-            if let Some(slowest) = progress::slowest(&rows) {
-                state.push_str(&format!("; {slowest}"));
-            }
-            let MoveTally { done, total, .. } = tally;
-            observer.notify(Event::Progress(StepProgress { label: "moving replicas", done, total, state }));
+            observer.notify(Event::Progress(plan_progress.update(&rows)));
             self.pause().await;
         }
     }

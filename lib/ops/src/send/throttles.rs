@@ -38,6 +38,7 @@ pub(super) async fn send_step(
                     ThrottleStore::default()
                 }
             };
+            let _run = if is_throttled { store.announce_run() } else { None };
             let execution = PlanExecution { client, step, identities: reviewed.identities() };
             let result =
                 requests::move_replicas(execution, Throttler::new(client, step, &mut store), sent, observer)

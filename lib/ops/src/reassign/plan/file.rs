@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::moves::Move;
 use crate::reassign::ids;
+use crate::topic::partition_set::parse_partition;
 
 /// Reason why a plan file cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -24,6 +25,9 @@ pub enum FileError {
     /// The version is not supported.
     #[error("unsupported version {0}; only 1 is supported")]
     Version(i32),
+    /// An operand has the form of no assignment.
+    #[error("`{0}` is neither a file nor an assignment")]
+    Assignment(String),
     /// A partition is listed twice.
     #[error("duplicate entry for {0}")]
     Twice(TopicPartition),
@@ -86,8 +90,25 @@ pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, RequestedReplica
     {
         return Err(FileError::Version(version));
     }
+    checked(document.partitions)
+}
+
+/// Parses assignments such as `orders-0=2,3,1`.
+pub fn read_assignments(texts: &[String]) -> Result<BTreeMap<TopicPartition, RequestedReplicas>, FileError> {
+    let parse = |text: &str| {
+        let (partition, brokers) = text.split_once('=')?;
+        let brokers = brokers.split(',').map(|id| id.trim().parse().ok().filter(|id| *id >= 0).map(NodeId));
+        let replicas: Vec<NodeId> = brokers.collect::<Option<_>>()?;
+        Some(partition_in_file(&parse_partition(partition).ok()?, &replicas.into()))
+    };
+    let rows = texts.iter().map(|text| parse(text).ok_or_else(|| FileError::Assignment(text.clone())));
+    checked(rows.collect::<Result<_, _>>()?)
+}
+
+/// Converts the entries of a plan. Fails if one is invalid, or if two have the same partition.
+fn checked(rows: Vec<PartitionInFile>) -> Result<BTreeMap<TopicPartition, RequestedReplicas>, FileError> {
     let mut wanted = BTreeMap::new();
-    for row in document.partitions {
+    for row in rows {
         let name = TopicPartition::new(row.topic.as_str(), PartitionId(row.partition.0));
         let replicas: Vec<NodeId> = row.replicas.iter().map(|id| NodeId(id.0)).collect();
         let mut seen = BTreeSet::new();

@@ -28,7 +28,7 @@ use self::scope::Scope;
 pub use caveats::{Caveat, Obstacle, reused_brokers};
 pub use cluster::{PlanBroker, PlanCluster, PlanPartition};
 pub use exclusions::Exclusions;
-pub use file::{FileError, RequestedReplicas, read_file, write_assignment, write_file};
+pub use file::{FileError, RequestedReplicas, read_assignments, read_file, write_assignment, write_file};
 pub(crate) use moves::cost_of_copies;
 pub use moves::{CORDON_HINT, Cost, Move, cost};
 pub use request::{BalanceMeasure, PlanError, PlanRequest, Strategy};

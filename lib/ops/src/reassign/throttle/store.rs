@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use kr_client::admin::ConfigTarget;
 use kr_client::undo::ConfigsBefore;
 use kr_health::{StandingThrottles, ThrottleKey};
-use kr_os::lock::UpdateLock;
+use kr_os::lock::{DirLock, UpdateLock, is_shared};
 use kr_os::private_file::write_private;
+use kr_text::list::comma_separated;
 use serde::{Deserialize, Serialize};
 
 use super::saved::SavedValue;
@@ -67,6 +68,29 @@ impl ThrottleStore {
         StandingThrottles(
             values.filter_map(|(key, saved)| Some((key.clone(), saved.standing()?.to_owned()))).collect(),
         )
+    }
+
+    /// Returns the standing throttles and, while a throttled plan runs on this machine, those that it will remove.
+    pub fn intended(&self) -> StandingThrottles {
+        let mut intended = self.standing();
+        if self.runs_dir().is_some_and(|dir| is_shared(&dir).unwrap_or(false)) {
+            for (key, saved) in self.changed() {
+                let items = saved.written.iter().map(String::as_str).chain(saved.standing());
+                intended.0.insert(key.clone(), comma_separated(items));
+            }
+        }
+        intended
+    }
+
+    /// Shows other commands that a throttled plan is running, until the result is dropped or the process ends. Without that
+    /// lock, they only take its throttles for stale.
+    pub(crate) fn announce_run(&self) -> Option<DirLock> {
+        let dir = self.runs_dir()?;
+        std::fs::create_dir_all(&dir).and_then(|()| DirLock::shared(&dir)).ok()
+    }
+
+    fn runs_dir(&self) -> Option<PathBuf> {
+        Some(self.file.as_ref()?.with_extension("runs"))
     }
 
     /// Returns the configs that may still have values of `kr`.
@@ -156,6 +180,18 @@ mod tests {
 
         assert_eq!(open().changed().count(), 2);
         assert!(open().has_changes_to_restore(&["any"].into()));
+    }
+
+    #[test]
+    fn throttle_of_a_plan_is_intended_until_its_last_run_ends() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut store = ThrottleStore::open(Some(&directory.path().join("cluster.json"))).unwrap();
+        store.values.entry(rate_of(1)).or_default().record(Some("70"), "7", false);
+        let intended = || store.intended().0[&rate_of(1)].clone();
+
+        let runs = [store.announce_run(), store.announce_run()];
+        assert_eq!(runs.map(|_run| intended()), ["7,70", "7,70"]);
+        assert_eq!(intended(), "70");
     }
 
     #[test]
