@@ -2,7 +2,7 @@
 
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
-use kr_health::{Cause, Data, Facts, GroupSummary, Subject, causes_of, diagnose};
+use kr_health::{Cause, Checked, Data, Facts, GroupSummary, Subject, causes_of, diagnose};
 use kr_kafka::profile::MetadataStore;
 use kr_ops::advice::{self, advise};
 use kr_ops::facts::{Reading, Wanted};
@@ -11,11 +11,9 @@ use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
-use crate::context::warnings::{
-    forget_expected_denials, hint_at_expected_denials, leave_denials_to_diagnosis,
-};
+use crate::context::warnings::{forget_expected_denials, hint_at_denials, leave_denials_to_diagnosis};
 use crate::output::answer::{Answer, sentence};
-use crate::output::diagnosis::{Checked, DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry, group_answer};
+use crate::output::diagnosis::{DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry, Examined, group_answer};
 use crate::output::rows::cause::CauseRow;
 
 declare!("explain", selects: Cluster, needs: [Quorum, Records]);
@@ -64,10 +62,11 @@ published!(CauseRow, "explain");
 pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let expectations = context.config.expectations.clone();
-    let mut wanted = Wanted { expectations, connect: context.connect()?, ..Wanted::causes() };
+    let intended_throttles = change::throttles::intended(context, &client);
+    let mut wanted =
+        Wanted { expectations, connect: context.connect()?, intended_throttles, ..Wanted::causes() };
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
     let mut reading = Reading::of(&client, &wanted).await?;
-    reading.facts.standing_throttles = change::throttles::standing(context, &client);
     if let Some(id) = &reading.facts.connect.other_cluster {
         context.warn(&format!(
             "warning: the Connect workers belong to Kafka cluster {id}, which is not the selected one"
@@ -82,12 +81,12 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     if scope.can_be_limited(&reading.facts) && reading.limit_to_own_topics(&client).await {
         leave_denials_to_diagnosis(context);
     }
-    let checked = match (&scope, Checked::from_reading(&reading)) {
-        (Scope::Cluster, visible @ Checked::Visible { .. }) => visible,
-        // Only `kr doctor` also checks the settings.
-        _ => Checked::Part,
-    };
-    let Reading { facts, gaps, excused } = reading;
+    let mut examined = Examined::from_reading(&reading);
+    // Only `kr doctor` also checks the settings.
+    if !matches!((&scope, examined.checked), (Scope::Cluster, Checked::Visible)) {
+        examined.checked = Checked::Part;
+    }
+    let Reading { facts, gaps, excused, .. } = reading;
     let group = facts.groups.iter().find(|group| Some(&*group.id) == args.name.as_deref()).cloned();
     let (causes, ignored) = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
@@ -97,7 +96,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let result = DiagnosisAnswer {
         object: scope.describe(),
-        checked,
+        examined,
         causes: &causes,
         entries: causes.iter().map(DiagnosisEntry::from_cause).collect(),
         detail: match scope {
@@ -114,7 +113,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let exit =
         context.show_answer(&Report { failures, ..Report::of(CauseRow::from_causes(&causes)) }, &answer)?;
-    hint_at_expected_denials(&gaps.denied(), context);
+    hint_at_denials(&gaps.denied(), context);
 
     let alarms = causes.iter().filter(|cause| cause.is_alarm()).count();
     let condition = args.fail_on.or(ExitCondition::Alarm);

@@ -1,5 +1,5 @@
-//! `kr pulse`: prints the data of the first page of `kr tui`. It polls everything once, and includes the newest events
-//! if the metadata log is readable.
+//! `kr pulse`: prints the data of the first page of `kr tui`. It reads the same facts as `kr doctor`, and includes the
+//! newest events if the metadata log is readable.
 
 mod metrics;
 mod page;
@@ -8,7 +8,7 @@ mod serve;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_health::{Cause, CauseKind, Excused, FaultTolerance};
+use kr_health::{Cause, CauseKind, Data, FaultTolerance};
 use kr_monitor::explain;
 use kr_monitor::format::line;
 use kr_monitor::poller::{PollOptions, once};
@@ -16,14 +16,14 @@ use kr_monitor::snapshot::{Source, Time};
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::quorum::{is_current, lag, metadata_lag};
+use kr_ops::advice::diagnose;
+use kr_ops::facts::{Configs, Reading, Wanted};
 use kr_text::list::remainder;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
-use crate::context::warnings::{
-    forget_expected_denials, hint_at_expected_denials, leave_denials_to_diagnosis,
-};
+use crate::context::warnings::{forget_expected_denials, hint_at_denials, leave_denials_to_diagnosis};
 use crate::output::rows::cause::CauseRow;
 
 declare!("pulse", selects: Cluster, needs: [Quorum, Records]);
@@ -53,6 +53,19 @@ impl PulseArgs {
         self.listen.is_some()
     }
 }
+
+/// Data without which an alarm may be missing. The configs and certificates of brokers only add details.
+const NEEDS: [Data; 9] = [
+    Data::Topics,
+    Data::TopicConfigs,
+    Data::LogDirs,
+    Data::Quorum,
+    Data::Reassignments,
+    Data::Groups,
+    Data::GroupProgress,
+    Data::Transactions,
+    Data::Connectors,
+];
 
 /// Maximum number of listed partitions and events.
 const LISTED_MAX: usize = 20;
@@ -177,32 +190,41 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
         return serve::run(address, PollOptions { adviser: context.adviser(), ..options }, context).await;
     }
 
-    if context.global.timeout.is_some() {
-        // The poller would give up before a late broker has started.
-        context.client().await?;
+    let client = context.client().await?;
+    let mut wanted = Wanted {
+        configs: Configs::OfSuspects,
+        always_reads_log: true,
+        expectations: options.expectations,
+        connect: options.connect,
+        intended_throttles: change::throttles::intended(context, &client),
+        ..Wanted::causes()
+    };
+    wanted.data.extend([Data::Groups, Data::GroupProgress]);
+    let (mut reading, cluster) = once::read(&client, &wanted).await?;
+    forget_expected_denials(&client, context);
+
+    // Programs are also told what is hidden from a user with rights on its own topics.
+    let unchecked = describe_gaps(&reading);
+    let excused = reading.excused.describe();
+    if reading.limit_to_own_topics(&client).await {
+        leave_denials_to_diagnosis(context);
     }
-    let cluster = once::read(options, context.client()).await?;
-    let excused = Excused { unread_history: cluster.facts().unread_history(), ..cluster.excused() };
+    wanted.expectations.apply(&mut reading.facts);
+    let causes = diagnose(&reading.facts);
+
     let report = Report::of(vec![Pulse {
         events: events(&cluster),
         worst: worst_partitions(&cluster),
-        excused: excused.describe(),
-        diagnosis: page::PulseDiagnosis::new(&cluster, &excused),
-        ..Pulse::of(&cluster)
+        unchecked,
+        excused,
+        diagnosis: page::PulseDiagnosis::new(&reading, &causes),
+        ..Pulse::of(&cluster, &causes)
     }]);
-
-    let client = context.client().await?;
-    forget_expected_denials(&client, context);
-    let mut unexpected = &cluster.denied() - &context.config.expectations.denied;
-    if !unexpected.is_empty() && client.sees_only_own_topics().await {
-        leave_denials_to_diagnosis(context);
-        unexpected.clear();
-    }
     let exit = context.show_with_metrics(&report, || metrics::of(&report.items[0], &cluster))?;
-    hint_at_expected_denials(&unexpected, context);
+    hint_at_denials(&reading.gaps.denied(), context);
 
     let pulse = &report.items[0];
-    let may_miss_alarms = !unexpected.is_empty() || cluster.has_failed_reads();
+    let may_miss_alarms = !reading.gaps.failures(&NEEDS.into()).is_empty();
     let result = AlarmExit {
         alarms: pulse.alarms.len(),
         condition: args.fail_on.or(ExitCondition::NotMet),
@@ -212,18 +234,25 @@ pub async fn run(args: &PulseArgs, context: &mut Context) -> Result<Exit, CliErr
     Ok(result.finish(context))
 }
 
+/// Returns the reasons why alarms may be missing.
+fn describe_gaps(reading: &Reading) -> Vec<String> {
+    let failures = reading.gaps.failures(&NEEDS.into());
+    let of_workers = reading.facts.connect.describe_other_cluster();
+    failures.into_iter().map(|failure| failure.message).chain(of_workers).collect()
+}
+
 impl Pulse {
     /// Summarizes the state of the cluster. Leaves the lists of partitions and events empty, which metrics do not need.
-    fn of(state: &ClusterState) -> Self {
+    fn of(state: &ClusterState, causes: &[Cause]) -> Self {
         let counts = state.counts;
         let quorum = state.known_quorum();
         let moving = state.moving.as_ref().and_then(|seen| seen.value.as_ref().ok());
         let margin = explain::margin(state);
         Self {
-            alarms: state.alarms().iter().map(Cause::summary).collect(),
-            causes: CauseRow::from_causes(state.causes()),
+            alarms: causes.iter().filter(|cause| cause.is_alarm()).map(Cause::summary).collect(),
+            causes: CauseRow::from_causes(causes),
             unchecked: state.gaps(),
-            findings: findings(state),
+            findings: findings(state, causes),
             cluster_id: state.cluster.as_ref().and_then(|seen| seen.value.id.as_deref().map(str::to_owned)),
             controller: state.controller().map(|id| id.0),
             controller_epoch: quorum.and_then(|quorum| quorum.epoch).map(|epoch| epoch.0),
@@ -255,14 +284,13 @@ impl Pulse {
     }
 }
 
-fn findings(cluster: &ClusterState) -> Vec<PulseFinding> {
+fn findings(cluster: &ClusterState, causes: &[Cause]) -> Vec<PulseFinding> {
     let transactions = cluster.diagnosis.transactions.found.iter().map(|found| PulseFinding {
         target: found.topic_partition.to_string(),
         finding: format!("{}; {}", found.describe(), found.effect()),
         next: found.next(),
     });
-    let groups = cluster
-        .causes()
+    let groups = causes
         .iter()
         .filter(|cause| cause.kind == CauseKind::StuckRebalance)
         .flat_map(|cause| &cause.scope.groups);

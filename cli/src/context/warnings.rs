@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kr_client::Client;
 use kr_client::admin::{Hidden, Listing, Nodes};
-use kr_health::Data;
+use kr_health::{Data, describe_missing_rights};
 use kr_ops::cluster::unconfirmed::without_controller;
 use kr_ops::report::Failure;
 use kr_text::list::comma_separated;
@@ -92,8 +92,16 @@ pub fn has_incomplete_data(context: &mut Context) -> bool {
     !context.incomplete.is_empty()
 }
 
-/// Says how to declare that the denial of this data is normal.
-pub fn hint_at_expected_denials(denied: &BTreeSet<Data>, context: &mut Context) {
+/// Names all rights that are missing to read this data, so that one request to an administrator is enough.
+pub fn hint_at_missing_rights(denied: &BTreeSet<Data>, context: &mut Context) {
+    if let Some(rights) = describe_missing_rights(denied) {
+        context.note(&format!("hint: in all, this user needs {rights}"));
+    }
+}
+
+/// Names the rights that are missing to read this data, and says how to declare that its denial is normal.
+pub fn hint_at_denials(denied: &BTreeSet<Data>, context: &mut Context) {
+    hint_at_missing_rights(denied, context);
     let names =
         comma_separated(denied.iter().filter(|data| Data::DENIABLE.contains(data)).map(|data| data.name()));
     if names.is_empty() {

@@ -127,6 +127,32 @@ fn no_object_is_denied_again_after_the_named_rights_are_granted() {
 }
 
 #[test]
+fn diagnosis_names_all_missing_rights_at_once() {
+    let user = User::new();
+    let login = start(&user, "-n 3");
+    SETUP.lines().for_each(|line| _ = user.done(&words(line)));
+
+    for line in ["doctor", "pulse --fail-on alarm", "broker can-stop 3 --allow-unavoidable"] {
+        let denied = text(&run_with(&user, &login, line).stderr);
+        let rights = denied.lines().find_map(|line| line.strip_prefix("hint: in all, this user needs "));
+        for right in rights.expect(&denied).split("; ") {
+            let (operations, resource) = right.split_once(" on ").unwrap();
+            let resource = match resource {
+                "all topics" => "-t *",
+                "all groups" => "-g *",
+                _ => "--cluster",
+            };
+            let operations = operations.replace(" and ", ",");
+            user.done(&words(&format!("acl add --allow alice {resource} --op {operations} --yes")));
+        }
+
+        let output = run_with(&user, &login, line);
+        assert!(output.status.success() && !text(&output.stderr).contains("needs"), "{line}: {output:?}");
+        user.done(&words("acl remove --principal alice --yes"));
+    }
+}
+
+#[test]
 fn commands_in_the_log_work_in_the_shell_of_the_denied_user_and_are_enough() {
     let user = User::new();
     let login = start(&user, "-n 1 --topic orders");

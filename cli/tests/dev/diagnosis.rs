@@ -126,6 +126,13 @@ fn dead_broker_is_one_entry_that_fits_a_small_terminal() {
         until_printed(&user, "doctor --all", "t29").matches("under-replicated partition ").count(),
         30
     );
+    for command in ["doctor", "pulse", "explain"] {
+        let printed = text(&user.kr(&[command]).stdout);
+        assert!(
+            printed.starts_with("Not healthy: broker 3 is down (30 partitions under-replicated)\n"),
+            "{printed}"
+        );
+    }
     for name in ["3", "t7", "t7-0"] {
         until_printed(&user, &format!("explain {name}"), "Broker 3 is down");
     }

@@ -117,7 +117,7 @@ fn advice_without_a_context_adds_one_and_then_edits_it() {
     operator.declare_as_advised("explain audit -b ADDRESS -X client.id=on-call");
     operator.declare_as_advised("explain billing -b ADDRESS");
 
-    assert!(operator.diagnose("explain -c kafka", 3).starts_with("Needs attention: 2 warnings"));
+    assert!(operator.diagnose("explain -c kafka", 3).starts_with("Not healthy: group "));
     assert!(operator.run("explain -c kafka -o json").stderr.ends_with("exit code 3: 2 alarms\n"));
     assert!(operator.run("context show kafka").stdout.contains("on-call"));
 }

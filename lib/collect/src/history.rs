@@ -29,13 +29,19 @@ const WAIT: Duration = Duration::from_secs(1);
 /// The same if the events can decide whether something is an alarm.
 const WAIT_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
-/// Returns the recent events of the nodes and of these topics, or the reason why they were not read.
-pub async fn history(client: &Client, quorum: &QuorumStatus, topics: &[Topic]) -> Fact<History> {
+/// Returns the recent events of the nodes and of these topics, or the reason why they were not read. With SASL, it
+/// tries only after a sign of a failure, or if it `always_tries`.
+pub async fn history(
+    client: &Client,
+    quorum: &QuorumStatus,
+    topics: &[Topic],
+    always_tries: bool,
+) -> Fact<History> {
     let partitions = topics.iter().flat_map(|topic| &topic.partitions);
     let partitions = partitions.map(|partition| Replication::of(partition, &[]));
     let has_signs = shows_recent_failure(Some(&FaultTolerance::of(quorum, None)), partitions);
     // A controller's listener has its own security settings. Regular checks should not fill its log with failed logins.
-    if client.options().security.protocol().is_sasl() && !has_signs {
+    if client.options().security.protocol().is_sasl() && !has_signs && !always_tries {
         let why =
             "with SASL, the metadata log is read only after signs of a failure; `kr pulse` always tries";
         return Fact::missing(Missing::Unavailable(why.to_owned()));

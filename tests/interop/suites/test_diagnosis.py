@@ -62,6 +62,8 @@ def check_incident(test, views, incident):
         test.assertTrue(fits([cause["title"] for cause in causes]), f"{view}: {causes}")
     test.assertRegex(explain[0]["title"], incident.causes[0])
     test.assertIn("`kr ", " ".join(explain[0]["next"]))
+    for line in views.first_lines():
+        test.assertRegex(line.replace(" and keeps restarting", ""), f"^Not healthy: (?:{incident.causes[0]})")
     kinds = [cause["cause"] for cause in doctor]
     # Kafka 3 does not list a fenced broker. Only a view that has its address from the metadata log finds it frozen.
     more_exact = ["broker-frozen" if "is down, frozen" in cause["title"] else cause["cause"] for cause in doctor]

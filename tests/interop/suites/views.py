@@ -60,6 +60,17 @@ class Views:
     def of_screen(self):
         return re.findall(r"^\| (\S.*?) ! *[|#]$", self.screen(), re.MULTILINE)
 
+    def first_lines(self):
+        """Returns the first lines of `kr doctor`, `kr pulse` and the overview."""
+        first_line = lambda name: run([KR, name, *self._address], env=self._env, check=False).stdout.decode().splitlines()[0]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            of_commands = list(pool.map(first_line, ("doctor", "pulse")))
+
+        self.press("Escape")
+        of_screen = until("the overview is shown", lambda: re.search(r"^ [!?*] (\S.*)", self.screen(), re.MULTILINE), 30, self.screen)
+        self.press("A")
+        return [*of_commands, of_screen[1]]
+
     def of_exporter(self):
         return re.findall(r'cause="([^"]*)",severity="(?:error|warning)"(?!.*,explains=)', fetch(self.url))
 

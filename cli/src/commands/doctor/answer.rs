@@ -1,5 +1,6 @@
 //! Usual view of `kr doctor`: turns its causes and findings into an answer.
 
+use kr_health::Checked;
 use kr_health::checks::Finding;
 use kr_ops::facts::Reading;
 use kr_text::list::comma_separated;
@@ -9,7 +10,7 @@ use crate::commands::prelude::*;
 use crate::context::alarm_exit::{ExitCondition, FailOn};
 use crate::context::warnings::has_incomplete_data;
 use crate::output::answer::{Answer, sentence};
-use crate::output::diagnosis::{Checked, DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry};
+use crate::output::diagnosis::{DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry, Examined};
 
 impl Diagnosis {
     /// Returns the answer. It calls the cluster healthy only if all checks have run with all their data.
@@ -22,11 +23,13 @@ impl Diagnosis {
     ) -> Answer {
         let is_selection = !args.only.is_empty();
         let is_of_quorum = client.options().controllers && !is_selection;
-        let checked = match Checked::from_reading(reading) {
-            _ if is_selection || is_of_quorum => Checked::Part,
-            Checked::Cluster { .. } if has_incomplete_data(context) => Checked::Part,
-            checked => checked,
-        };
+        let mut examined = Examined::from_reading(reading);
+        if is_selection
+            || is_of_quorum
+            || (examined.checked == Checked::Cluster && has_incomplete_data(context))
+        {
+            examined.checked = Checked::Part;
+        }
         let shows_all = args.all || is_selection || context.wants_details();
         let object = if is_selection {
             "the selected checks"
@@ -38,7 +41,7 @@ impl Diagnosis {
 
         let result = DiagnosisAnswer {
             object: object.to_owned(),
-            checked,
+            examined,
             causes: &self.causes,
             entries: self.entries(args.fail_on, shows_all),
             detail: if shows_all { DiagnosisDetail::Full } else { DiagnosisDetail::WithoutNotes("--all") },

@@ -10,14 +10,12 @@ use kr_connect::Connect;
 use kr_health::checks::{self, Check, Finding};
 use kr_health::{Cause, CauseKind, CheckId, Data};
 use kr_ops::advice::diagnose;
-use kr_ops::facts::{Reading, Wanted};
+use kr_ops::facts::{Configs, Reading, Wanted};
 
 use self::rows::{CheckRow, DoctorSummary, FindingRow};
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOn};
-use crate::context::warnings::{
-    forget_expected_denials, hint_at_expected_denials, leave_denials_to_diagnosis,
-};
+use crate::context::warnings::{forget_expected_denials, hint_at_denials, leave_denials_to_diagnosis};
 use crate::output::Format;
 use crate::output::metrics::{Metrics, lower_bound};
 use crate::output::rows::cause::CauseRow;
@@ -67,13 +65,16 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         wanted.retain(|check| checks::is_of_quorum(check));
     }
 
-    let data = needs(&wanted);
-    let expectations = context.config.expectations.clone();
-    let mut reading =
-        Reading::of(&client, &Wanted { data, all_configs: true, expectations, topics: None, connect })
-            .await?;
+    let facts = Wanted {
+        data: needs(&wanted),
+        configs: Configs::All,
+        expectations: context.config.expectations.clone(),
+        connect,
+        intended_throttles: change::throttles::intended(context, &client),
+        ..Wanted::default()
+    };
+    let mut reading = Reading::of(&client, &facts).await?;
     forget_expected_denials(&client, context);
-    reading.facts.standing_throttles = change::throttles::standing(context, &client);
     // A check that the user has named must have all its data.
     if args.only.is_empty() && reading.limit_to_own_topics(&client).await {
         leave_denials_to_diagnosis(context);
@@ -99,7 +100,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.hint_target().in_item(&mut summary);
         context.show_with_summary(&report, &summary)?;
     }
-    hint_at_expected_denials(&reading.gaps.denied(), context);
+    hint_at_denials(&reading.gaps.denied(), context);
 
     let exit = AlarmExit {
         alarms: causes.iter().filter(|cause| cause.is_alarm()).count(),

@@ -1,14 +1,16 @@
 //! Output of `kr pulse` for people. It fits a small terminal, unless `-o wide` asks for everything.
 
-use kr_health::Excused;
-use kr_monitor::state::ClusterState;
+use kr_health::{Cause, Checked};
+use kr_ops::facts::Reading;
 use kr_text::list::{comma_separated, first_few};
 use kr_text::local_time::show_rfc3339;
 
-use super::Pulse;
+use super::{NEEDS, Pulse, describe_gaps};
 use crate::commands::prelude::*;
 use crate::output::answer::Answer;
-use crate::output::diagnosis::{Checked, DiagnosisEntry, describe_notes, shortened_blocks, verdict};
+use crate::output::diagnosis::{
+    DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry, Examined, describe_notes, shortened_blocks,
+};
 use crate::output::rows::node::fenced_cell;
 
 const COLUMNS: usize = 80;
@@ -23,41 +25,33 @@ const WAY_TO_ALL: &str = "`kr explain -v`";
 pub(super) struct PulseDiagnosis {
     verdict: Answer,
     entries: Vec<DiagnosisEntry>,
-    /// Number of entries before the notes that the usual view only sums up.
-    shown_count: usize,
     /// Reasons why the verdict may be incomplete.
     gaps: Vec<String>,
 }
 
 impl PulseDiagnosis {
-    pub(super) fn new(cluster: &ClusterState, excused: &Excused) -> Self {
-        let gaps = cluster.verdict_gaps();
-        let topics = cluster.topics.len();
-        let groups = cluster.watched.groups.len();
-        let checked = if !gaps.is_empty() {
-            Checked::Incomplete
-        } else if cluster.diagnosis.hidden.sees_only_own_topics {
-            Checked::Visible { topics, groups }
-        } else if *excused == Excused::default() {
-            let brokers = cluster.brokers().iter().filter(|broker| !broker.is_fenced).count();
-            Checked::Cluster { brokers, topics, groups }
-        } else {
-            Checked::Part
+    pub(super) fn new(reading: &Reading, causes: &[Cause]) -> Self {
+        let mut diagnosis = DiagnosisAnswer {
+            object: "the cluster".to_owned(),
+            examined: Examined::from_reading(reading),
+            causes,
+            entries: causes.iter().map(DiagnosisEntry::from_cause).collect(),
+            detail: DiagnosisDetail::WithoutNotes(WAY_TO_ALL),
+            needs: &NEEDS.into(),
+            gaps: &reading.gaps,
+            excused: &reading.excused,
+            ignored: None,
         };
-
-        let mut entries: Vec<_> = cluster.causes().iter().map(DiagnosisEntry::from_cause).collect();
-        let shown_count = DiagnosisEntry::sort(&mut entries);
-        Self {
-            verdict: verdict("the cluster", checked, &entries, cluster.causes()),
-            entries,
-            shown_count,
-            gaps,
+        let gaps = describe_gaps(reading);
+        if !gaps.is_empty() {
+            diagnosis.examined.checked = Checked::Incomplete;
         }
+        Self { verdict: diagnosis.first_line(), entries: diagnosis.entries, gaps }
     }
 
     /// Writes whole blocks while they fit, and then titles, which are never left out. Returns true if all blocks are whole.
     fn write_causes(&self, page: &mut Page) -> bool {
-        let (shown, notes) = self.entries.split_at(self.shown_count);
+        let (shown, notes) = self.entries.split_at(DiagnosisEntry::shown_count(&self.entries));
         let blocks = shortened_blocks(shown, WAY_TO_ALL);
         let notes = describe_notes(notes, WAY_TO_ALL);
 

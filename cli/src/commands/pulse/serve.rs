@@ -133,7 +133,7 @@ impl Exporter {
         let mut state = self.state();
         state.tick(system_time());
         state.settle();
-        let pulse = Pulse::of(&state);
+        let pulse = Pulse::of(&state, state.causes());
         let age = state.cluster.as_ref().map(|seen| state.now.since(seen.as_of));
         let is_stale = age.is_some_and(|age| age >= CURRENT_FOR);
         // Stale data also counts as no answer, but has no error text.

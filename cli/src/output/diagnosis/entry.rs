@@ -6,9 +6,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use kr_health::checks::Finding;
-use kr_health::{Cause, CauseKind, GroupFinding, Severity};
+use kr_health::{Cause, CauseKind, GroupFinding, OtherProblem, Severity, Target};
 use kr_text::count::counted;
-use kr_text::list::{first_few, first_lines};
+use kr_text::list::{and_more, first_few, first_lines};
 
 use crate::output::TextStyle;
 use crate::output::answer::{Block, sentence};
@@ -34,8 +34,8 @@ pub(crate) struct DiagnosisEntry {
     pub(super) steps: Vec<String>,
     /// False for a note that a healthy verdict may hide.
     pub(crate) needs_attention: bool,
-    /// True for a group that the verdict names. Its note is never hidden.
-    is_delay: bool,
+    /// Words for the first line; `None` for a cause that the verdict names itself. The note of such a cause is never hidden.
+    in_verdict: Option<String>,
 }
 
 impl DiagnosisEntry {
@@ -53,7 +53,7 @@ impl DiagnosisEntry {
             },
             group: group.map(ToString::to_string),
             is_stopped_group: cause.kind == CauseKind::StoppedGroup,
-            is_delay: cause.delay.is_some(),
+            in_verdict: (!cause.is_notable()).then(|| cause.title.clone()),
             evidence: cause.evidence.clone(),
             steps: cause.next.clone(),
             needs_attention: cause.is_alarm() || cause.kind == CauseKind::BrokerDown,
@@ -65,13 +65,22 @@ impl DiagnosisEntry {
         let first = alike[0];
         let symptoms = alike.iter().map(|finding| &finding.symptom);
         let fixes: BTreeSet<&str> = alike.iter().map(|finding| finding.fix()).collect();
+        let subjects: BTreeSet<String> =
+            symptoms.clone().map(|symptom| symptom.subject.to_string()).collect();
+        let in_verdict = match &first.symptom.subject {
+            Target::Cluster => first.check.title.to_owned(),
+            subject => {
+                format!("{} ({})", first.check.title, and_more(&subject.to_string(), subjects.len() - 1))
+            }
+        };
+
         Self {
             id: first.check.id.name(),
             severity: first.severity(),
             title: first.check.title.to_owned(),
             group: None,
             is_stopped_group: false,
-            is_delay: false,
+            in_verdict: Some(in_verdict),
             evidence: symptoms.map(|symptom| format!("{}: {}", symptom.subject, symptom.evidence)).collect(),
             steps: fixes.into_iter().map(str::to_owned).collect(),
             needs_attention: first.severity() != Severity::Information,
@@ -86,17 +95,29 @@ impl DiagnosisEntry {
             title: finding.what.clone(),
             group: None,
             is_stopped_group: false,
-            is_delay: false,
+            in_verdict: Some(finding.what.clone()),
             evidence: finding.evidence.clone(),
             steps: vec![finding.advice.clone()],
             needs_attention: finding.is_alarm,
         }
     }
 
-    /// Sorts entries, the most urgent first. Returns the number of those that are always shown.
-    pub(crate) fn sort(entries: &mut [Self]) -> usize {
-        entries.sort_by_key(|entry| (Reverse(entry.severity), !entry.needs_attention, !entry.is_delay));
-        entries.partition_point(|entry| entry.needs_attention || entry.is_delay)
+    /// Sorts entries, the most urgent first.
+    pub(super) fn sort(entries: &mut [Self]) {
+        entries.sort_by_key(|entry| {
+            (Reverse(entry.severity), !entry.needs_attention, entry.in_verdict.is_some())
+        });
+    }
+
+    /// Returns the number of sorted entries that are always shown.
+    pub(crate) fn shown_count(entries: &[Self]) -> usize {
+        entries.partition_point(|entry| entry.needs_attention || entry.in_verdict.is_none())
+    }
+
+    /// Returns the entry for the verdict, if it needs attention and the verdict does not know it as a cause.
+    pub(super) fn as_other_problem(&self) -> Option<OtherProblem<'_>> {
+        let title = self.in_verdict.as_deref().filter(|_| self.needs_attention)?;
+        Some(OtherProblem { severity: self.severity, title })
     }
 
     /// Returns the block with all its evidence.

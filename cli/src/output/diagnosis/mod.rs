@@ -8,12 +8,12 @@ mod verdict;
 
 use std::collections::BTreeSet;
 
-use kr_health::{Cause, Data, Excused};
+use kr_health::{Cause, Checked, Data, Excused};
 use kr_ops::facts::Gaps;
 
 pub(crate) use self::entry::{DiagnosisEntry, describe_notes, shortened_blocks};
 pub(crate) use self::group::group_answer;
-pub(crate) use self::verdict::{Checked, verdict};
+pub(crate) use self::verdict::Examined;
 use super::answer::{Answer, sentence};
 
 /// Amount of detail in the answer.
@@ -31,8 +31,8 @@ pub(crate) enum DiagnosisDetail {
 pub(crate) struct DiagnosisAnswer<'a> {
     /// Object of the question, such as `topic orders`.
     pub(crate) object: String,
-    /// Part of the cluster that was checked, if nothing is missing.
-    pub(crate) checked: Checked,
+    /// Part of the cluster that was examined, if nothing is missing.
+    pub(crate) examined: Examined,
     /// Causes that concern the object.
     pub(crate) causes: &'a [Cause],
     /// Entries, the most urgent first within each severity.
@@ -55,19 +55,25 @@ impl DiagnosisAnswer<'_> {
         self.entries.iter().any(|entry| entry.needs_attention)
     }
 
+    /// Sorts the entries, and returns an answer with only its first line.
+    pub(crate) fn first_line(&mut self) -> Answer {
+        let mut examined = self.examined;
+        if !self.unread().is_empty() {
+            examined.checked = Checked::Incomplete;
+        } else if examined.checked == Checked::Cluster && !self.not_checked().is_empty() {
+            examined.checked = Checked::Part;
+        }
+
+        DiagnosisEntry::sort(&mut self.entries);
+        verdict::verdict(&self.object, examined, &self.entries, self.causes)
+    }
+
     /// Returns the answer without its next step.
     pub(crate) fn into_answer(mut self) -> Answer {
-        let not_checked = self.not_checked();
-        let checked = match self.checked {
-            _ if !self.unread().is_empty() => Checked::Incomplete,
-            Checked::Cluster { .. } if !not_checked.is_empty() => Checked::Part,
-            checked => checked,
-        };
-        let shown_count = DiagnosisEntry::sort(&mut self.entries);
-        let (shown, notes) = self.entries.split_at(shown_count);
+        let mut answer = self.first_line();
+        answer.not_checked = self.not_checked();
 
-        let mut answer = verdict(&self.object, checked, shown, self.causes);
-        answer.not_checked = not_checked;
+        let (shown, notes) = self.entries.split_at(DiagnosisEntry::shown_count(&self.entries));
         answer.blocks = match self.detail {
             DiagnosisDetail::WithoutNotes(_) => shortened_blocks(shown, "-v"),
             DiagnosisDetail::WithNotes => shortened_blocks(&self.entries, "-v"),

@@ -1,80 +1,69 @@
-//! First line of `kr doctor`, `kr explain` and `kr pulse`. It states what was seen; "unknown" is for a read that failed.
+//! First line of `kr doctor`, `kr explain` and `kr pulse`: the [`Verdict`], or the size of what was found healthy.
 
-use kr_health::{Cause, Severity, describe_delayed_groups};
+use kr_health::{Cause, Checked, Outcome, Verdict};
 use kr_ops::facts::Reading;
 use kr_text::count::counted;
 
-use super::entry::{DiagnosisEntry, severity_label};
+use super::entry::DiagnosisEntry;
 use crate::output::TextStyle;
 use crate::output::answer::Answer;
 
-/// Part of the cluster that a diagnosis has checked.
+/// Part of the cluster that a diagnosis has examined, with its size.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Checked {
-    /// The whole cluster.
-    Cluster { brokers: usize, topics: usize, groups: usize },
-    /// All that a user with rights on some topics and groups can see.
-    Visible { topics: usize, groups: usize },
-    /// Less than that, but no read has failed.
-    Part,
-    /// A read has failed.
-    Incomplete,
+pub(crate) struct Examined {
+    pub(crate) checked: Checked,
+    brokers: usize,
+    topics: usize,
+    groups: usize,
+    reassignments: usize,
 }
 
-impl Checked {
+impl Examined {
     /// Counts all that a command has read.
     pub(crate) fn from_reading(Reading { facts, excused, .. }: &Reading) -> Self {
-        let topics = facts.topics.len();
-        let groups = facts.groups.len();
-        if excused.not_visible.is_empty() {
-            Self::Cluster { brokers: facts.in_service().count(), topics, groups }
-        } else {
-            Self::Visible { topics, groups }
+        Self {
+            checked: if excused.not_visible.is_empty() { Checked::Cluster } else { Checked::Visible },
+            brokers: facts.in_service().count(),
+            topics: facts.topics.len(),
+            groups: facts.groups.len(),
+            reassignments: facts.under_way.len(),
+        }
+    }
+
+    fn describe(self) -> String {
+        let topics = counted(self.topics, "topic");
+        let groups = counted(self.groups, "group");
+        let size = match self.checked {
+            Checked::Visible => format!("the {topics} and {groups} that this user can see"),
+            _ => format!("{}, {topics}, {groups}", counted(self.brokers, "broker")),
+        };
+        match self.reassignments {
+            0 => size,
+            count => format!("{size}; {} being reassigned", counted(count, "partition")),
         }
     }
 }
 
 /// Returns an answer with only its first line. `object` is that of the question, and `entries` are sorted by urgency.
-pub(crate) fn verdict(
+pub(super) fn verdict(
     object: &str,
-    checked: Checked,
+    examined: Examined,
     entries: &[DiagnosisEntry],
     causes: &[Cause],
 ) -> Answer {
-    let urgent = &entries[..entries.partition_point(|entry| entry.needs_attention)];
-    let delayed = describe_delayed_groups(causes);
-    let (style, state) = match (urgent.first(), checked, &delayed) {
-        (Some(worst), ..) => {
-            let (style, state) = match worst.severity {
-                Severity::Error | Severity::Blocker => (TextStyle::Bad, "Not healthy"),
-                Severity::Warning | Severity::Information => (TextStyle::Warning, "Needs attention"),
-            };
-            (style, format!("{state}: {} for {object}", count_by_severity(urgent)))
-        }
-        (None, Checked::Incomplete, _) => (TextStyle::Warning, unknown(object)),
-        (None, Checked::Cluster { .. }, Some(_)) => (TextStyle::Warning, "Brokers healthy".to_owned()),
-        (None, _, Some(_)) => (TextStyle::Warning, "No alarm yet".to_owned()),
-        (None, Checked::Cluster { brokers, topics, groups }, None) => {
-            let counts = [counted(brokers, "broker"), counted(topics, "topic"), counted(groups, "group")];
-            (TextStyle::Good, format!("Healthy: {}", counts.join(", ")))
-        }
-        (None, Checked::Visible { topics, groups }, None) => {
-            let counts = [counted(topics, "topic"), counted(groups, "group")];
-            (TextStyle::Good, format!("Healthy: the {} that this user can see", counts.join(" and ")))
-        }
-        (None, Checked::Part, None) => (TextStyle::Plain, format!("No errors or warnings for {object}")),
-    };
-    Answer::new(style, delayed.map_or_else(|| state.clone(), |groups| format!("{state}; {groups}")))
+    let others: Vec<_> = entries.iter().filter_map(DiagnosisEntry::as_other_problem).collect();
+    let verdict = Verdict::new(causes, &others, examined.checked);
+
+    let line = verdict.line();
+    match verdict.outcome {
+        Outcome::Healthy => Answer::new(TextStyle::Good, format!("{line}: {}", examined.describe())),
+        Outcome::NoProblems => Answer::new(TextStyle::Plain, format!("{line} for {object}")),
+        Outcome::Unknown if verdict.worst.is_none() => Answer::new(TextStyle::Warning, unknown(object)),
+        Outcome::NotHealthy => Answer::new(TextStyle::Bad, line),
+        _ => Answer::new(TextStyle::Warning, line),
+    }
 }
 
 pub(super) fn unknown(object: &str) -> String {
-    format!("Health unknown: some data for {object} could not be read")
-}
-
-fn count_by_severity(entries: &[DiagnosisEntry]) -> String {
-    let counts: Vec<String> = entries
-        .chunk_by(|one, other| one.severity == other.severity)
-        .map(|alike| counted(alike.len(), &severity_label(alike[0].severity).0.to_lowercase()))
-        .collect();
-    counts.join(" and ")
+    format!("{}: some data for {object} could not be read", Outcome::Unknown.words())
 }

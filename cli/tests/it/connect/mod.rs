@@ -396,7 +396,7 @@ fn worker_that_is_down_is_skipped_or_named() {
         "the Connect worker http://127.0.0.1:1 is unreachable",
     );
     project.expect("doctor --only C01 --connect-url http://127.0.0.1:1", 4, "Not checked: connectors");
-    project.expect("pulse --connect-url http://127.0.0.1:1", 0, "failed connectors may be missing");
+    project.expect("pulse --connect-url http://127.0.0.1:1", 0, "not checked: cannot list the connectors");
 }
 
 #[test]

@@ -14,7 +14,7 @@ use crate::snapshot::external::ExternalObservation;
 const PAUSE: Duration = Duration::from_secs(10);
 
 /// Reads the connectors once.
-pub async fn read(connect: &Connect, client: &Client) -> ExternalObservation {
+async fn read(connect: &Connect, client: &Client) -> ExternalObservation {
     let facts = kr_collect::connectors(connect, client).await;
     ExternalObservation::Connectors(facts.map_err(|unread| {
         let why = unread.error.to_string().into();

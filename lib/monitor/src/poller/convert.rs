@@ -4,18 +4,23 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{
-    ConfigEntry, ConfigSource, FoundOffset, GroupDescription, GroupListing, LogDir, Position,
-    QuorumReplica as Replica, QuorumStatus, TopicPartition,
+    ClusterInfo, ClusterNode, ConfigEntry, ConfigSource, FoundOffset, GroupDescription, GroupListing, LogDir,
+    Position, QuorumReplica as Replica, QuorumStatus, Reassignment, TopicPartition,
 };
+use kr_client::cluster_view::Topic;
+use kr_client::versions::NodeVersions;
 use kr_client::{Error, ErrorClass};
 use kr_kafka::configs::MIN_ISR;
+use kr_kafka::features::METADATA_VERSION;
+use kr_kafka::profile::MetadataStore;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::messages::metadata_response::{MetadataResponse, MetadataResponseTopic};
 
 use crate::snapshot::{
-    Directory, Group, GroupDetail, GroupMember, GroupOffset, Known, Partition, Quorum, QuorumReplica, Time,
-    TopicColumns, TopicConfig, TopicList, Topics, UnknownReason,
+    Broker, Cluster, Directory, Group, GroupDetail, GroupMember, GroupOffset, Known, Mode,
+    OngoingReassignment, Partition, Quorum, QuorumReplica, Time, TopicColumns, TopicConfig, TopicList,
+    Topics, UnknownReason,
 };
 
 /// First version of Metadata with reliable leader epochs (KAFKA-9212).
@@ -115,6 +120,63 @@ impl TopicBuffers {
             let leader = NodeId::from_wire(row.leader_id.0);
             self.columns.push(Partition { leader, epoch, replicas, isr, offline });
         }
+    }
+}
+
+/// Converts a topic of the client's metadata.
+pub(super) fn topic_columns(topic: &Topic) -> TopicColumns {
+    let mut columns = TopicColumns::new(topic.name.as_str(), topic.id, topic.is_internal);
+    for partition in &topic.partitions {
+        columns.push(Partition {
+            leader: partition.leader,
+            epoch: partition.leader_epoch,
+            replicas: &partition.replicas,
+            isr: &partition.isr,
+            offline: &partition.offline,
+        });
+    }
+    columns
+}
+
+/// Converts reassignments in progress.
+pub(super) fn reassignments(under_way: BTreeMap<TopicPartition, Reassignment>) -> Vec<OngoingReassignment> {
+    let convert = |(topic_partition, Reassignment { adding, removing, .. })| OngoingReassignment {
+        topic_partition,
+        adding,
+        removing,
+    };
+    under_way.into_iter().map(convert).collect()
+}
+
+/// Returns the place in which a broker keeps the metadata, if it tells.
+pub(super) fn mode(versions: &NodeVersions) -> Option<Mode> {
+    match versions.profile().store {
+        MetadataStore::KRaft => Some(Mode::KRaft),
+        MetadataStore::ZooKeeper if versions.is_migrating_broker() => Some(Mode::Migration),
+        MetadataStore::ZooKeeper => Some(Mode::ZooKeeper),
+        MetadataStore::Undisclosed => None,
+    }
+}
+
+/// Converts the description of a cluster, with the versions of one of its brokers.
+pub(super) fn cluster(versions: &NodeVersions, info: &ClusterInfo) -> Cluster {
+    let broker = |broker: &ClusterNode| Broker {
+        id: broker.id,
+        address: broker.address.to_string().into(),
+        rack: broker.rack.as_deref().map(Arc::from),
+        is_fenced: broker.is_fenced == Some(true),
+        epoch: None,
+    };
+    let metadata_version = versions.features.iter().find(|feature| feature.name == METADATA_VERSION);
+    let mode = mode(versions);
+
+    Cluster {
+        id: info.cluster_id.as_deref().map(Arc::from),
+        mode,
+        release: versions.profile().release.map(|range| range.to_string().into()),
+        metadata_version: metadata_version.and_then(|feature| feature.finalized),
+        zookeeper_controller: if mode == Some(Mode::ZooKeeper) { info.controller } else { None },
+        brokers: info.brokers.iter().map(broker).collect(),
     }
 }
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use kr_client::admin::{GroupListing, Listing, TopicPartition};
 use kr_client::{Client, ErrorCode};
-use kr_collect::{GroupSurvey, NodeRequest, Survey};
-use kr_health::{Data, Expectations};
+use kr_collect::{NodeRequest, Survey};
+use kr_health::Data;
 use kr_wire::ids::NodeId;
 
 use super::convert::{self, no_answer};
@@ -94,35 +94,6 @@ pub async fn nodes(client: &Client, request: &NodeRequest) -> Observation {
         errors.iter().filter(|(data, ..)| *data == Data::LogDirs).map(|(.., error)| convert::gap(error));
     let gap = gaps.find(|gap| !matches!(gap, UnknownReason::Unsupported(_)));
     Observation::Nodes(Box::new(ObservedValue::new((facts, gap), system_time(), Source::Probe)))
-}
-
-/// Lists and judges all groups at once, for a command that does not keep polling. Brokers that are `silent` are not asked.
-pub async fn all_groups(
-    client: &Client,
-    brokers: &[Broker],
-    silent: &BTreeSet<NodeId>,
-    expectations: &Expectations,
-) -> [Observation; 3] {
-    let (listed, gap) = listed_groups(client, brokers, silent).await;
-    let names: Vec<String> = listed.iter().map(|group| group.id.clone()).collect();
-    let mut survey = GroupSurvey::new(client, silent, expectations);
-    let summaries = survey.summarize(&names).await;
-    let gaps = gap.into_iter().chain(summaries.as_ref().err().map(convert::gap)).collect();
-    let unread = survey.unread.iter().map(|(id, error)| (id.as_str().into(), convert::gap(error))).collect();
-    let now = system_time();
-    [
-        Observation::Groups(ObservedValue::new(
-            (listed.iter().map(convert::group).collect(), gaps),
-            now,
-            Source::Groups,
-        )),
-        Observation::GroupSummaries(ObservedValue::new(
-            summaries.into_iter().flatten().map(Arc::new).collect(),
-            now,
-            Source::Groups,
-        )),
-        Observation::UndescribedGroups(ObservedValue::new(unread, now, Source::Groups)),
-    ]
 }
 
 /// Checks whether topics or groups may be hidden from the user.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
-use kr_client::versions::NodeVersions;
 use kr_client::{Address, Client, Error, Route, Topics};
 use kr_collect::{QuorumError, probe_broker};
 use kr_health::nodes::Process;
@@ -52,22 +51,23 @@ pub async fn quorum(
             Ok(Err(UnknownReason::Failed(slow_controller(client.options().request_timeout).into())))
         }
         Err(QuorumError::Silent) => Ok(Err(UnknownReason::Unreachable(no_answer_within(wait).into()))),
-        Err(QuorumError::Failed(error)) if error.is_unsupported() => {
-            let is_migrating = client.is_migrating().await;
-            let reason = match client.profile().await.store {
-                _ if is_migrating => "brokers in migration mode do not report the quorum",
-                MetadataStore::ZooKeeper => {
-                    "the cluster stores its metadata in ZooKeeper: there is no quorum"
-                }
-                MetadataStore::KRaft | MetadataStore::Undisclosed => "the cluster reports no KRaft quorum",
-            };
-            Ok(Err(UnknownReason::Unsupported(reason.into())))
-        }
+        Err(QuorumError::Failed(error)) if error.is_unsupported() => Ok(Err(why_no_quorum(client).await)),
         Err(QuorumError::Failed(error)) if matches!(convert::gap(&error), UnknownReason::Denied(_)) => {
             Ok(Err(convert::gap(&error)))
         }
         Err(QuorumError::Failed(error)) => Err(error),
     }
+}
+
+/// Returns the reason why a cluster does not offer the state of a quorum.
+pub(super) async fn why_no_quorum(client: &Client) -> UnknownReason {
+    let is_migrating = client.is_migrating().await;
+    let reason = match client.profile().await.store {
+        _ if is_migrating => "brokers in migration mode do not report the quorum",
+        MetadataStore::ZooKeeper => "the cluster stores its metadata in ZooKeeper: there is no quorum",
+        MetadataStore::KRaft | MetadataStore::Undisclosed => "the cluster reports no KRaft quorum",
+    };
+    UnknownReason::Unsupported(reason.into())
 }
 
 /// Asks a broker about itself, and also returns its mode. A failure is a result as well.
@@ -79,7 +79,7 @@ pub async fn pulse(client: &Client, id: NodeId) -> (BrokerPulse, Option<Mode>) {
                 UnknownReason::Unsupported("the broker does not report which metadata it has applied".into())
             };
             let applied = versions.applied_offset().map(Offset).ok_or_else(missing);
-            (BrokerPulse { id, applied, round_trip: Ok(began.elapsed()) }, mode(&versions))
+            (BrokerPulse { id, applied, round_trip: Ok(began.elapsed()) }, convert::mode(&versions))
         }
         Err(error) => {
             let gap = convert::gap(&error);
@@ -88,53 +88,20 @@ pub async fn pulse(client: &Client, id: NodeId) -> (BrokerPulse, Option<Mode>) {
     }
 }
 
-fn mode(versions: &NodeVersions) -> Option<Mode> {
-    match versions.profile().store {
-        MetadataStore::KRaft => Some(Mode::KRaft),
-        MetadataStore::ZooKeeper if versions.is_migrating_broker() => Some(Mode::Migration),
-        MetadataStore::ZooKeeper => Some(Mode::ZooKeeper),
-        MetadataStore::Undisclosed => None,
-    }
-}
-
 /// Returns the members of the cluster. `known` are brokers seen before: one that disappeared counts as fenced if the
 /// cluster does not report fenced brokers.
 pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error> {
     let versions = client.node_versions(Route::Any).await?;
     let info = client.describe_cluster().await?;
-    let profile = versions.profile();
-    let metadata_version = versions
-        .features
-        .iter()
-        .find(|feature| feature.name == kr_kafka::features::METADATA_VERSION)
-        .and_then(|feature| feature.finalized);
+    let mut cluster = convert::cluster(&versions, &info);
 
-    let reports_fenced = info.brokers.iter().any(|broker| broker.is_fenced.is_some());
-    let broker = |broker: &kr_client::admin::ClusterNode| Broker {
-        id: broker.id,
-        address: broker.address.to_string().into(),
-        rack: broker.rack.as_deref().map(Arc::from),
-        is_fenced: broker.is_fenced == Some(true),
-        epoch: None,
-    };
-    let mut brokers: Vec<Broker> = info.brokers.iter().map(broker).collect();
-    if !reports_fenced {
+    if info.brokers.iter().all(|broker| broker.is_fenced.is_none()) {
         let is_missing = |known: &&Broker| !info.brokers.iter().any(|broker| broker.id == known.id);
         let fenced = known.iter().filter(is_missing).map(|known| Broker { is_fenced: true, ..known.clone() });
-        brokers.extend(fenced);
-        brokers.sort_by_key(|broker| broker.id);
+        cluster.brokers.extend(fenced);
+        cluster.brokers.sort_by_key(|broker| broker.id);
     }
-
-    let mode = mode(&versions);
-    let zookeeper_controller = if mode == Some(Mode::ZooKeeper) { info.controller } else { None };
-    Ok(Cluster {
-        id: info.cluster_id.as_deref().map(Arc::from),
-        mode,
-        release: profile.release.map(|range| range.to_string().into()),
-        metadata_version,
-        zookeeper_controller,
-        brokers,
-    })
+    Ok(cluster)
 }
 
 /// Returns all topics or the named ones, and the size of the response in bytes. Unchanged topics are shared with
@@ -313,11 +280,7 @@ pub async fn configs(
 
 /// Returns the partitions that are being reassigned.
 pub async fn moves(client: &Client) -> Result<Vec<OngoingReassignment>, Error> {
-    let found = client.list_reassignments_now().await?;
-    let moving = |(topic_partition, moving): (TopicPartition, kr_client::admin::Reassignment)| {
-        OngoingReassignment { topic_partition, adding: moving.adding, removing: moving.removing }
-    };
-    Ok(found.into_iter().map(moving).collect())
+    Ok(convert::reassignments(client.list_reassignments_now().await?))
 }
 
 /// Returns the log directories of a broker.

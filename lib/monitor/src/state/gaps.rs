@@ -65,9 +65,7 @@ impl ClusterState {
         let of_groups = if self.unmeasured_groups() > excused_groups { self.group_gap() } else { None };
 
         let connect = self.external.connect.iter().flatten();
-        let other_cluster = connect.filter_map(|facts| facts.other_cluster.as_ref());
-        let of_workers =
-            other_cluster.map(|id| format!("the Connect workers belong to another Kafka cluster, {id}"));
+        let of_workers = connect.filter_map(|facts| facts.describe_other_cluster());
         open.map(|gap| gap.describe())
             .chain(of_groups)
             .chain(self.unknown_lateness())
@@ -75,15 +73,6 @@ impl ClusterState {
             .chain(self.migration_gap())
             .chain(self.external.is_missing.then(|| OLDER_RECORDING.to_owned()))
             .collect()
-    }
-
-    /// Returns true if alarms may be missing for another reason than a denial.
-    pub fn has_failed_reads(&self) -> bool {
-        let gaps = self.all_gaps();
-        let mut reasons = gaps.iter().map(|gap| &gap.reason).chain(self.diagnosis.undescribed.values());
-        reasons.any(|reason| matches!(reason, UnknownReason::Unreachable(_) | UnknownReason::Failed(_)))
-            || self.unmeasured_groups() > self.diagnosis.undescribed.len()
-            || self.unknown_lateness().is_some()
     }
 
     /// Returns the first reason why the limit of a group cannot be checked.

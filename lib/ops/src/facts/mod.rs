@@ -1,39 +1,39 @@
-//! Reads the [`Facts`] about a cluster once, for `kr doctor` and the `explain` commands.
+//! Reads the [`Facts`] about a cluster once, for `kr doctor`, `kr pulse` and the `explain` commands.
 
 mod gaps;
+mod nodes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use jiff::Timestamp;
-use kr_client::admin::{ConfigTarget, Listing, QuorumStatus, Reassignment, TopicPartition};
+use kr_client::admin::{ClusterInfo, ConfigTarget, GroupListing, Listing, Reassignment, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorClass, Route};
-use kr_collect::{GroupSurvey, NodeRequest, QuorumError, ThrottleWatch};
+use kr_collect::{GroupSurvey, NodeRequest, ThrottleWatch};
 use kr_connect::Connect;
 use kr_health::BlockingTransaction;
 use kr_health::GroupSummary;
 use kr_health::nodes::{NodeFacts, Settings};
-use kr_health::{ConnectFacts, Data, Excused, Expectations, Fact, Facts, History, Missing};
+use kr_health::{
+    ConnectFacts, Data, Excused, Expectations, Fact, Facts, History, Missing, StandingThrottles,
+};
 use kr_kafka::profile::MetadataStore;
+use kr_kafka::rules::Rule;
 use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
-use kr_wire::ids::NodeId;
-use tokio::time::{Instant, sleep, timeout};
+use kr_wire::ids::{NodeId, Offset};
+use tokio::time::timeout;
 
 pub use self::gaps::Gaps;
-use crate::cluster::unconfirmed::{self, Unanswered, no_answer_within};
+use self::nodes::NodeAnswers;
+use crate::cluster::unconfirmed;
 use crate::error::{Kind, OpsError};
 use crate::report::Failure;
 use crate::topic::health::led_by_answering;
 
 /// Maximum time to wait for nodes that may be down.
 const NODE_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// Maximum time in which the voters find a new leader, and the pause between two looks at them.
-const NEW_LEADER_WAIT: Duration = Duration::from_millis(1_500);
-const NEW_LEADER_POLL: Duration = Duration::from_millis(100);
 
 /// Data that each broker reports only for itself.
 const OF_EACH_BROKER: &[Data] = &[
@@ -45,19 +45,35 @@ const OF_EACH_BROKER: &[Data] = &[
     Data::Transactions,
 ];
 
+/// Configs that a command needs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Configs {
+    /// All of them.
+    All,
+    /// Those that causes depend on.
+    #[default]
+    OfCauses,
+    /// The same, but none of a topic whose full ISR is known to be enough. Those need no right then.
+    OfSuspects,
+}
+
 /// Facts that a command needs. The brokers, the quorum and the metadata of all topics are always read.
 #[derive(Clone, Debug, Default)]
 pub struct Wanted {
     /// Kinds of data.
     pub data: BTreeSet<Data>,
-    /// True for all configs. Otherwise only those are read that causes depend on.
-    pub all_configs: bool,
+    /// Configs of brokers and topics.
+    pub configs: Configs,
+    /// True to read the metadata log also with SASL and without a sign of a failure.
+    pub always_reads_log: bool,
     /// Topics that the command is about; `None` for all.
     pub topics: Option<BTreeSet<String>>,
     /// Expectations for groups, and the data whose denial is no gap.
     pub expectations: Arc<Expectations>,
     /// Workers whose connectors are read.
     pub connect: Option<Connect>,
+    /// Throttles that are not stale, although no reassignment needs them at the moment.
+    pub intended_throttles: StandingThrottles,
 }
 
 impl Wanted {
@@ -99,18 +115,33 @@ pub struct Reading {
     pub gaps: Gaps,
     /// Wanted data that is missing without being a gap.
     pub excused: Excused,
+    /// Parts of the responses on which no cause depends.
+    pub details: Details,
+}
+
+/// Data that only the figures of `kr pulse` need.
+#[derive(Debug, Default)]
+pub struct Details {
+    /// Description of the cluster, unless the client is connected to controllers.
+    pub cluster: Option<ClusterInfo>,
+    /// Brokers that have answered, each with the last metadata offset that it has applied, if it tells.
+    pub applied: BTreeMap<NodeId, Option<Offset>>,
+    /// Groups that these brokers have listed.
+    pub groups: Vec<GroupListing>,
 }
 
 impl Reading {
     /// Reads facts. Fails only if the list of brokers or topics is unavailable. Controllers report only the quorum.
     pub async fn of(client: &Client, wanted: &Wanted) -> Result<Self, OpsError> {
-        let mut reading = Self { facts: Facts::unread(), gaps: Gaps::default(), excused: Excused::default() };
+        let facts = Facts { standing_throttles: wanted.intended_throttles.clone(), ..Facts::unread() };
+        let mut reading =
+            Self { facts, gaps: Gaps::default(), excused: Excused::default(), details: Details::default() };
         if client.options().controllers {
             let data = [OF_EACH_BROKER, &[Data::Topics, Data::TopicConfigs, Data::Reassignments]].concat();
             reading
                 .gaps
                 .add(&data, Failure::new("INCOMPLETE", "brokers", "controllers report only the quorum"));
-            reading.read_nodes(client).await;
+            reading.add_nodes(NodeAnswers::ask(client, BTreeSet::new()).await);
             reading.facts.nodes = node_details(client, wanted, &reading.facts, &mut reading.gaps).await;
         } else {
             Box::pin(reading.read_from_brokers(client, wanted)).await?;
@@ -124,7 +155,8 @@ impl Reading {
     /// Excuses the denied data if the user has rights only on its own topics, and returns true in that case.
     pub async fn limit_to_own_topics(&mut self, client: &Client) -> bool {
         let denied = &self.gaps.denied() & &BTreeSet::from(Data::DENIABLE);
-        if !denied.contains(&Data::Topics) || !client.sees_only_own_topics().await {
+        let hides_topics = denied.contains(&Data::Topics) || self.excused.denied.contains(&Data::Topics);
+        if denied.is_empty() || !hides_topics || !client.sees_only_own_topics().await {
             return false;
         }
         self.excused.not_visible = self.gaps.excuse(&denied).denied;
@@ -158,12 +190,20 @@ impl Reading {
     async fn read_from_brokers(&mut self, client: &Client, wanted: &Wanted) -> Result<(), OpsError> {
         // A broker that is cut off from the controllers keeps reporting its last state.
         client.catch_up(&[]).await;
-        let nodes = async {
-            self.facts.brokers = Fact::complete(client.describe_cluster().await?.brokers);
-            self.read_nodes(client).await;
-            Ok(())
-        };
-        let ((), topics) = tokio::try_join!(nodes, client.list_topics())?;
+        // The brokers of the metadata are asked at once, and the client keeps the check of its rights. Each saves a round trip.
+        let expected: BTreeSet<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
+        let nodes = async { Ok(NodeAnswers::ask(client, expected).await) };
+        let rights = async { Ok(client.hidden(Listing::Topics).await) };
+        let (cluster, topics, mut nodes, _) =
+            tokio::try_join!(client.describe_cluster(), client.list_topics(), nodes, rights)?;
+        self.facts.brokers = Fact::complete(cluster.brokers.clone());
+        self.details.cluster = Some(cluster);
+
+        let in_service: BTreeSet<NodeId> = self.facts.in_service().map(|broker| broker.id).collect();
+        if !nodes.are_of(&in_service) {
+            nodes = NodeAnswers::ask(client, in_service).await;
+        }
+        self.add_nodes(nodes);
         self.facts.topics = Fact::complete(topics);
 
         self.gaps.note_hidden(client, Listing::Topics, Data::Topics).await;
@@ -193,79 +233,12 @@ impl Reading {
             node_details(client, wanted, facts, of_nodes),
             topic_configs(client, wanted, facts, of_configs),
             transactions(client, wanted, facts, of_transactions),
-            groups(client, wanted, facts, of_groups),
+            groups(client, wanted, facts, &mut self.details.groups, of_groups),
             history(client, wanted, facts),
             connectors(client, wanted, of_connectors),
         );
         gaps.into_iter().for_each(|gaps| self.gaps.merge(gaps));
         Ok(())
-    }
-
-    /// Reads the quorum and the features of each broker, and notes the nodes that do not answer. Asks all at once, so that
-    /// unavailable nodes cause only one delay.
-    async fn read_nodes(&mut self, client: &Client) {
-        let wait = client.patience(NODE_TIMEOUT);
-        let in_service: Vec<NodeId> = self.facts.in_service().map(|broker| broker.id).collect();
-        let quorum =
-            async { (kr_collect::quorum(client, wait, established_quorum(client)).await, Timestamp::now()) };
-        let ((quorum, now), versions) = tokio::join!(quorum, unconfirmed::versions(client, in_service, wait));
-        self.facts.now_ms = now.as_millisecond();
-        self.facts.quorum = match quorum {
-            Ok(quorum) => Fact::complete(Some(quorum)),
-            Err(error) => Fact::missing(missing_quorum(error, wait, &mut self.gaps)),
-        };
-
-        let mut features = BTreeMap::new();
-        let mut unreachable = BTreeMap::new();
-        for (broker, answer) in versions {
-            match answer {
-                Ok(versions) => drop(features.insert(broker, versions.features)),
-                Err(Unanswered { why, .. }) => {
-                    let target = format!("broker {broker}");
-                    self.gaps.add(OF_EACH_BROKER, silent(&target, &format!("{target} does not answer")));
-                    unreachable.insert(broker, why);
-                }
-            }
-        }
-        self.facts.features = Fact::complete(features);
-        self.facts.unreachable = Fact::new(unreachable, self.facts.brokers.why_missing().cloned());
-    }
-}
-
-/// Records the gap that an unknown quorum leaves, and returns its reason.
-fn missing_quorum(error: QuorumError, wait: Duration, gaps: &mut Gaps) -> Missing {
-    let why = match error {
-        QuorumError::Failed(Error::Unsupported { .. }) => return Missing::NotOffered,
-        QuorumError::Failed(error) if error.class() == ErrorClass::Denied || error.is_unsupported() => {
-            return gaps.unavailable(Data::Quorum, Failure::of("quorum", &error));
-        }
-        QuorumError::Slow => {
-            let late = silent("quorum", &unconfirmed::slow_controller(wait));
-            return gaps.unavailable(Data::Quorum, late.hint("allow more time with --timeout"));
-        }
-        QuorumError::Failed(error) => with_causes(&error),
-        QuorumError::Silent => no_answer_within(wait),
-    };
-
-    gaps.add(
-        &[Data::Quorum, Data::Reassignments],
-        silent("quorum", &unconfirmed::no_controller_within(wait)),
-    );
-    Missing::NoAnswer(why)
-}
-
-/// Describes the quorum, and gives a leader that was just elected the time to hear from the other voters.
-///
-/// Such a leader has no high watermark yet, and reports all voters as silent.
-async fn established_quorum(client: &Client) -> Result<QuorumStatus, Error> {
-    let give_up = Instant::now() + NEW_LEADER_WAIT;
-    loop {
-        let quorum = client.describe_quorum().await?;
-        let is_leader_new = quorum.leader.is_some() && quorum.high_watermark.is_none();
-        if !is_leader_new || Instant::now() >= give_up {
-            return Ok(quorum);
-        }
-        sleep(NEW_LEADER_POLL).await;
     }
 }
 
@@ -294,7 +267,7 @@ async fn reassignments(
 async fn history(client: &Client, wanted: &Wanted, facts: &Facts) -> Fact<History> {
     match facts.quorum.as_ref() {
         Some(quorum) if wanted.data.contains(&Data::Quorum) => {
-            kr_collect::history(client, quorum, &facts.topics).await
+            kr_collect::history(client, quorum, &facts.topics, wanted.always_reads_log).await
         }
         _ => Fact::unread(),
     }
@@ -312,7 +285,8 @@ async fn connectors(client: &Client, wanted: &Wanted, gaps: &mut Gaps) -> Fact<A
 }
 
 async fn node_details(client: &Client, wanted: &Wanted, facts: &Facts, gaps: &mut Gaps) -> Fact<NodeFacts> {
-    let mut request = NodeRequest { reads_all_configs: wanted.all_configs, ..NodeRequest::of(facts) };
+    let mut request =
+        NodeRequest { reads_all_configs: wanted.configs == Configs::All, ..NodeRequest::of(facts) };
     request.disks_of.retain(|_| wanted.data.contains(&Data::LogDirs));
     request.configs_of.retain(|_| wanted.data.contains(&Data::BrokerConfigs));
     if !wanted.data.contains(&Data::Certificates) || wanted.topics.is_some() {
@@ -347,13 +321,15 @@ async fn topic_configs(
     facts: &Facts,
     gaps: &mut Gaps,
 ) -> Fact<BTreeMap<String, Settings>> {
+    let skips_healthy = wanted.configs == Configs::OfSuspects && facts.profile.follows(Rule::CapsMinIsr);
     let is_needed = |topic: &&Topic| {
-        wanted.topics.as_ref().is_none_or(|topics| topics.contains(&topic.name))
+        wanted.topics.as_ref().map_or(!skips_healthy, |topics| topics.contains(&topic.name))
             || topic.partitions.iter().any(|partition| partition.isr.len() < partition.replicas.len())
     };
     let topics: Vec<_> =
         facts.topics.iter().filter(is_needed).map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
-    let keys: Option<&[&str]> = if wanted.all_configs { None } else { Some(&["min.insync.replicas"]) };
+    let keys: Option<&[&str]> =
+        if wanted.configs == Configs::All { None } else { Some(&["min.insync.replicas"]) };
     let (configs, errors) = kr_collect::configs(client, &topics, keys).await;
     for (target, error) in errors {
         gaps.add(&[Data::TopicConfigs], Failure::of(target, &error));
@@ -380,22 +356,24 @@ async fn transactions(
     wanted.fact(&[Data::Transactions], survey.found)
 }
 
-/// Returns the summaries of the groups, and the ids of those that could not be read.
+/// Fills `listed`. Returns the summaries of these groups, and the ids of those that could not be read.
 async fn groups(
     client: &Client,
     wanted: &Wanted,
     facts: &Facts,
+    listed: &mut Vec<GroupListing>,
     gaps: &mut Gaps,
 ) -> (Fact<Vec<Arc<GroupSummary>>>, Vec<Arc<str>>) {
     if !wanted.data.contains(&Data::GroupProgress) {
         return (Fact::unread(), Vec::new());
     }
-    let (listed, failed) = client.list_groups_on(facts.features.keys().copied().collect()).await;
+    let failed;
+    (*listed, failed) = client.list_groups_on(facts.features.keys().copied().collect()).await;
     gaps.note_hidden(client, Listing::Groups, Data::Groups).await;
     for (_, error) in failed {
         gaps.add(&[Data::Groups], Failure::of("groups", &error));
     }
-    let names: Vec<String> = listed.into_iter().map(|group| group.id).collect();
+    let names: Vec<String> = listed.iter().map(|group| group.id.clone()).collect();
     let unreachable = facts.unreachable.keys().copied().collect();
     let mut survey = GroupSurvey::new(client, &unreachable, &wanted.expectations);
     let summaries = survey.summarize(&names).await;

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use kr_health::Data;
 use kr_health::StopEffect;
 use kr_ops::cluster::stop_evidence::Evidence;
 use kr_text::duration::parse_duration;
@@ -14,6 +15,7 @@ use kr_wire::ids::NodeId;
 use tokio::time::Instant;
 
 use crate::commands::prelude::*;
+use crate::context::warnings::hint_at_missing_rights;
 
 declare!("broker can-stop", selects: Cluster, needs: []);
 
@@ -208,6 +210,12 @@ async fn check(args: &CanStopArgs, context: &mut Context) -> Result<(StopVerdict
     Ok((StopVerdict::of(&evidence, &stopped, args.allow_unavoidable), evidence.gaps))
 }
 
+/// Returns the data that a denial concerns. Apart from the list of topics and the quorum, only configs of topics are read.
+fn denied_data(denial: &Failure) -> Data {
+    let mut named = [Data::Topics, Data::Quorum].into_iter();
+    named.find(|data| data.name() == denial.target).unwrap_or(Data::TopicConfigs)
+}
+
 fn finish(
     verdict: StopVerdict,
     gaps: Vec<Failure>,
@@ -219,7 +227,9 @@ fn finish(
         (None, Some(gap)) => Exit::from(gap.kind),
         _ => Exit::CONDITION,
     };
+    let denied = gaps.iter().filter(|gap| gap.kind == Kind::Denied).map(denied_data).collect();
     context.show(&Report { failures: gaps, ..Report::of(vec![verdict]) })?;
+    hint_at_missing_rights(&denied, context);
     if is_unavoidable {
         context.note(
             "hint: waiting does not help where no replica can be spared; add replicas or voters, or accept the outage with --allow-unavoidable",
