@@ -135,7 +135,6 @@ impl CommandRunner {
 
         match &command.input {
             CommandInput::Nothing => run_words(&command.words, Vec::new()),
-            CommandInput::Text(text) => run_words(&command.words, text.clone().into_bytes()),
             CommandInput::Record(write) => {
                 self.captured(&command.words, Vec::new(), typed, dialog, &|context| {
                     written_record::run(write, dialog.is_some(), context)

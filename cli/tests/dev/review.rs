@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use kr_client::admin::TopicPartition;
 use kr_test_support::sample::sample_by;
-use kr_tui::change::{ChangeRequest, CommandInput};
+use kr_tui::change::ChangeRequest;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::{User, text, words};
@@ -218,12 +218,7 @@ fn routes(harm: &Harm, undo_id: &str) -> Vec<(Vec<String>, String)> {
         (owned("apply - --prune"), harm.file.to_owned()),
         (owned(&format!("undo apply {undo_id} {conflict}")), String::new()),
     ];
-    routes.extend(harm.screen.iter().map(|request| request.command(false, "dev")).map(|command| {
-        match command.input {
-            CommandInput::Text(text) => (command.words, text),
-            _ => (command.words, String::new()),
-        }
-    }));
+    routes.extend(harm.screen.iter().map(|request| (request.command(false, "dev").words, String::new())));
     routes
 }
 

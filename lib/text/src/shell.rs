@@ -80,14 +80,6 @@ impl Shell {
         }
     }
 
-    /// Returns the command that prints a text, which may have several lines.
-    pub fn echo(self, text: &str) -> String {
-        match self {
-            Self::Posix => format!("echo {}", quoted(text)),
-            Self::PowerShell => format!("echo {}", powershell::ascii_string(text)),
-        }
-    }
-
     fn word(self, text: &str) -> String {
         match self {
             Self::Posix => posix_word(text),

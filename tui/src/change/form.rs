@@ -45,7 +45,10 @@ impl FormKind {
     /// Returns the label and the description of each field.
     pub fn fields(&self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Self::Reset(_) => &[("position", "earliest, latest, OFFSET, +N, -N, TIME, -1h or group:OTHER")],
+            Self::Reset(_) => &[
+                ("position", "earliest, latest, OFFSET, +N, -N, TIME, -1h or group:OTHER"),
+                ("topic", "empty for all its topics; TOPIC:0,1 for some partitions"),
+            ],
             Self::Replicas(_) => &[("brokers", "ids separated by commas, the preferred leader first")],
             Self::ResendTo(..) => &[("topic", "an existing topic")],
             Self::CreateTopic => &[
@@ -135,7 +138,10 @@ impl Form {
         let in_field = |field: usize| move |error: String| (field, error);
 
         Ok(match &self.kind {
-            FormKind::Reset(group) => ChangeRequest::ResetOffsets(group.clone(), first),
+            FormKind::Reset(group) => {
+                let topic = Some(text(1).to_owned()).filter(|topic| !topic.is_empty());
+                ChangeRequest::ResetOffsets { group: group.clone(), topic, to: first }
+            }
             FormKind::Replicas(partition) => {
                 ChangeRequest::Reassign(partition.clone(), brokers(&first).map_err(in_field(0))?)
             }

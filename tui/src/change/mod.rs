@@ -17,7 +17,7 @@ use kr_monitor::format::words::ids;
 use kr_monitor::lab::Fault;
 use kr_ops::resend::write::RecordWrite;
 use kr_ops::review::Risk;
-use kr_text::shell::{Shell, word};
+use kr_text::shell::word;
 use kr_wire::ids::{NodeId, Offset};
 
 kr_text::named_enum! {
@@ -75,8 +75,15 @@ pub enum ChangeRequest {
     Reassign(TopicPartition, Vec<NodeId>),
     /// Moves all replicas away from a broker.
     Drain(NodeId),
-    /// Resets the committed offsets of a group to a position such as `earliest`, `-1h` or an offset.
-    ResetOffsets(Arc<str>, String),
+    /// Resets the committed offsets of a group.
+    ResetOffsets {
+        /// Group.
+        group: Arc<str>,
+        /// Value of `--topic`; `None` for all topics of the group.
+        topic: Option<String>,
+        /// Position such as `earliest`, `-1h` or an offset.
+        to: String,
+    },
     /// Sets the committed offset of a group in one partition to the offset after `last`.
     SkipRecords {
         /// Group id.
@@ -130,8 +137,6 @@ pub enum CommandInput {
     /// No input.
     #[default]
     Nothing,
-    /// Fixed text.
-    Text(String),
     /// Output of another `kr` command with these arguments.
     Of(Vec<String>),
     /// Record to write. The words only name the change, and tell if it is a dry run.
@@ -210,10 +215,9 @@ impl ChangeRequest {
             Self::ElectUnclean(partition) => {
                 words("partition leaders elect --unclean", &[partition.to_string()])
             }
-            Self::Reassign(partition, to) => Command {
-                input: CommandInput::Text(plan(partition, to)),
-                ..words("reassign run --no-wait -", &[])
-            },
+            Self::Reassign(partition, to) => {
+                words("reassign run --no-wait", &[format!("{partition}={}", ids(to))])
+            }
             Self::Drain(broker) => {
                 let plan = format!("reassign plan drain {broker} --out -");
                 let plan = plan.split(' ').map(str::to_owned).collect();
@@ -223,8 +227,11 @@ impl ChangeRequest {
                     ..words("reassign run --no-wait -", &[])
                 }
             }
-            Self::ResetOffsets(group, to) => {
-                words("group reset --all-topics", &name(group)).with_options(2, [format!("--to={to}")])
+            Self::ResetOffsets { group, topic, to } => {
+                let topics = topic
+                    .as_ref()
+                    .map_or_else(|| "--all-topics".to_owned(), |topic| format!("--topic={topic}"));
+                words("group reset", &name(group)).with_options(2, [format!("--to={to}"), topics])
             }
             Self::SkipRecords { group, partition: TopicPartition { topic, partition }, last } => {
                 let options = [format!("--topic={topic}:{partition}"), format!("--to=offset:{}", *last + 1)];
@@ -297,21 +304,9 @@ impl Command {
         };
         match &self.input {
             CommandInput::Nothing | CommandInput::Record(_) => line(&self.words),
-            CommandInput::Text(text) => format!("{} | {}", Shell::current().echo(text), line(&self.words)),
             CommandInput::Of(words) => format!("{} | {}", line(words), line(&self.words)),
         }
     }
-}
-
-/// Returns a plan for one partition in the format of `kafka-reassign-partitions`.
-fn plan(topic_partition: &TopicPartition, to: &[NodeId]) -> String {
-    // Topic names contain only letters, digits, dots, dashes and underscores, so nothing must be escaped.
-    format!(
-        r#"{{"version":1,"partitions":[{{"topic":"{}","partition":{},"replicas":[{}]}}]}}"#,
-        topic_partition.topic,
-        topic_partition.partition,
-        ids(to)
-    )
 }
 
 #[cfg(test)]
@@ -338,14 +333,14 @@ mod tests {
             ),
             (
                 ChangeRequest::Reassign(partition, vec![NodeId(2), NodeId(3)]),
-                r#"echo '{"version":1,"partitions":[{"topic":"orders","partition":7,"replicas":[2,3]}]}' | kr -c prod reassign run --no-wait -"#,
+                "kr -c prod reassign run --no-wait orders-7=2,3",
             ),
             (
                 ChangeRequest::Drain(NodeId(3)),
                 "kr -c prod reassign plan drain 3 --out - | kr -c prod reassign run --no-wait -",
             ),
             (
-                ChangeRequest::ResetOffsets("billing".into(), "-1h".to_owned()),
+                ChangeRequest::ResetOffsets { group: "billing".into(), topic: None, to: "-1h".to_owned() },
                 "kr -c prod group reset --to=-1h --all-topics billing",
             ),
             (ChangeRequest::DeleteTopic("a b".into()), "kr -c prod topic delete 'a b'"),

@@ -449,14 +449,14 @@ pub static COMMANDS: &[Command] = &[
         "filter the list by text or by fields: isr<rf  topic~pay",
     )
     .hint("filter")
-    .when(has_list),
+    .when(can_filter),
     command(CommandAction::Sort, "sort", &["s"], LIST, "choose the column to sort by")
         .hint("sort")
-        .when(|model| has_list(model) || model.lists_records()),
+        .when(|model| can_filter(model) || model.lists_records()),
     command(CommandAction::Reverse, "reverse", &["S"], LIST, "reverse the order").when(|model| {
         match model.listed_records() {
             Some(browser) => browser.sort.is_some(),
-            None => has_list(model) && model.list().sort.is_some(),
+            None => can_filter(model) && model.sortable().1.sort.is_some(),
         }
     }),
     command(CommandAction::Columns, "columns", &["c", "C"], LIST, "show or hide columns")
@@ -628,6 +628,11 @@ fn is_held(model: &Model) -> bool {
 fn is_in_lab(model: &Model) -> bool {
     let is_open = matches!(model.page(), Page::List { screen: Screen::Lab, .. });
     is_open && model.settings.has_lab && !model.settings.is_read_only && model.scenario.is_none()
+}
+
+/// Returns true if the page has a table that can be filtered and sorted.
+pub fn can_filter(model: &Model) -> bool {
+    has_list(model) || model.open_group().is_some()
 }
 
 fn has_list(model: &Model) -> bool {

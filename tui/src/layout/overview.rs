@@ -70,7 +70,7 @@ impl OverviewPanes {
             return;
         }
 
-        let group_count = model.cluster_state().groups.as_ref().map_or(0, |seen| seen.value.0.len());
+        let group_count = group_count(model);
         let half = area.height / 2;
         let is_wide = area.width >= TWO_PANES;
         let can_stack = half >= table_rows(if is_wide { group_count } else { 1 });
@@ -91,6 +91,10 @@ impl OverviewPanes {
     }
 }
 
+fn group_count(model: &Model) -> usize {
+    model.cluster_state().groups.as_ref().map_or(0, |seen| seen.value.0.len())
+}
+
 fn is_group_picked(model: &Model) -> bool {
     matches!(model.picked, Some(Entity::Group(_)))
 }
@@ -105,7 +109,12 @@ fn lower_height(model: &Model, free: u16, map_min: u16) -> u16 {
     let unneeded = free.saturating_sub(map_min - 1 + map_rows);
 
     let reserved = free.saturating_sub(MAP_ROWS_RESERVED).min(LOWER_ROWS_RESERVED);
-    let requested = if is_group_picked(model) || model.frozen.is_some() { table_rows(2) } else { 0 };
+    let requested = match group_count(model) {
+        _ if is_group_picked(model) || model.frozen.is_some() => table_rows(2),
+        0 => 0,
+        // The worst group always has a row.
+        _ => PANE_ROWS_MIN,
+    };
     let height = unneeded.max(reserved).max(requested).min(free.saturating_sub(map_min));
     if height >= PANE_ROWS_MIN { height } else { 0 }
 }

@@ -38,6 +38,7 @@ use kr_wire::ids::NodeId;
 
 use crate::change::dialog::{ActionEntry, Dialog};
 use crate::change::form::Form;
+use crate::tables::group_partitions::{self, GROUP_PARTITIONS};
 use crate::tables::list::List;
 use crate::tables::map::MAP;
 use crate::tables::{
@@ -307,6 +308,8 @@ pub struct Model {
     pub previous: Option<Vec<Page>>,
     /// List of each screen.
     pub lists: BTreeMap<Screen, List>,
+    /// Order and filter of the partitions on the page of a group.
+    pub group_partitions: List,
     /// State of the map on the overview.
     pub map: LeaderMap,
     /// Current overlay.
@@ -370,6 +373,7 @@ impl Model {
             path: vec![Page::whole(Screen::Pulse)],
             previous: None,
             lists,
+            group_partitions: List::default(),
             map: LeaderMap::default(),
             overlay: None,
             stray_text: None,
@@ -476,6 +480,27 @@ impl Model {
     /// Returns the list of the current screen.
     pub fn list(&self) -> &List {
         &self.lists[&self.screen()]
+    }
+
+    /// Returns the group whose page is open.
+    pub fn open_group(&self) -> Option<&Arc<str>> {
+        match self.page() {
+            Page::Detail(Entity::Group(id)) => Some(id),
+            _ => None,
+        }
+    }
+
+    /// Returns the table that the page sorts and filters, with its list.
+    pub fn sortable(&self) -> (&'static Table, &List) {
+        match self.open_group() {
+            Some(_) => (&GROUP_PARTITIONS, &self.group_partitions),
+            None => (self.screen().table(), self.list()),
+        }
+    }
+
+    /// Returns the list that the page sorts and filters, for modification.
+    pub fn sortable_mut(&mut self) -> &mut List {
+        if self.open_group().is_some() { &mut self.group_partitions } else { self.list_mut() }
     }
 
     /// Returns the object of the page: that of the detail page, or the selected row.
@@ -651,6 +676,11 @@ impl Model {
         });
         let scope = scope.flatten();
         let cluster = self.shared_cluster_state();
+        if let Some(id) = self.open_group() {
+            let rows = group_partitions::rows(&cluster, id);
+            self.group_partitions.rebuild(&cluster, &GROUP_PARTITIONS, rows);
+        }
+
         let is_folding = scope.is_none() && !self.shows_internal && screen.table().topic.is_some();
         self.list_mut().folded_topics = if is_folding { topics::internal(&cluster) } else { Vec::new() };
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use kr_monitor::snapshot::Broker;
-use kr_monitor::snapshot::throughput::WriteUnit;
+use kr_monitor::snapshot::throughput::{Throughput, WriteUnit};
 use kr_monitor::state::ClusterState;
 
 /// Maximum number of partitions for which the overview measures the traffic. More would need several polls.
@@ -52,9 +52,11 @@ pub struct WriteRate {
 /// unknown.
 pub fn write_rate(cluster: &ClusterState, unit: WriteUnit) -> Option<WriteRate> {
     let topics = measured_topics(cluster);
-    let rate = |topic: &Arc<str>| cluster.unrecorded.throughput(topic, cluster.now)?.rate(unit).ok();
-    let rates: Vec<f64> = topics.iter().filter_map(rate).collect();
-    let is_complete = rates.len() == topics.len() && cluster.diagnosis.hidden.topics.is_none();
+    let measured = || topics.iter().filter_map(|topic| cluster.unrecorded.throughput(topic, cluster.now));
+    let rates: Vec<f64> = measured().filter_map(|throughput| throughput.rate(unit).ok()).collect();
+    let is_complete = rates.len() == topics.len()
+        && !measured().any(Throughput::is_lower_bound)
+        && cluster.diagnosis.hidden.topics.is_none();
 
     let per_second: f64 = rates.iter().sum();
     let is_known = if is_complete { !rates.is_empty() } else { per_second >= 1.0 };

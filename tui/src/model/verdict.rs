@@ -1,7 +1,7 @@
-//! Verdict at the top of the overview: `Healthy` or the worst alarm, the numbers of partitions by state, and what is
-//! unknown. Notes are only counted, except for groups that stand still.
+//! Verdict at the top of the overview: the headline that the commands have too, the numbers of partitions by state, and
+//! what is unknown.
 
-use kr_health::{Cause, Data, describe_delayed_groups};
+use kr_health::{Cause, Checked, Data, Outcome};
 use kr_monitor::format;
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Counts;
@@ -21,28 +21,13 @@ const FURTHER_ALARMS_MAX: usize = 3;
 /// Unescaped text with its meaning.
 pub type Phrase = (String, Tone);
 
-/// Overall state of the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    /// Everything was checked, and nothing is wrong.
-    Healthy,
-    /// Some partitions or groups have problems that raise no alarm.
-    NoAlarms,
-    /// There is no alarm, but data is missing or outdated.
-    Unknown,
-    /// There is an alarm.
-    Alarm,
-}
-
 /// Content of the first lines of the overview.
 #[derive(Clone, Debug)]
 pub struct Verdict {
     /// Overall state.
     pub outcome: Outcome,
-    /// Name of the outcome, or the worst alarm.
+    /// Name of the outcome, with the worst cause.
     pub headline: Phrase,
-    /// Groups that stand still without an alarm. They follow the headline, however narrow the screen is.
-    pub standstill: Option<Phrase>,
     /// Numbers of brokers, partitions and notes, most important first.
     pub counts: Vec<Phrase>,
     /// Further alarms, and what is unknown. They have a line of their own.
@@ -56,23 +41,26 @@ impl Verdict {
         let causes = model.causes();
         let (alarms, notes) = causes.split_at(causes.partition_point(Cause::is_alarm));
         let unknown = unknown(model);
-        let mut standstill = describe_delayed_groups(notes).map(|groups| (groups, Tone::Warn));
         let is_limited = cluster.diagnosis.hidden.topics.is_some();
+        let checked = match unknown {
+            Some(_) => Checked::Incomplete,
+            None if is_limited => Checked::Visible,
+            None => Checked::Cluster,
+        };
+        let verdict = kr_health::Verdict::new(causes, &[], checked);
+        let outcome = verdict.outcome;
 
-        let (outcome, headline) = match alarms.first() {
-            Some(worst) => (Outcome::Alarm, (worst.title.clone(), worst.severity.into())),
-            None if unknown.is_some() => (Outcome::Unknown, ("Health unknown".to_owned(), Tone::Plain)),
-            None if has_problems(cluster.counts) => {
-                (Outcome::NoAlarms, ("No alarms".to_owned(), Tone::Plain))
+        let headline = match (outcome, alarms.first()) {
+            (_, Some(worst)) => (verdict.headline(), worst.severity.into()),
+            // The diagnosis of a large cluster can be a second behind its counts.
+            (Outcome::Healthy, _) if has_problems(cluster.counts) => {
+                (Outcome::NoAlarmYet.words().to_owned(), Tone::Plain)
             }
-            None if standstill.is_some() => {
-                let name = if is_limited { "No alarm yet" } else { "Brokers healthy" };
-                (Outcome::NoAlarms, (name.to_owned(), Tone::Plain))
+            (Outcome::Healthy, _) if is_limited => {
+                (format!("{}: your topics and groups", outcome.words()), Tone::Good)
             }
-            None if is_limited => {
-                (Outcome::Healthy, ("Healthy: your topics and groups".to_owned(), Tone::Good))
-            }
-            None => (Outcome::Healthy, ("Healthy".to_owned(), Tone::Good)),
+            (Outcome::Healthy, _) => (verdict.headline(), Tone::Good),
+            _ => (verdict.headline(), if verdict.worst.is_some() { Tone::Warn } else { Tone::Plain }),
         };
 
         let mut counts = Vec::new();
@@ -90,23 +78,21 @@ impl Verdict {
         let further = alarms.iter().skip(1).take(FURTHER_ALARMS_MAX);
         let mut remarks: Vec<Phrase> =
             further.map(|alarm| (format!("! {}", alarm.title), alarm.severity.into())).collect();
+        let note = if alarms.is_empty() {
+            verdict.delayed
+        } else {
+            kr_health::Verdict::new(notes, &[], checked).worst
+        };
+        remarks.extend(note.map(|note| (note, Tone::Warn)));
         if outcome == Outcome::Unknown && cluster.topics_as_of.is_some() {
             remarks.push(("no alarms".to_owned(), Tone::Plain));
         }
         remarks.extend(unknown);
-        // The effects of an alarm matter more.
-        if let Some(groups) = standstill.take_if(|_| outcome == Outcome::Alarm) {
-            remarks.insert((alarms.len() - 1).min(FURTHER_ALARMS_MAX), groups);
-        }
-        Self { outcome, headline, standstill, counts, remarks }
+        Self { outcome, headline, counts, remarks }
     }
 
     /// Returns the number of counts that fit beside the headline. The others continue in the second line.
     pub fn counts_in_first_line(&self, width: u16) -> usize {
-        if self.standstill.is_some() {
-            return 0;
-        }
-
         let mut used = FIRST_LINE_PADDING + self.headline.0.width();
         for (index, (text, _)) in self.counts.iter().enumerate() {
             if used + text.len() > usize::from(width) {

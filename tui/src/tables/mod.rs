@@ -8,6 +8,7 @@ pub mod acls;
 pub mod brokers;
 pub mod events;
 pub mod filter;
+pub mod group_partitions;
 pub mod groups;
 pub mod lab;
 pub mod list;

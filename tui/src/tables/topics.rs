@@ -122,6 +122,7 @@ const COLUMNS: &[Column] = &[
     Column::number("rate", "REC/S", 6, |cluster_state, row| {
         measured(cluster_state, row, |found| found.rate(WriteUnit::Records).map(Field::Rate))
     })
+    .bounded(lacks_writes)
     .toned(activity)
     .aged(measurement_age)
     .about("records written per second"),
@@ -130,6 +131,7 @@ const COLUMNS: &[Column] = &[
             found.rate(WriteUnit::Bytes).map(|rate| Field::Bytes(rate as u64))
         })
     })
+    .bounded(lacks_writes)
     .measured(Measure::Bytes)
     .toned(activity)
     .ranked(1)
@@ -162,6 +164,10 @@ fn measured(
 
 fn measurement_age(cluster_state: &ClusterState, row: RowId) -> Option<Duration> {
     cluster_state.outdated(throughput(cluster_state, row)?.as_of, OFFSETS_CURRENT)
+}
+
+fn lacks_writes(cluster_state: &ClusterState, row: RowId) -> bool {
+    throughput(cluster_state, row).is_some_and(Throughput::is_lower_bound)
 }
 
 fn activity(cluster_state: &ClusterState, row: RowId) -> Tone {

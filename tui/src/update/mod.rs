@@ -45,7 +45,7 @@ use crate::model::msg::{Cmd, Msg, TaskCommand};
 use crate::model::question::TypedKey;
 use crate::model::{Model, Overlay, Page, Screen, overview};
 use crate::tables::filter::Filter;
-use crate::tables::{Column, Entity, events};
+use crate::tables::{Entity, events};
 use crate::theme::Palette;
 
 /// Processes a message and updates the totals and lists.
@@ -361,7 +361,7 @@ fn next_theme(model: &mut Model) {
 
 /// Reverses the order of the list.
 fn reverse(model: &mut Model) {
-    let list = model.list_mut();
+    let list = model.sortable_mut();
     list.sort = list.sort.map(|(column, largest_first)| (column, !largest_first));
     model.is_stale = true;
 }
@@ -370,7 +370,7 @@ fn reverse(model: &mut Model) {
 fn overlay_of(model: &Model, what: CommandAction) -> Option<Overlay> {
     Some(match what {
         CommandAction::Filter => {
-            Overlay::Filter { input: model.list().filter.text().to_owned(), error: None }
+            Overlay::Filter { input: model.sortable().1.filter.text().to_owned(), error: None }
         }
         CommandAction::Sort => Overlay::Sort { cursor: sorted_column(model) },
         CommandAction::Columns => Overlay::Columns { cursor: 0 },
@@ -472,6 +472,7 @@ fn arrived(model: &mut Model) {
     model.in_detail = false;
     model.is_zoomed = false;
     model.detail_top = 0;
+    model.group_partitions.filter = Filter::default();
     model.rebuild();
 }
 
@@ -633,8 +634,8 @@ fn events_of(model: &mut Model) {
 fn back(model: &mut Model) -> Vec<Cmd> {
     if model.in_detail {
         model.in_detail = false;
-    } else if matches!(model.page(), Page::List { .. }) && !model.list().filter.is_empty() {
-        model.list_mut().filter = Filter::default();
+    } else if commands::can_filter(model) && !model.sortable().1.filter.is_empty() {
+        model.sortable_mut().filter = Filter::default();
         model.is_stale = true;
     } else if model.has_sorted_map() {
         model.list_mut().sort = Screen::Pulse.table().sort;
@@ -666,15 +667,15 @@ fn mark_all(model: &mut Model) {
 }
 
 fn sorted_column(model: &Model) -> usize {
-    let columns = model.screen().table().columns;
-    let sorted = model.list().sort.map(|(id, _)| id);
-    columns.iter().position(|column| Some(column.id) == sorted).unwrap_or(0)
+    let (table, list) = model.sortable();
+    let sorted = list.sort.map(|(id, _)| id);
+    table.columns.iter().position(|column| Some(column.id) == sorted).unwrap_or(0)
 }
 
 /// Sets the filter of the current list. The error is a message for the user.
 pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
-    let columns: &'static [Column] = model.screen().table().columns;
-    let filter = Filter::parse(text, columns)?;
+    let (table, _) = model.sortable();
+    let filter = Filter::parse(text, table.columns)?;
     if model.shows_overview() {
         model.picked = None;
     }
@@ -682,12 +683,11 @@ pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
     // The map has other rows with a filter than without.
     let changes_map = model.shows_overview() && (filter.is_empty() || model.list().filter.is_empty());
     if model.is_stale || changes_map {
-        model.list_mut().filter = filter;
+        model.sortable_mut().filter = filter;
         model.rebuild();
     } else {
         let cluster = model.shared_cluster_state();
-        let table = model.screen().table();
-        model.list_mut().filter_by(filter, &cluster, table);
+        model.sortable_mut().filter_by(filter, &cluster, table);
     }
     Ok(())
 }

@@ -156,12 +156,12 @@ fn filter_key(model: &mut Model, key: Key, mut input: String) {
 }
 
 fn sort_key(model: &mut Model, key: Key, cursor: usize) {
-    let columns = model.screen().table().columns;
+    let columns = model.sortable().0.columns;
     match menu_choice(key, cursor, columns.len()) {
         MenuChoice::At(cursor) => model.overlay = Some(Overlay::Sort { cursor }),
         MenuChoice::Taken => {
             let id = columns[cursor.min(columns.len() - 1)].id;
-            let list = model.list_mut();
+            let list = model.sortable_mut();
             let largest_first = match list.sort {
                 Some((now, largest_first)) if now == id => !largest_first,
                 _ => columns[cursor.min(columns.len() - 1)].is_right,

@@ -325,9 +325,9 @@ impl GroupPage<'_> {
     /// Draws the explanation, the partitions and the members in one scrolling pane.
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) {
         let theme = self.theme;
-        let tables = GroupTables::of(theme, self.track);
+        let tables = GroupTables::of(self.model, self.id, self.track);
         let inner = self.aged(Pane::new(theme, "Why?")).focused(has_focus(self.model)).draw(frame, area);
-        let mut lines = self.explanation(inner.width);
+        let mut lines = [self.explanation(inner.width), tables.lag_by_topic(inner.width)].concat();
         let height = usize::from(inner.height);
 
         // Each table has a title and headings, unless it is empty.
@@ -338,7 +338,7 @@ impl GroupPage<'_> {
 
         for table in GroupTable::ALL {
             let count = tables.len(table);
-            if count == 0 {
+            if count == 0 && !tables.is_filtered(table) {
                 continue;
             }
             lines.push(section(theme, tables.title(table), inner.width));
@@ -356,10 +356,11 @@ impl GroupPage<'_> {
     /// Draws the explanation above the members, and the partitions beside both.
     fn draw_columns(&self, frame: &mut Frame<'_>, area: Rect) {
         let theme = self.theme;
-        let tables = GroupTables::of(theme, self.track);
+        let tables = GroupTables::of(self.model, self.id, self.track);
         let [left, right] = Layout::horizontal([Constraint::Fill(2), Constraint::Fill(3)]).areas(area);
 
-        let lines = self.explanation(left.inner(PANE_MARGIN).width);
+        let width = left.inner(PANE_MARGIN).width;
+        let lines = [self.explanation(width), tables.lag_by_topic(width)].concat();
         let member_rows = tables.len(GroupTable::Members).min(usize::from(left.height / 3)) as u16;
         let members_height = (member_rows + 3).min(left.height);
         let height = (lines.len().min(1_000) as u16 + 2).min(left.height - members_height);

@@ -75,7 +75,7 @@ pub fn heading(column: &Column, arrow: Option<&str>) -> Heading {
 /// Returns the arrow for a column if the list of the page is sorted by it.
 pub fn sort_arrow(model: &Model, column: &Column) -> Option<&'static str> {
     let symbols = model.theme.symbols();
-    let (_, is_descending) = model.list().sort.filter(|(id, _)| *id == column.id)?;
+    let (_, is_descending) = model.sortable().1.sort.filter(|(id, _)| *id == column.id)?;
     Some(if is_descending { symbols.down } else { symbols.up })
 }
 

@@ -125,7 +125,7 @@ fn filter(frame: &mut Frame<'_>, theme: Theme, input: &str, error: Option<&str>)
 
 fn columns(frame: &mut Frame<'_>, model: &Model, cursor: usize, is_choice: bool) {
     let theme = model.theme;
-    let columns = model.screen().table().columns;
+    let columns = model.sortable().0.columns;
     let (title, close) = if is_choice {
         ("Columns", "space shows or hides, esc closes")
     } else {

@@ -172,8 +172,10 @@ fn rate_pane(frame: &mut Frame<'_>, model: &Model, topic: &str, unit: WriteUnit,
     let measured = cluster.unrecorded.throughput(topic, cluster.now).map(|found| (found, found.rate(unit)));
     let why = match measured {
         Some((found, Ok(rate))) => {
-            let inner =
-                pane.subtitle(theme.span(format!(" {}", format(rate)), Tone::Leader)).draw(frame, area);
+            let bound = if found.is_lower_bound() { ">" } else { "" };
+            let inner = pane
+                .subtitle(theme.span(format!(" {bound}{}", format(rate)), Tone::Leader))
+                .draw(frame, area);
             let points = found.rates(unit, cluster.now);
             if inner.height >= 5 {
                 return trend_chart(frame, theme, inner, &points, format);

@@ -4,6 +4,7 @@
 //!  ● Healthy  3 brokers, 9 partitions in sync, 18 records/s
 //! ```
 
+use kr_health::Outcome;
 use kr_monitor::format;
 use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::state::ClusterState;
@@ -13,7 +14,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::widgets::paragraph;
-use crate::model::verdict::{Outcome, Phrase, SEPARATOR, Verdict};
+use crate::model::verdict::{Phrase, SEPARATOR, Verdict};
 use crate::model::{Model, overview};
 use crate::theme::Theme;
 
@@ -31,7 +32,6 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let width = usize::from(area.width);
 
     let mut lines = vec![Line::from(headline(theme, &verdict))];
-    lines[0].extend(joined(theme, verdict.standstill.as_slice()));
     lines[0].extend(joined(theme, beside));
     if !below.is_empty() {
         lines.push(joined(theme, below).into());
@@ -61,9 +61,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 
 fn headline(theme: Theme, verdict: &Verdict) -> Span<'static> {
     let mark = match verdict.outcome {
-        Outcome::Healthy | Outcome::NoAlarms => theme.symbols().bullet,
+        Outcome::NotHealthy => "!",
         Outcome::Unknown => "?",
-        Outcome::Alarm => "!",
+        _ => theme.symbols().bullet,
     };
     let (text, tone) = &verdict.headline;
     theme.span(format!("{mark} {text}"), *tone).patch_style(Style::new().bold())

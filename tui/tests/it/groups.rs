@@ -440,3 +440,46 @@ fn group_without_unread_records_opens_no_list() {
     watch.poll(0, "Empty", Vec::new(), &[0]);
     watch.robot.press("6 r").expect("billing has no unread records");
 }
+
+/// Opens the page of a stopped group with 40 partitions, of which 17 and 3 have lag.
+fn open_wide_group() -> Watch {
+    let mut watch = Watch::new(80, 24);
+    let mut committed = [30; 40];
+    (committed[17], committed[3]) = (0, 25);
+    watch.poll(30, "Empty", Vec::new(), &committed);
+    watch.robot.press("6 enter");
+    watch
+}
+
+fn shown_partitions(watch: &Watch) -> Vec<String> {
+    let screen = watch.robot.text();
+    let rows = screen.lines().skip_while(|line| !line.contains("OWNER"));
+    rows.filter_map(|row| row.split_whitespace().find_map(|word| word.strip_prefix("orders-")))
+        .map(Into::into)
+        .collect()
+}
+
+#[test]
+fn page_of_a_group_starts_with_its_worst_partitions_and_sorts_and_filters_them() {
+    let mut watch = open_wide_group();
+    assert_eq!(shown_partitions(&watch)[..3], ["17", "3", "0"]);
+
+    watch.robot.press("s enter").expect("PARTITION ^");
+    assert_eq!(shown_partitions(&watch)[..3], ["0", "1", "2"]);
+    watch.robot.press("S");
+    assert_eq!(shown_partitions(&watch)[..3], ["39", "38", "37"]);
+
+    watch.robot.press("/").write("lag>0").press("enter").expect("Partitions: 2 of 40  filter: lag>0");
+    assert_eq!(shown_partitions(&watch), ["17", "3"]);
+    watch.robot.press("esc").expect("Partitions: 40").press("esc").expect("billing");
+    assert!(watch.robot.model.list().filter.is_empty());
+}
+
+#[test]
+fn reset_of_a_group_can_name_a_topic() {
+    let mut watch = open_wide_group();
+    watch.robot.press("!").expect("reset the offsets of billing");
+    watch.robot.press("down enter").write("latest").press("tab").write("orders:17").press("enter");
+
+    assert_eq!(last_command(&mut watch.robot), "group reset --to=latest --topic=orders:17 --dry-run billing");
+}

@@ -156,7 +156,13 @@ impl Scene {
 
     fn write_during(&mut self, span: Duration, topic: &str, records: &[u32]) {
         let sum = records.iter().copied().map(u64::from).sum();
-        let writes = Writes { span, records: sum, by_partition: records.into(), bytes: Ok(sum * 100) };
+        let writes = Writes {
+            span,
+            records: sum,
+            unmeasured: Vec::new(),
+            by_partition: records.into(),
+            bytes: Ok(sum * 100),
+        };
         let measurement = TopicMeasurement {
             topic: topic.into(),
             valid_for: Duration::from_secs(600),

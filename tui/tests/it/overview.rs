@@ -32,7 +32,7 @@ fn with_internal_topic(in_sync: usize) -> Robot {
         topic("refunds", 1, &replicas[..2], &replicas[..2]),
     ];
     let topics = Topics { is_complete: true, topics, gone: Vec::new() };
-    let mut robot = Robot::new(80, 24, Palette::Mono);
+    let mut robot = Robot::new(90, 24, Palette::Mono);
     let seen = Observation::Topics(ObservedValue::new(topics, NOW, Source::Metadata));
     robot.send(Msg::Cluster(ClusterUpdate::Observed(seen)));
     robot
@@ -47,6 +47,7 @@ fn writes(topic: &str, records: u64) -> Msg {
         writes: Ok(Writes {
             span: Duration::from_secs(1),
             records,
+            unmeasured: Vec::new(),
             by_partition: [].into(),
             bytes: Ok(records),
         }),

@@ -31,6 +31,7 @@ fn measured(topic: &str, records: u64, bytes: Known<u64>) -> UnrecordedObservati
         writes: Ok(Writes {
             span: Duration::from_secs(2),
             records,
+            unmeasured: Vec::new(),
             by_partition: [records as u32 / 12; 12].into(),
             bytes,
         }),

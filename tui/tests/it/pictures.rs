@@ -45,6 +45,7 @@ fn earlier_writes() -> impl Iterator<Item = Msg> {
         let writes = Writes {
             span: Duration::from_secs(2),
             records,
+            unmeasured: Vec::new(),
             by_partition: [records as u32 / 12; 12].into(),
             bytes: Ok(records * 500),
         };

@@ -460,7 +460,7 @@ fn invalid_replicas_are_rejected_while_typing() {
     robot.write(",1").press("enter").expect("is listed twice");
     robot.press("ctrl-u").write("3,1").press("enter");
     let trial = errands(&robot).pop().unwrap();
-    assert!(trial.command.line("").contains(r#""replicas":[3,1]"#), "{trial:?}");
+    assert!(trial.command.line("").ends_with(" orders-1=3,1"), "{trial:?}");
     assert!(trial.is_trial);
 }
 

@@ -92,7 +92,7 @@ fn changes() -> Vec<ChangeRequest> {
         ChangeRequest::ElectUnclean(partition()),
         ChangeRequest::Reassign(partition(), vec![NodeId(1)]),
         ChangeRequest::Drain(NodeId(1)),
-        ChangeRequest::ResetOffsets("billing".into(), "earliest".to_owned()),
+        ChangeRequest::ResetOffsets { group: "billing".into(), topic: None, to: "earliest".to_owned() },
         ChangeRequest::SkipRecords { group: "billing".into(), partition: partition(), last: Offset(1) },
         ChangeRequest::Resend { partition: partition(), offset: Offset(1), to: None },
         ChangeRequest::CreateTopic(draft),

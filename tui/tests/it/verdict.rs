@@ -136,7 +136,7 @@ fn line_for_groups(kind: CauseKind, members: usize) -> String {
 fn stuck_groups_are_in_the_first_line_and_stopped_ones_leave_it_healthy() {
     assert_eq!(
         line_for_groups(CauseKind::StuckGroup, 1),
-        "* Brokers healthy  group analytics is stuck for 5m (alarm at 12m), and 2 more"
+        "* Brokers healthy: group analytics is stuck for 5m (alarm at 12m), and 2 more"
     );
     assert!(line_for_groups(CauseKind::StoppedGroup, 0).starts_with("* Healthy  3 brokers"));
 }
@@ -146,7 +146,7 @@ fn worst_alarm_is_first_and_notes_are_only_counted() {
     let mut robot = crate::pictures::incident(80, 24);
     robot.press("1").expect("! hanging transaction in audit-0").expect("1 note");
 
-    assert!(first_line(&robot).starts_with("! broker 2 is down  1 partition offline"));
+    assert!(first_line(&robot).starts_with("! Not healthy: broker 2 is down  1 partition offline"));
     assert!(!robot.text().contains("commits rarely"));
 }
 

@@ -67,7 +67,7 @@ pub fn summary(text: &str, partitions: &[DrawnPartition]) -> Result<(), String> 
     }
 
     let has_problems = rows_in("in sync", partitions) < partitions.len();
-    require(!(has_problems && text.to_lowercase().contains(" healthy")), || {
+    require(!(has_problems && text.replace("Not healthy", "").to_lowercase().contains(" healthy")), || {
         "a healthy cluster has problems".to_owned()
     })?;
     let omits_offline = rows_in("offline", partitions) > 0 && !text.contains("offline");

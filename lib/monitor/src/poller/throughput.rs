@@ -52,22 +52,24 @@ pub(super) async fn logs(
     topics().map(|topic| take_topic_logs(topic, &mut found)).collect()
 }
 
-/// Takes the logs of a topic out of the leaders' answers. A partition without a leader has no log. A leader that has not
-/// answered makes the whole topic unknown.
+/// Takes the logs of a topic out of the leaders' answers. A partition has no log if it has no leader, or if that has not
+/// answered. Fails if no leader has answered.
 fn take_topic_logs(
     topic: &TopicColumns,
     found: &mut BTreeMap<TopicPartition, Known<LeaderLog>>,
 ) -> Known<TopicLogs> {
     let mut logs = Vec::new();
+    let mut failure = None;
     for (id, partition) in topic.partitions() {
         let answer = found.remove(&TopicPartition::new(Arc::clone(&topic.name), id));
-        match (partition.leader, answer) {
-            (None, _) => logs.push(None),
-            (Some(_), Some(log)) => logs.push(Some(log?)),
-            (Some(leader), None) => return Err(no_answer(leader)),
-        }
+        let log = partition.leader.map(|leader| answer.unwrap_or_else(|| Err(no_answer(leader))));
+        logs.push(log.and_then(|log| log.map_err(|reason| failure = Some(reason)).ok()));
     }
-    Ok(logs)
+
+    match failure {
+        Some(reason) if logs.iter().all(Option::is_none) => Err(reason),
+        _ => Ok(logs),
+    }
 }
 
 /// Updates the client's metadata of topics that are new or have grown. It requests sizes only for the partitions that it

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_wire::ids::{NodeId, TopicId};
+use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::time::Mono;
 
 use crate::poller::displayed::DisplayedContent;
@@ -36,7 +36,7 @@ pub(super) struct LeaderLog {
     pub(super) bytes: Known<u64>,
 }
 
-/// Logs of a topic in the order of its partitions; `None` for a partition without a leader.
+/// Logs of a topic in the order of its partitions; `None` for a partition without a leader that answers.
 pub(super) type TopicLogs = Vec<Option<LeaderLog>>;
 
 /// Topics of one poll.
@@ -137,26 +137,37 @@ impl ThroughputScan {
             measurements.push(match logs {
                 Ok(logs) => {
                     let current = Baseline { at: request.at, valid_for, id: topic.id, logs };
-                    self.measure(&topic.name, current)
+                    self.measure(&topic, current)
                 }
-                Err(reason) => TopicMeasurement {
-                    topic: Arc::clone(&topic.name),
-                    valid_for,
-                    records: Err(reason.clone()),
-                    size: None,
-                    writes: Err(reason),
-                },
+                Err(reason) => self.fail(&topic.name, request.at, valid_for, reason),
             });
         }
         measurements
     }
 
+    /// Returns a measurement without values. The baseline stays valid, so that the history continues after the outage.
+    fn fail(
+        &mut self,
+        name: &Arc<str>,
+        at: Mono,
+        valid_for: Duration,
+        reason: UnknownReason,
+    ) -> TopicMeasurement {
+        if let Some(baseline) = self.baselines.get_mut(name) {
+            baseline.valid_for = (at - baseline.at) + valid_for;
+        }
+        let topic = Arc::clone(name);
+        TopicMeasurement { topic, valid_for, records: Err(reason.clone()), size: None, writes: Err(reason) }
+    }
+
     /// Compares the current logs of a topic with its previous baseline, which they then replace.
-    fn measure(&mut self, name: &Arc<str>, current: Baseline) -> TopicMeasurement {
+    fn measure(&mut self, topic: &TopicColumns, current: Baseline) -> TopicMeasurement {
+        let name = &topic.name;
         let writes = match self.baselines.get(name) {
             // A topic that was deleted and created again has another id.
             Some(before) if before.id == current.id && before.at < current.at => {
-                Ok(writes(&before.logs, &current.logs, current.at - before.at))
+                let unmeasured = unmeasured(topic, &before.logs, &current.logs);
+                Ok(Writes { unmeasured, ..writes(&before.logs, &current.logs, current.at - before.at) })
             }
             _ => Err(UnknownReason::NotAsked),
         };
@@ -171,6 +182,15 @@ impl ThroughputScan {
         self.baselines.insert(Arc::clone(name), current);
         measurement
     }
+}
+
+/// Returns the partitions that have a leader, but lack one of the two logs.
+fn unmeasured(topic: &TopicColumns, before: &TopicLogs, now: &TopicLogs) -> Vec<PartitionId> {
+    let with_logs = topic.partitions().zip(before.iter().zip(now));
+    let unmeasured = with_logs.filter(|((_, partition), (before, now))| {
+        partition.leader.is_some() && (before.is_none() || now.is_none())
+    });
+    unmeasured.map(|((id, _), _)| id).collect()
 }
 
 /// Returns the first denial among the sizes of the logs.
@@ -194,12 +214,13 @@ fn total_size(logs: &TopicLogs) -> Option<u64> {
 fn records(logs: &TopicLogs) -> Known<i64> {
     let counts = logs.iter().map(|log| log.as_ref().map(|log| log.end.saturating_sub(log.start).max(0)));
     let sum = counts.into_iter().try_fold(0_i64, |sum, count| Some(sum.saturating_add(count?)));
-    sum.ok_or_else(|| UnknownReason::Unreachable("a partition has no leader".into()))
+    sum.ok_or_else(|| UnknownReason::Unreachable("a partition has no leader that answers".into()))
 }
 
 /// Returns the writes between two measurements. A partition without a leader accepts none.
 fn writes(before: &TopicLogs, now: &TopicLogs, span: Duration) -> Writes {
-    let mut sum = Writes { span, records: 0, by_partition: Arc::default(), bytes: Ok(0) };
+    let mut sum =
+        Writes { span, records: 0, by_partition: Arc::default(), unmeasured: Vec::new(), bytes: Ok(0) };
     let mut by_partition = vec![0; before.len().min(now.len())];
     for (index, (before, now)) in before.iter().zip(now).enumerate() {
         let (Some(before), Some(now)) = (before, now) else { continue };
@@ -293,6 +314,7 @@ mod tests {
                     span: Duration::from_secs(2),
                     records: 20,
                     by_partition: [20].into(),
+                    unmeasured: Vec::new(),
                     bytes: Ok(200)
                 })
             )
@@ -314,6 +336,36 @@ mod tests {
         let now = vec![log(1, 0, 7, 70), None];
         assert_eq!(writes(&vec![log(1, 0, 0, 0), log(2, 0, 5, 50)], &now, SPAN_MIN).records, 7);
         assert!(records(&now).is_err());
+    }
+
+    #[test]
+    fn silent_leader_hides_only_its_own_writes_and_no_history() {
+        let mut topic = TopicColumns::new("t", None, false);
+        for leader in [1, 2] {
+            topic.push(Partition {
+                leader: Some(NodeId(leader)),
+                epoch: None,
+                replicas: &[],
+                isr: &[],
+                offline: &[],
+            });
+        }
+        let (mut topics, mut scan) = (TopicList::default(), ThroughputScan::default());
+        topics.insert(Arc::new(topic));
+        let mut measure = |second, logs| {
+            let request = scan.next(&topics, &shown("t", false), at(second));
+            scan.learn(request, vec![logs]).remove(0).writes.map(|writes| (writes.records, writes.unmeasured))
+        };
+        let both = |end| Ok(vec![log(1, 0, end, 0), log(2, 0, end, 0)]);
+        let silent = || UnknownReason::Unreachable("silent".into());
+
+        assert_eq!(measure(0, both(10)), Err(UnknownReason::NotAsked));
+        assert_eq!(measure(2, Ok(vec![log(1, 0, 30, 0), None])), Ok((20, vec![PartitionId(1)])));
+        assert_eq!(measure(4, both(40)), Ok((10, vec![PartitionId(1)])));
+        for second in [14, 24, 34] {
+            assert_eq!(measure(second, Err(silent())), Err(silent()));
+        }
+        assert_eq!(measure(44, both(50)), Ok((20, Vec::new())));
     }
 
     #[test]

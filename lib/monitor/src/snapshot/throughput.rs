@@ -23,6 +23,8 @@ pub struct Writes {
     pub records: u64,
     /// Number of records in each partition.
     pub by_partition: Arc<[u32]>,
+    /// Partitions whose leader has not answered both times. Their writes are missing in all numbers.
+    pub unmeasured: Vec<PartitionId>,
     /// Size in the logs of the leaders, after compression.
     pub bytes: Known<u64>,
 }
@@ -75,14 +77,24 @@ impl Throughput {
         now.since(self.as_of) < self.latest.valid_for
     }
 
-    /// Returns the current number of a unit per second.
+    /// Returns true if the current rates lack the writes to some partitions.
+    pub fn is_lower_bound(&self) -> bool {
+        self.recent().any(|writes| !writes.unmeasured.is_empty())
+    }
+
+    /// Returns the current number of a unit per second. It may be a [lower bound](Self::is_lower_bound).
     pub fn rate(&self, unit: WriteUnit) -> Known<f64> {
         self.average(|writes| unit.of(writes))
     }
 
     /// Returns the current number of records per second in a partition.
     pub fn partition_rate(&self, partition: PartitionId) -> Known<f64> {
-        self.average(|writes| writes.records_in(partition).ok_or(UnknownReason::NotAsked))
+        self.average(|writes| {
+            if writes.unmeasured.contains(&partition) {
+                return Err(UnknownReason::Unreachable("its leader does not answer".into()));
+            }
+            writes.records_in(partition).ok_or(UnknownReason::NotAsked)
+        })
     }
 
     /// Returns up to `count` of the last rates of records in the topic or one of its partitions, oldest first.
@@ -99,10 +111,15 @@ impl Throughput {
         self.history.iter().rev().take(count).map(|(_, writes)| writes.span)
     }
 
+    /// Returns the writes over which the current rates are averaged.
+    fn recent(&self) -> impl Iterator<Item = &Writes> {
+        let recent = self.history.iter().rev().take_while(|(at, _)| self.as_of.since(*at) < RATE_PERIOD);
+        recent.map(|(_, writes)| writes)
+    }
+
     fn average(&self, amount: impl Fn(&Writes) -> Known<u64>) -> Known<f64> {
         amount(self.latest.writes.as_ref().map_err(Clone::clone)?)?;
-        let recent = self.history.iter().rev().take_while(|(at, _)| self.as_of.since(*at) < RATE_PERIOD);
-        let known = recent.filter_map(|(_, writes)| Some((amount(writes).ok()?, writes.span)));
+        let known = self.recent().filter_map(|writes| Some((amount(writes).ok()?, writes.span)));
         let (sum, span) = known.fold((0, Duration::ZERO), |(sum, all), (one, span)| (sum + one, all + span));
         Ok(sum as f64 / span.as_secs_f64())
     }
@@ -146,6 +163,7 @@ mod tests {
                 span,
                 records,
                 by_partition: Arc::default(),
+                unmeasured: Vec::new(),
                 bytes: Ok(records * 10),
             });
             let latest = TopicMeasurement {

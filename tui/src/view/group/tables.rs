@@ -1,6 +1,7 @@
 //! Tables of a group: its partitions with their owners and lag, and its members.
 
 use std::borrow::Cow;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -11,12 +12,19 @@ use kr_monitor::format;
 use kr_monitor::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
 use kr_monitor::state::tally::Tally;
 use kr_monitor::state::{GroupTrack, lag};
-use kr_text::list::and_more;
-use ratatui::text::Span;
+use kr_text::list::{and_more, first_few};
+use ratatui::text::{Line, Span};
 
 use super::lasting;
+use crate::model::Model;
+use crate::tables::group_partitions::{offset_of, partition_index, worst_first};
+use crate::tables::list::List;
 use crate::theme::{Theme, Tone};
+use crate::view::text::{TIE, wrap};
 use crate::view::widgets::{DataTable, Heading};
+
+/// Number of topics whose lag is named. A filter brings the others forward.
+const TOPICS_MAX: usize = 8;
 
 kr_text::named_enum! {
     /// Tables in the order of the page.
@@ -37,26 +45,70 @@ pub struct GroupTables<'a> {
     theme: Theme,
     track: &'a GroupTrack,
     partitions: Cow<'a, [PartitionReport]>,
+    /// Indexes of the partitions that are shown, in their order.
+    shown: Vec<usize>,
+    /// Order and filter that the user has chosen, on the page of the group.
+    list: Option<&'a List>,
     /// Ids of the members that cause a problem.
     at_fault: BTreeSet<&'a str>,
 }
 
 impl<'a> GroupTables<'a> {
     /// Prepares the tables of a group.
-    pub fn of(theme: Theme, track: &'a GroupTrack) -> Self {
+    pub fn of(model: &'a Model, id: &str, track: &'a GroupTrack) -> Self {
         let findings = track.report().into_iter().flat_map(|report| &report.findings);
         let at_fault = findings.flat_map(|finding| &finding.members).map(String::as_str).collect();
-        let partitions = match track.report() {
+        let partitions: Cow<'_, [PartitionReport]> = match track.report() {
             Some(report) => report.partitions.as_slice().into(),
             None => unreported(track).into(),
         };
-        Self { theme, track, partitions, at_fault }
+
+        let is_open = model.open_group().is_some_and(|open| **open == *id);
+        let list = (is_open && track.report().is_some()).then_some(&model.group_partitions);
+        let shown = match list {
+            Some(list) => list
+                .rows
+                .iter()
+                .map(|row| partition_index(*row))
+                .filter(|index| *index < partitions.len())
+                .collect(),
+            None => worst_first(&partitions),
+        };
+        Self { theme: model.theme, track, partitions, shown, list, at_fault }
+    }
+
+    /// Returns true if a filter may hide rows of a table.
+    pub fn is_filtered(&self, table: GroupTable) -> bool {
+        table == GroupTable::Partitions && self.list.is_some_and(|list| !list.filter.is_empty())
+    }
+
+    /// Returns the lag of the shown partitions by topic, the largest first. Empty for a group with only one topic.
+    pub fn lag_by_topic(&self, width: u16) -> Vec<Line<'static>> {
+        if self
+            .partitions
+            .chunk_by(|one, other| one.topic_partition.topic == other.topic_partition.topic)
+            .count()
+            < 2
+        {
+            return Vec::new();
+        }
+
+        let mut lags: BTreeMap<&str, Vec<Option<i64>>> = BTreeMap::new();
+        for partition in self.shown.iter().map(|index| &self.partitions[*index]) {
+            lags.entry(&partition.topic_partition.topic).or_default().push(partition.lag);
+        }
+        let mut sums: Vec<(&str, TotalLag)> =
+            lags.into_iter().map(|(topic, lags)| (topic, lags.into_iter().collect())).collect();
+        sums.sort_by_key(|(_, lag)| Reverse(lag.at_least()));
+
+        let sums = sums.into_iter().map(|(topic, lag)| format!("{topic}{TIE}{}", lag_text(lag)));
+        wrap(self.theme.dim("lag by topic: ") + self.theme.plain(first_few(sums, TOPICS_MAX)), width, 2)
     }
 
     /// Returns the number of rows of a table.
     pub fn len(&self, table: GroupTable) -> usize {
         match table {
-            GroupTable::Partitions => self.partitions.len(),
+            GroupTable::Partitions => self.shown.len(),
             GroupTable::Members => self.members().len(),
         }
     }
@@ -64,7 +116,11 @@ impl<'a> GroupTables<'a> {
     /// Returns the title of a table with its number of rows. Without offsets, only the assigned partitions are known.
     pub fn title(&self, table: GroupTable) -> String {
         let is_complete = table == GroupTable::Members || self.track.latest.value.offsets.is_ok();
-        format!("{}: {}", table.title(), Tally::new(self.len(table) as i64, is_complete))
+        let title = format!("{}: {}", table.title(), Tally::new(self.len(table) as i64, is_complete));
+        match self.list.filter(|_| self.is_filtered(table)) {
+            Some(list) => format!("{title} of {}  filter: {}", self.partitions.len(), list.filter.text()),
+            None => title,
+        }
     }
 
     /// Returns some rows of a table.
@@ -72,19 +128,29 @@ impl<'a> GroupTables<'a> {
         match table {
             GroupTable::Partitions => {
                 let headings = vec![
-                    Heading::left("PARTITION").names(),
-                    Heading::left("OWNER").names(),
-                    Heading::left("HOST").rank(4),
+                    Heading::left(self.heading("PARTITION")).names(),
+                    Heading::left(self.heading("OWNER")).names(),
+                    Heading::left(self.heading("HOST")).rank(4),
                     Heading::right("OWNED FOR").rank(2),
-                    Heading::right("COMMITTED").rank(3),
-                    Heading::right("END").rank(5),
-                    Heading::right("LAG"),
-                    Heading::right("BEHIND").rank(1),
+                    Heading::right(self.heading("COMMITTED")).rank(3),
+                    Heading::right(self.heading("END")).rank(5),
+                    Heading::right(self.heading("LAG")),
+                    Heading::right(self.heading("BEHIND")).rank(1),
                 ];
-                let rows = self.partitions[rows].iter().map(|partition| self.partition(partition));
+                let rows = self.shown[rows].iter().map(|index| self.partition(&self.partitions[*index]));
                 DataTable::new(self.theme, headings, rows.collect())
             }
             GroupTable::Members => self.member_rows(rows),
+        }
+    }
+
+    /// Returns the heading of a column of the partitions, with an arrow if the user has sorted by it.
+    fn heading(&self, title: &str) -> String {
+        let symbols = self.theme.symbols();
+        match self.list.and_then(|list| list.sort).filter(|(id, _)| id.eq_ignore_ascii_case(title)) {
+            Some((_, true)) => format!("{title} {}", symbols.down),
+            Some((_, false)) => format!("{title} {}", symbols.up),
+            None => title.to_owned(),
         }
     }
 
@@ -176,12 +242,8 @@ impl<'a> GroupTables<'a> {
                 None if member.assigned.is_empty() && hides_assignments => theme.dim("?"),
                 None => theme.plain(member.assigned.len().to_string()),
             };
-            let mut cells = vec![
-                self.name(member, ""),
-                theme.dim(&*member.host),
-                partitions,
-                theme.plain(lag.exact().map_or_else(|| lag.to_string(), format::count)),
-            ];
+            let mut cells =
+                vec![self.name(member, ""), theme.dim(&*member.host), partitions, theme.plain(lag_text(lag))];
             if group_epoch.is_some() {
                 let tone = if member.epoch < group_epoch { Tone::Warn } else { Tone::Plain };
                 cells.push(theme.span(member.epoch.map_or("-".to_owned(), |epoch| epoch.to_string()), tone));
@@ -202,9 +264,8 @@ impl<'a> GroupTables<'a> {
     }
 }
 
-fn offset_of<'a>(track: &'a GroupTrack, partition: &TopicPartition) -> Option<&'a GroupOffset> {
-    let offsets = track.latest.value.offsets.as_ref().ok()?;
-    offsets.binary_search_by(|offset| offset.topic_partition.cmp(partition)).ok().map(|index| &offsets[index])
+fn lag_text(lag: TotalLag) -> String {
+    lag.exact().map_or_else(|| lag.to_string(), format::count)
 }
 
 /// Returns the partitions of a group without a report. They have owners and lag, but no times.

@@ -105,12 +105,13 @@ pub fn draw(painter: &mut MapPainter<'_>, topic: &str, partition: Option<Partiti
         Some(partition) => throughput.partition_rate(partition),
         None => throughput.rate(WriteUnit::Records),
     };
-    match rate {
-        Ok(rate) => painter
-            .right(area, &theme.span(rate_text(rate), if rate > 0.0 { Tone::Plain } else { Tone::Dim })),
+    let bound = if partition.is_none() && throughput.is_lower_bound() { ">" } else { "" };
+    let text = match rate {
+        Ok(rate) => theme.span(rate_text(bound, rate), if rate > 0.0 { Tone::Plain } else { Tone::Dim }),
         Err(UnknownReason::NotAsked) => return,
-        Err(_) => return painter.right(area, &theme.dim("?")),
-    }
+        Err(_) => theme.dim("?"),
+    };
+    painter.right(area, &text);
 
     if let Some(chart) = chart_area(painter) {
         let rates = painter.chart_scale.rates(throughput, partition, chart.width);
@@ -118,10 +119,10 @@ pub fn draw(painter: &mut MapPainter<'_>, topic: &str, partition: Option<Partiti
     }
 }
 
-fn rate_text(rate: f64) -> String {
+fn rate_text(bound: &str, rate: f64) -> String {
     let text = format::per_second(rate);
-    let room = usize::from(NUMBER_WIDTH) - 1;
-    if text.len() <= room { text } else { number_within(rate as usize, room) }
+    let room = usize::from(NUMBER_WIDTH) - 1 - bound.len();
+    format!("{bound}{}", if text.len() <= room { text } else { number_within(rate as usize, room) })
 }
 
 /// Returns a bar for each rate, and none without any traffic. The bars stay low, so that rows do not touch.
