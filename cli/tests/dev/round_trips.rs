@@ -3,7 +3,7 @@
 //! A relay runs in the runtime of the command, whose time is virtual. When the command can only wait, the relay answers
 //! everything that it has sent. That is one step. Opening a connection takes one too.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
@@ -27,7 +27,7 @@ const COMMANDS: &[(&str, usize)] = &[
     ("group reset billing --topic orders --to earliest --yes", 10),
     ("consume orders -n 1", 6),
     ("pulse", 9),
-    ("doctor", 10),
+    ("doctor", 9),
 ];
 
 /// Number of runs of which the best counts. A broker that has not applied the latest change yet adds steps.
@@ -36,7 +36,8 @@ const RUNS_MAX: usize = 10;
 thread_local! {
     /// Ports for the next runtime, each with the address of its broker.
     static PORTS: RefCell<Vec<(TcpListener, String)>> = RefCell::default();
-    static STEPS: Cell<usize> = Cell::default();
+    /// Names of the requests in each step so far.
+    static STEPS: RefCell<Vec<Vec<String>>> = RefCell::default();
 }
 
 struct Link {
@@ -45,18 +46,21 @@ struct Link {
 }
 
 impl Link {
-    /// Answers the requests that have arrived, and returns their number.
-    fn answer(&mut self) -> usize {
-        let (mut requests, mut count) = (Vec::new(), 0);
+    /// Answers the requests that have arrived, and returns their names.
+    fn answer(&mut self) -> Vec<String> {
+        let mut requests = Vec::new();
         // This ends with `WouldBlock`.
         _ = self.client.read_to_end(&mut requests);
+
+        let mut names = Vec::new();
         let mut rest = requests.as_slice();
         while !rest.is_empty() {
-            self.broker.write_all(&frame(&mut rest)).unwrap();
+            let request = frame(&mut rest);
+            self.broker.write_all(&request).unwrap();
             _ = self.client.write_all(&frame(&mut self.broker));
-            count += 1;
+            names.push(format!("API {}", i16::from_be_bytes([request[4], request[5]])));
         }
-        count
+        names
     }
 }
 
@@ -75,14 +79,17 @@ async fn relay(ports: Vec<(TcpListener, String)>) {
         for _ in 0..20 {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        let (answered, known) = (links.iter_mut().map(Link::answer).sum::<usize>(), links.len());
+        let mut step: Vec<String> = links.iter_mut().flat_map(Link::answer).collect();
         for (port, broker) in &ports {
             while let Ok((client, _)) = port.accept() {
                 client.set_nonblocking(true).and_then(|()| client.set_nodelay(true)).unwrap();
                 links.push(Link { client, broker: TcpStream::connect(broker).unwrap() });
+                step.push("connect".to_owned());
             }
         }
-        STEPS.set(STEPS.get() + usize::from(answered > 0 || links.len() > known));
+        if !step.is_empty() {
+            STEPS.with_borrow_mut(|steps| steps.push(step));
+        }
     }
 }
 
@@ -93,6 +100,7 @@ fn runtime() -> io::Result<Runtime> {
 }
 
 /// Returns the steps of a command, or `None` if it has failed.
+#[expect(clippy::print_stderr, reason = "the output of a failed test shows which step is new")]
 fn steps(line: &str, brokers: &[&str]) -> Option<usize> {
     let mut line = format!("kr {line} -b {}", brokers[0]);
     for broker in brokers {
@@ -112,7 +120,9 @@ fn steps(line: &str, brokers: &[&str]) -> Option<usize> {
     };
     let environment = Environment::of(Vec::<(String, String)>::new()).with_runtime(runtime);
     let exit = kr::run(words(&line).into_iter().map(Into::into), environment, io);
-    Some(STEPS.take()).filter(|_| exit.0 == 0)
+    let steps = STEPS.take();
+    eprintln!("{line}: {steps:?}");
+    (exit.0 == 0).then_some(steps.len())
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Reads the [`Facts`] about a cluster once, for `kr doctor`, `kr pulse` and the `explain` commands.
 
 mod gaps;
+mod group_list;
 mod nodes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +27,7 @@ use kr_wire::ids::{NodeId, Offset};
 use tokio::time::timeout;
 
 pub use self::gaps::Gaps;
+use self::group_list::EarlyGroupList;
 use self::nodes::NodeAnswers;
 use crate::cluster::unconfirmed;
 use crate::error::{Kind, OpsError};
@@ -192,6 +194,7 @@ impl Reading {
         client.catch_up(&[]).await;
         // The brokers of the metadata are asked at once, and the client keeps the check of its rights. Each saves a round trip.
         let expected: BTreeSet<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
+        let early_groups = EarlyGroupList::start(client, wanted, &expected);
         let nodes = async { Ok(NodeAnswers::ask(client, expected).await) };
         let rights = async { Ok(client.hidden(Listing::Topics).await) };
         let (cluster, topics, mut nodes, _) =
@@ -233,7 +236,7 @@ impl Reading {
             node_details(client, wanted, facts, of_nodes),
             topic_configs(client, wanted, facts, of_configs),
             transactions(client, wanted, facts, of_transactions),
-            groups(client, wanted, facts, &mut self.details.groups, of_groups),
+            groups(client, wanted, facts, (early_groups, &mut self.details.groups), of_groups),
             history(client, wanted, facts),
             connectors(client, wanted, of_connectors),
         );
@@ -361,14 +364,14 @@ async fn groups(
     client: &Client,
     wanted: &Wanted,
     facts: &Facts,
-    listed: &mut Vec<GroupListing>,
+    (early, listed): (EarlyGroupList, &mut Vec<GroupListing>),
     gaps: &mut Gaps,
 ) -> (Fact<Vec<Arc<GroupSummary>>>, Vec<Arc<str>>) {
     if !wanted.data.contains(&Data::GroupProgress) {
         return (Fact::unread(), Vec::new());
     }
     let failed;
-    (*listed, failed) = client.list_groups_on(facts.features.keys().copied().collect()).await;
+    (*listed, failed) = early.finish(client, facts.features.keys().copied().collect()).await;
     gaps.note_hidden(client, Listing::Groups, Data::Groups).await;
     for (_, error) in failed {
         gaps.add(&[Data::Groups], Failure::of("groups", &error));
