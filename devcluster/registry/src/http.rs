@@ -51,6 +51,14 @@ pub struct Limits {
     pub wait: Duration,
 }
 
+impl Limits {
+    /// Returns the usual limits. The time is twice the idle timeout of Confluent's registry, and a server accepts as many
+    /// connections as a broker.
+    pub const fn with_body_bytes(body_bytes: usize) -> Self {
+        Self { body_bytes, connections: 1024, wait: Duration::from_secs(60) }
+    }
+}
+
 /// Application behind a server.
 pub trait Service: Send + Sync + 'static {
     /// Limits for its clients.

@@ -236,8 +236,7 @@ fn internal(error: tokio::task::JoinError) -> ApiError {
 struct Server(Arc<RegistryService>);
 
 impl http::Service for Server {
-    const LIMITS: Limits =
-        Limits { body_bytes: MAX_SCHEMA_BYTES, connections: 256, wait: Duration::from_secs(60) };
+    const LIMITS: Limits = Limits::with_body_bytes(MAX_SCHEMA_BYTES);
 
     type Session = Session;
 

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Limits for the connections of one node. The defaults suit a development machine; Kafka's own do not limit the number
-/// of connections.
+/// Limits for the connections of one node. `docs/dev/differences.md` lists those that Kafka lacks.
 #[derive(Clone, Debug)]
 pub struct Limits {
     /// Maximum size of a request (`socket.request.max.bytes`). Buffers grow only as data arrives.
@@ -67,7 +66,7 @@ impl Default for Limits {
         Self {
             frame_max_bytes: 100 << 20,
             connections: 1024,
-            connections_per_ip: 256,
+            connections_per_ip: usize::MAX,
             idle: Duration::from_secs(600),
             frame_grace: Duration::from_secs(10),
             unanswered: 64,
@@ -97,6 +96,6 @@ mod tests {
         assert_eq!(limits.connections, 7);
         assert_eq!(limits.frame_max_bytes, 100 << 20);
         assert_eq!(limits.idle, Duration::MAX);
-        assert_eq!(limits.connections_per_ip, 256);
+        assert_eq!(limits.connections_per_ip, usize::MAX);
     }
 }

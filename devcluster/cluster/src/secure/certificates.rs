@@ -13,6 +13,8 @@ use crate::spec::secure_mode::CertificateDefect;
 use crate::spec::secure_properties::{MAPPING_RULES, STRIMZI_UNIT};
 use crate::state_file::State;
 
+/// Start of the name of each cluster's authority.
+pub(crate) const AUTHORITY_NAME: &str = "kr dev authority";
 /// Host in a certificate with [`CertificateDefect::HostName`].
 const WRONG_HOST: &str = "wrong-host.invalid";
 
@@ -105,10 +107,10 @@ fn authority(dir: &SecurityDir, state: &State) -> Result<Authority, UpError> {
 }
 
 fn authority_key(dir: &SecurityDir) -> PathBuf {
-    dir.path().join("ca.key")
+    dir.path().join(files::AUTHORITY_KEY_FILE)
 }
 
 /// Returns a name that no other cluster has, so that one trust store can hold the authorities of several.
 fn authority_name(state: &State) -> String {
-    format!("kr dev authority {}", state.authority_of.as_ref().unwrap_or(&state.cluster_id))
+    format!("{AUTHORITY_NAME} {}", state.authority_of.as_ref().unwrap_or(&state.cluster_id))
 }

@@ -22,6 +22,11 @@ use crate::error::UpError;
 use crate::spec::is_valid_name;
 use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
 
+pub(crate) const AUTHORITY_KEY_FILE: &str = "ca.key";
+pub(crate) const TOKEN_KEY_FILE: &str = "token.key";
+pub(crate) const DELEGATION_KEY_FILE: &str = "delegation.key";
+pub(crate) const USERS: &str = "users";
+
 /// Directory with the certificates, secrets and client files of a cluster.
 #[derive(Clone, Debug)]
 pub struct SecurityDir(PathBuf);
@@ -63,7 +68,7 @@ impl SecurityDir {
     }
 
     pub(super) fn user(&self, name: &str) -> PathBuf {
-        self.0.join("users").join(name)
+        self.0.join(USERS).join(name)
     }
 
     pub(super) fn password(&self, user: &str) -> PathBuf {
@@ -79,7 +84,7 @@ impl SecurityDir {
     /// # Errors
     /// Fails if the directory cannot be read.
     pub fn users(&self) -> Result<BTreeMap<String, PathBuf>, UpError> {
-        let path = self.0.join("users");
+        let path = self.0.join(USERS);
         let entries = match fs::read_dir(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
             entries => entries.map_err(|source| UpError::disk("read", &path, source))?,

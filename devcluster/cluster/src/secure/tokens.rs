@@ -41,7 +41,7 @@ pub(crate) struct TokenEndpoint {
 }
 
 impl http::Service for TokenEndpoint {
-    const LIMITS: Limits = Limits { body_bytes: 16 << 10, connections: 64, wait: Duration::from_secs(5) };
+    const LIMITS: Limits = Limits::with_body_bytes(16 << 10);
 
     type Session = ();
 
@@ -59,7 +59,7 @@ impl TokenEndpoint {
     /// valid after a restart.
     pub(crate) fn open(cluster_dir: &ClusterDir) -> Result<Self, UpError> {
         let dir = SecurityDir::of(cluster_dir);
-        let path = dir.path().join("token.key");
+        let path = dir.path().join(files::TOKEN_KEY_FILE);
         if !path.exists() {
             files::write_private(&path, &rcgen::KeyPair::generate()?.serialize_pem())?;
         }

@@ -1,4 +1,4 @@
-//! Closes connections once per second that are idle, never log in or send a request, or send a frame too slowly.
+//! Closes connections once per second that are idle, do not authenticate, or send a frame too slowly.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -54,12 +54,8 @@ fn is_overdue(channel: &Channel, now: u64, limits: &Limits) -> bool {
     if !channel.may_idle && quiet >= limits.idle.as_secs().max(1) {
         return true;
     }
-    let grace = limits.frame_grace.as_secs();
-    match channel.partial.get() {
-        Some((since, bytes)) => {
-            let age = now.saturating_sub(since);
-            age > grace && (bytes as u64) < age * Limits::FRAME_MIN_BYTES_PER_SECOND
-        }
-        None => channel.requests.get() == 0 && quiet > grace,
-    }
+    channel.partial.get().is_some_and(|(since, bytes)| {
+        let age = now.saturating_sub(since);
+        age > limits.frame_grace.as_secs() && (bytes as u64) < age * Limits::FRAME_MIN_BYTES_PER_SECOND
+    })
 }

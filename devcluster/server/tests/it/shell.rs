@@ -435,17 +435,22 @@ fn connection_limit_is_logged_once_with_a_hint() {
 }
 
 #[test]
-fn dripping_and_silent_connections_are_ended() {
+fn unfinished_frame_ends_a_connection_but_silence_does_not() {
     let limits = Limits { frame_grace: Duration::from_secs(1), ..Limits::default() };
     let node = start_with(limits, None);
-    let mut good = node.connect();
-    assert_eq!(ask(&mut good, b"echo"), b"echo");
-    let mut silent = node.connect();
-    let mut dripping = node.connect();
-    dripping.write_all(&framed(&[b'e'; 100]).concat()[..50]).expect("write");
-    assert!(matches!(silent.read(&mut [0; 1]), Ok(0) | Err(_)));
-    assert!(matches!(dripping.read(&mut [0; 1]), Ok(0) | Err(_)));
-    assert_eq!(ask(&mut good, b"echo"), b"echo", "idle between requests is fine");
+    let mut used = node.connect();
+    assert_eq!(ask(&mut used, b"echo"), b"echo");
+    let mut unused = node.connect();
+
+    // After the second one, the other connections have been silent for twice the time.
+    for _ in 0..2 {
+        let mut dripping = node.connect();
+        dripping.write_all(&framed(&[b'e'; 100]).concat()[..50]).expect("write");
+        assert!(matches!(dripping.read(&mut [0; 1]), Ok(0) | Err(_)));
+    }
+
+    assert_eq!(ask(&mut used, b"echo"), b"echo");
+    assert_eq!(ask(&mut unused, b"echo"), b"echo");
 }
 
 #[test]
