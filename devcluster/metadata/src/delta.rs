@@ -1,12 +1,13 @@
 //! Difference between two published images, to which a broker reacts.
 //!
-//! It is calculated by comparing the images. Shared parts are skipped by comparing pointers, so the cost depends only
-//! on the number of changes. Aborted transactions and loaded snapshots need no special treatment.
+//! The records between them name the topics, partitions and configs that may have changed, and only those are compared.
+//! An aborted transaction therefore needs no special treatment. After a snapshot, the whole images are compared.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
+use kr_wire::metadata_records::MetadataRecord;
 
 use crate::image::{Image, Partition, ResourceType, Topic};
 
@@ -54,20 +55,86 @@ pub struct Delta {
     pub producer_ids: bool,
 }
 
-impl Delta {
-    /// Compares two images.
-    pub fn between(old: &Image, new: &Image) -> Self {
-        let mut delta = Self::without_topics(old, new);
-        if !old.shares_topics(new) {
-            delta.compare_topics(old, new);
+/// Parts of an image that records have named. The small parts are always compared, and not listed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Touched {
+    /// True if any part may have changed.
+    is_everything: bool,
+    /// Topics that were created, removed, or changed as a whole.
+    topics: BTreeSet<TopicId>,
+    /// Partitions in the order of their records, possibly repeated.
+    partitions: Vec<(TopicId, PartitionId)>,
+    configs: BTreeSet<(ResourceType, String)>,
+}
+
+impl Touched {
+    /// Returns the parts that a snapshot replaces.
+    pub(crate) fn everything() -> Self {
+        Self { is_everything: true, ..Self::default() }
+    }
+
+    /// Adds the parts that a record changes when it is applied to this image.
+    pub(crate) fn add(&mut self, record: &MetadataRecord, image: &Image) {
+        use MetadataRecord as R;
+        match record {
+            R::Topic(r) => self.topics.extend([r.topic_id]),
+            R::RemoveTopic(r) => {
+                self.topics.insert(r.topic_id);
+                let name = image.topic(r.topic_id).map(|topic| topic.name.to_string());
+                self.configs.extend(name.map(|name| (ResourceType::Topic, name)));
+            }
+            R::Partition(r) => self.partitions.push((r.topic_id, r.partition_id)),
+            R::PartitionChange(r) => self.partitions.push((r.topic_id, r.partition_id)),
+            R::ClearElr(r) if r.topic_name.is_empty() => self.is_everything = true,
+            R::ClearElr(r) => self.topics.extend(image.topic_by_name(&r.topic_name).map(|topic| topic.id)),
+            R::Config(r) => {
+                let kind = ResourceType::from_wire(r.resource_type);
+                self.configs.extend(kind.map(|kind| (kind, r.resource_name.clone())));
+            }
+            _ => {}
         }
+    }
+}
+
+impl Delta {
+    /// Compares two whole images.
+    pub fn between(old: &Image, new: &Image) -> Self {
+        let mut delta = Self::of_small_parts(old, new);
+        delta.compare_all_configs(old, new);
+        let ids: BTreeSet<TopicId> = old.topic_map().keys().chain(new.topic_map().keys()).copied().collect();
+        ids.into_iter().for_each(|id| delta.compare_topic(old, new, id));
+        delta
+    }
+
+    /// Like [`Delta::between`], for images that differ only in the parts that records have touched.
+    pub(crate) fn from_touched(old: &Image, new: &Image, mut touched: Touched) -> Self {
+        if touched.is_everything {
+            return Self::between(old, new);
+        }
+        let mut delta = Self::of_small_parts(old, new);
+        touched.configs.retain(|(kind, name)| old.configs().differs(new.configs(), *kind, name));
+        delta.configs.extend(touched.configs);
+        touched.topics.iter().for_each(|id| delta.compare_topic(old, new, *id));
+
+        touched.partitions.retain(|(id, _)| !touched.topics.contains(id));
+        touched.partitions.sort_unstable();
+        touched.partitions.dedup();
+        for (id, index) in touched.partitions {
+            if let Some(topic) = new.topic(id)
+                && let Some(after) = topic.partitions.get(&index)
+            {
+                delta.compare_partition(old.topic(id), topic, index, after);
+            }
+        }
+        delta.partitions.sort_by_key(|change| (change.topic_id, change.partition));
         delta
     }
 
     /// Compares an image with an empty one. Lists only the partitions of topics whose names are selected, which takes
     /// much less time in a large cluster.
     pub fn initial(image: &Image, is_selected: impl Fn(&str) -> bool) -> Self {
-        let mut delta = Self::without_topics(&Image::default(), image);
+        let mut delta = Self::of_small_parts(&Image::default(), image);
+        delta.compare_all_configs(&Image::default(), image);
         for topic in image.topics() {
             delta.created.push(topic.id);
             if is_selected(&topic.name) {
@@ -77,11 +144,11 @@ impl Delta {
         delta
     }
 
-    fn without_topics(old: &Image, new: &Image) -> Self {
+    /// Compares everything except topics and configs.
+    fn of_small_parts(old: &Image, new: &Image) -> Self {
         Self {
             brokers: changed_keys(old.broker_map(), new.broker_map()),
             controllers: changed_keys(old.controller_map(), new.controller_map()),
-            configs: old.configs().difference(new.configs()),
             features: old.features() != new.features(),
             quotas: !same(old.quotas(), new.quotas()),
             acls: !same(old.acls(), new.acls()),
@@ -97,36 +164,50 @@ impl Delta {
         *self == Self::default()
     }
 
-    fn compare_topics(&mut self, old: &Image, new: &Image) {
-        let old = old.topic_map();
-        let new = new.topic_map();
-        self.deleted.extend(old.iter().filter(|(id, _)| !new.contains_key(id)).map(|(_, t)| Arc::clone(t)));
-        for (id, topic) in new {
-            match old.get(id) {
-                Some(before) if Arc::ptr_eq(before, topic) => {}
-                Some(before) => self.compare_partitions(Some(before), topic),
-                None => {
-                    self.created.push(*id);
-                    self.compare_partitions(None, topic);
-                }
+    fn compare_all_configs(&mut self, old: &Image, new: &Image) {
+        let (old, new) = (old.configs(), new.configs());
+        let resources: BTreeSet<_> = old.resources().chain(new.resources()).collect();
+        let changed = resources.into_iter().filter(|(kind, name)| old.differs(new, *kind, name));
+        self.configs.extend(changed.map(|(kind, name)| (kind, name.to_owned())));
+    }
+
+    fn compare_topic(&mut self, old: &Image, new: &Image, id: TopicId) {
+        match (old.topic_map().get(&id), new.topic_map().get(&id)) {
+            (Some(before), Some(after)) if Arc::ptr_eq(before, after) => {}
+            (Some(before), Some(after)) => self.compare_partitions(Some(before), after),
+            (Some(before), None) => self.deleted.push(Arc::clone(before)),
+            (None, Some(after)) => {
+                self.created.push(id);
+                self.compare_partitions(None, after);
             }
+            (None, None) => {}
         }
     }
 
     fn compare_partitions(&mut self, before: Option<&Topic>, topic: &Topic) {
         for (index, after) in &topic.partitions {
-            let before = before.and_then(|t| t.partitions.get(index));
-            if before.is_some_and(|b| Arc::ptr_eq(b, after) || b == after) {
-                continue;
-            }
-            self.partitions.push(PartitionDelta {
-                topic_id: topic.id,
-                topic: Arc::clone(&topic.name),
-                partition: *index,
-                before: before.cloned(),
-                after: Arc::clone(after),
-            });
+            self.compare_partition(before, topic, *index, after);
         }
+    }
+
+    fn compare_partition(
+        &mut self,
+        before: Option<&Topic>,
+        topic: &Topic,
+        index: PartitionId,
+        after: &Arc<Partition>,
+    ) {
+        let before = before.and_then(|topic| topic.partitions.get(&index));
+        if before.is_some_and(|before| Arc::ptr_eq(before, after) || before == after) {
+            return;
+        }
+        self.partitions.push(PartitionDelta {
+            topic_id: topic.id,
+            topic: Arc::clone(&topic.name),
+            partition: index,
+            before: before.cloned(),
+            after: Arc::clone(after),
+        });
     }
 }
 

@@ -5,7 +5,7 @@
 
 use kr_wire::metadata_records::MetadataRecord;
 
-use crate::delta::Delta;
+use crate::delta::{Delta, Touched};
 use crate::image::{Image, ReplayError};
 
 /// Current image and last published image.
@@ -13,6 +13,8 @@ use crate::image::{Image, ReplayError};
 pub struct Loader {
     current: Image,
     published: Image,
+    /// Parts in which the two images may differ.
+    touched: Touched,
 }
 
 impl Loader {
@@ -26,6 +28,7 @@ impl Loader {
     /// # Errors
     /// The record contradicts earlier ones and was skipped.
     pub fn replay(&mut self, record: &MetadataRecord) -> Result<(), ReplayError> {
+        self.touched.add(record, &self.current);
         self.current.apply(record)
     }
 
@@ -34,7 +37,7 @@ impl Loader {
         if self.current.in_transaction() {
             return None;
         }
-        let delta = Delta::between(&self.published, &self.current);
+        let delta = Delta::from_touched(&self.published, &self.current, std::mem::take(&mut self.touched));
         self.published = self.current.clone();
         Some(delta)
     }
@@ -42,6 +45,7 @@ impl Loader {
     /// Replaces the current image by that of a snapshot. The next call of `publish` returns the difference.
     pub fn install(&mut self, image: Image) {
         self.current = image;
+        self.touched = Touched::everything();
     }
 
     /// Returns the current image, including the changes of an open metadata transaction.

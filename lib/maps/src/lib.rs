@@ -1,11 +1,15 @@
-//! Builds ordered maps with little machine code, and looks up many keys at once.
+//! Builds ordered maps with little machine code, and looks up many keys at once. [`SharedMap`] is cheap to clone.
 //!
 //! `collect()` into a `BTreeMap` compiles a stable sort for each call, because its comparison is a closure of that call.
 //! Inserts share their code with all maps of the same type. Sets need no such help: their sort is shared too.
 //!
 //! Both ways give the same map. `collect()` remains the better one for a huge map on a hot path, because it fills the nodes.
 
+mod shared;
+
 use std::collections::BTreeMap;
+
+pub use shared::SharedMap;
 
 /// Adds [`collect_map`](Self::collect_map) to iterators over pairs.
 pub trait CollectMap<K: Ord, V>: Iterator<Item = (K, V)> + Sized {

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::topic_name;
-use kr_maps::CollectMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, TopicId};
 use kr_wire::message::StrBytes;
@@ -28,8 +27,8 @@ struct PendingTopics {
     records: Vec<MetadataRecord>,
     budget: MutationBudget,
     placer: Option<Placer>,
-    /// Names of all topics by collision key ('.' replaced by '_'). Only created if a name requires the check.
-    collisions: Option<BTreeMap<String, String>>,
+    /// Names in this request by collision key. Empty unless file names ignore case.
+    collisions: BTreeMap<String, String>,
     /// Effective configs of a topic without its own values.
     plain_configs: Option<Vec<CreatableTopicConfigs>>,
 }
@@ -49,7 +48,7 @@ impl Controller {
             records: Vec::new(),
             budget: call.budget,
             placer: None,
-            collisions: None,
+            collisions: BTreeMap::new(),
             plain_configs: None,
         };
 
@@ -190,24 +189,16 @@ impl Controller {
         if !topic_name::may_collide(name, ignore_case) {
             return Ok(());
         }
-        let taken = pending.collisions.get_or_insert_with(|| {
-            let names = self
-                .image
-                .topics()
-                .map(|t| t.name.as_ref())
-                .filter(|n| topic_name::may_collide(n, ignore_case));
-            names.map(|n| (topic_name::collision_key(n, ignore_case), n.to_owned())).collect_map()
-        });
-        match taken.get(&topic_name::collision_key(name, ignore_case)) {
-            Some(other) => Err(illegal(format!("Topic '{name}' collides with existing topic: {other}"))),
-            None => {
-                // Kafka does not compare the names of one request, but two topics must never share a directory.
-                if ignore_case {
-                    taken.insert(topic_name::collision_key(name, ignore_case), name.to_owned());
-                }
-                Ok(())
-            }
+        let key = topic_name::collision_key(name, ignore_case);
+        let existing = self.image.colliding_topic(name, ignore_case);
+        if let Some(other) = existing.as_deref().or(pending.collisions.get(&key).map(String::as_str)) {
+            return Err(illegal(format!("Topic '{name}' collides with existing topic: {other}")));
         }
+        // Kafka does not compare the names of one request, but two topics must never share a directory.
+        if ignore_case {
+            pending.collisions.insert(key, name.to_owned());
+        }
+        Ok(())
     }
 
     fn check_configs(&self, topic: &CreatableTopic) -> Result<BTreeMap<String, String>, Refusal> {

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_maps::SharedMap;
 use kr_wire::metadata_records::ConfigRecord;
 
 /// Type of a resource that has configs (`ConfigResource.Type` in requests).
@@ -57,7 +58,7 @@ fn has_tls_configs(values: &Values) -> bool {
 /// All dynamic configs. Unknown resource types are kept, so that snapshots are complete.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Configs {
-    resources: Arc<BTreeMap<i8, BTreeMap<String, Arc<Values>>>>,
+    resources: Arc<BTreeMap<i8, SharedMap<Arc<str>, Arc<Values>>>>,
 }
 
 impl Configs {
@@ -73,7 +74,7 @@ impl Configs {
 
     /// Returns the names of all resources of a type that have values, in ascending order.
     pub fn names(&self, kind: ResourceType) -> impl Iterator<Item = &str> {
-        self.resources.get(&kind.to_wire()).into_iter().flat_map(|by_name| by_name.keys().map(String::as_str))
+        self.resources.get(&kind.to_wire()).into_iter().flat_map(|by_name| by_name.keys().map(Arc::as_ref))
     }
 
     /// Sets or deletes a key. Removes resources without keys.
@@ -82,14 +83,14 @@ impl Configs {
         let by_name = resources.entry(record.resource_type).or_default();
         match &record.value {
             Some(value) => {
-                let values = by_name.entry(record.resource_name.clone()).or_default();
+                let values = by_name.get_or_default(record.resource_name.as_str().into());
                 Arc::make_mut(values).insert(record.name.clone(), value.clone());
             }
             None => {
-                if let Some(values) = by_name.get_mut(&record.resource_name) {
+                if let Some(values) = by_name.get_mut(record.resource_name.as_str()) {
                     Arc::make_mut(values).remove(&record.name);
                     if values.is_empty() {
-                        by_name.remove(&record.resource_name);
+                        by_name.remove(record.resource_name.as_str());
                     }
                 }
             }
@@ -128,33 +129,18 @@ impl Configs {
         })
     }
 
-    /// Returns the resources whose configs differ. A broker with TLS configs is also listed if a value was set again,
-    /// because it then reloads its key stores.
-    pub(crate) fn difference(&self, other: &Self) -> Vec<(ResourceType, String)> {
-        if Arc::ptr_eq(&self.resources, &other.resources) {
-            return Vec::new();
+    /// Returns all resources of the known types that have values.
+    pub(crate) fn resources(&self) -> impl Iterator<Item = (ResourceType, &str)> {
+        let kinds = self.resources.keys().filter_map(|kind| ResourceType::from_wire(*kind));
+        kinds.flat_map(|kind| self.names(kind).map(move |name| (kind, name)))
+    }
+
+    /// Returns true if the configs of a resource differ. For a broker with TLS configs, it is also true if a value was set
+    /// again, because it then reloads its key stores.
+    pub(crate) fn differs(&self, other: &Self, kind: ResourceType, name: &str) -> bool {
+        match (self.resource(kind, name), other.resource(kind, name)) {
+            (Some(old), Some(new)) => !std::ptr::eq(old, new) && (old != new || has_tls_configs(old)),
+            (old, new) => old.is_some() != new.is_some(),
         }
-        let mut changed = Vec::new();
-        let none = BTreeMap::new();
-        for kind in [
-            ResourceType::Topic,
-            ResourceType::Broker,
-            ResourceType::BrokerLogger,
-            ResourceType::ClientMetrics,
-            ResourceType::Group,
-        ] {
-            let old = self.resources.get(&kind.to_wire()).unwrap_or(&none);
-            let new = other.resources.get(&kind.to_wire()).unwrap_or(&none);
-            let gone = old.keys().filter(|name| !new.contains_key(*name));
-            let set = new
-                .iter()
-                .filter(|(name, values)| {
-                    !old.get(*name)
-                        .is_some_and(|v| Arc::ptr_eq(v, values) || v == *values && !has_tls_configs(v))
-                })
-                .map(|(name, _)| name);
-            changed.extend(gone.chain(set).map(|name| (kind, name.clone())));
-        }
-        changed
     }
 }

@@ -1,7 +1,7 @@
 //! Metadata image: the result of all records up to an offset.
 //!
-//! Images are cheap to clone, because all parts are shared with `Arc` and copied only when they are changed. An image
-//! does not know its offset. Records are applied without further validation.
+//! Images are cheap to clone, because they share all parts. A change copies only a few entries of the topics, partitions and
+//! configs. An image does not know its offset. Records are applied without further validation.
 
 mod brokers;
 mod configs;
@@ -11,7 +11,6 @@ mod security;
 mod topics;
 
 use std::collections::BTreeMap;
-use std::ops::Bound;
 use std::sync::Arc;
 
 use kr_kafka::features;
@@ -182,8 +181,12 @@ impl Image {
 
     /// Returns the topics whose names are equal to or greater than `name`, ordered by name.
     pub fn topics_from_name<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Topic> {
-        let from = (Bound::Included(name), Bound::Unbounded);
-        self.topics.by_name().range::<str, _>(from).filter_map(|(_, id)| self.topic(*id))
+        self.topics.by_name().iter_from(name).filter_map(|(_, id)| self.topic(*id))
+    }
+
+    /// Returns the name of a topic that has the same `topic_name::collision_key` as this name.
+    pub(crate) fn colliding_topic(&self, name: &str, ignore_case: bool) -> Option<Arc<str>> {
+        self.topics.colliding(name, ignore_case)
     }
 
     /// Returns the number of topics.

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_kafka::features::{self, gate};
+use kr_maps::SharedMap;
 use kr_wire::ids::{BrokerEpoch, NodeId, TopicId};
 use kr_wire::metadata_records::{
     FeatureLevelRecord, LeaderRecoveryState, MetadataRecord, PartitionRecord, ProducerIdsRecord, TopicRecord,
@@ -107,12 +108,7 @@ impl Image {
         out.extend(self.features.iter().filter(|pair| !is_version(pair)).map(level));
     }
 
-    /// Returns true if two images share the same topics in memory, so that these cannot differ.
-    pub(crate) fn shares_topics(&self, other: &Self) -> bool {
-        Arc::ptr_eq(self.topics.by_id(), other.topics.by_id())
-    }
-
-    pub(crate) fn topic_map(&self) -> &BTreeMap<TopicId, Arc<Topic>> {
+    pub(crate) fn topic_map(&self) -> &SharedMap<TopicId, Arc<Topic>> {
         self.topics.by_id()
     }
 

@@ -1,11 +1,13 @@
 //! Topics and partitions.
 //!
-//! There are two maps, by id and by name. Images share all parts that have not changed, and partitions share equal
+//! They are found by id and by name. Images share all parts that have not changed, and partitions share equal
 //! states. Elections and validation are done by the controller.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use kr_kafka::topic_name::collision_key;
+use kr_maps::SharedMap;
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, PartitionId, TopicId};
 use kr_wire::metadata_records::{LeaderChange, LeaderRecoveryState, PartitionChangeRecord, PartitionRecord};
 
@@ -72,14 +74,16 @@ pub struct Topic {
     /// Topic name.
     pub name: Arc<str>,
     /// Partitions by index, starting at 0 without gaps.
-    pub partitions: BTreeMap<PartitionId, Arc<Partition>>,
+    pub partitions: SharedMap<PartitionId, Arc<Partition>>,
 }
 
 /// All topics.
 #[derive(Clone, Debug, Default)]
 pub struct Topics {
-    by_id: Arc<BTreeMap<TopicId, Arc<Topic>>>,
-    by_name: Arc<BTreeMap<Arc<str>, TopicId>>,
+    by_id: SharedMap<TopicId, Arc<Topic>>,
+    by_name: SharedMap<Arc<str>, TopicId>,
+    /// Names that differ from their [`collision_key`], each after that key.
+    by_collision_key: SharedMap<(Arc<str>, Arc<str>), ()>,
     recent: RecentStates,
 }
 
@@ -116,16 +120,28 @@ impl Topics {
         self.by_name.get(name).copied()
     }
 
-    pub(crate) fn by_id(&self) -> &Arc<BTreeMap<TopicId, Arc<Topic>>> {
+    pub(crate) fn by_id(&self) -> &SharedMap<TopicId, Arc<Topic>> {
         &self.by_id
     }
 
-    pub(crate) fn by_name(&self) -> &BTreeMap<Arc<str>, TopicId> {
+    pub(crate) fn by_name(&self) -> &SharedMap<Arc<str>, TopicId> {
         &self.by_name
     }
 
+    /// Returns a name that has the same [`collision_key`] as this one.
+    pub(crate) fn colliding(&self, name: &str, ignore_case: bool) -> Option<Arc<str>> {
+        let key: Arc<str> = collision_key(name, true).into();
+        let first = (Arc::clone(&key), Arc::from(""));
+        let indexed = self.by_collision_key.iter_from(&first).map(|(entry, ())| entry);
+        let similar = indexed.take_while(|(other_key, _)| *other_key == key).map(|(_, name)| name);
+
+        let wanted = collision_key(name, ignore_case);
+        let mut candidates = self.by_name.contains_key(&key).then_some(&key).into_iter().chain(similar);
+        candidates.find(|other| collision_key(other, ignore_case) == wanted).cloned()
+    }
+
     fn topic_mut(&mut self, id: TopicId) -> Result<&mut Topic, ReplayError> {
-        let topic = Arc::make_mut(&mut self.by_id).get_mut(&id).ok_or(ReplayError::UnknownTopic { id })?;
+        let topic = self.by_id.get_mut(&id).ok_or(ReplayError::UnknownTopic { id })?;
         Ok(Arc::make_mut(topic))
     }
 
@@ -134,18 +150,21 @@ impl Topics {
             return Err(ReplayError::TopicExists { name: name.to_owned(), id });
         }
         let name: Arc<str> = Arc::from(name);
-        let topic = Topic { id, name: Arc::clone(&name), partitions: BTreeMap::new() };
-        Arc::make_mut(&mut self.by_id).insert(id, Arc::new(topic));
-        Arc::make_mut(&mut self.by_name).insert(name, id);
+        let topic = Topic { id, name: Arc::clone(&name), partitions: SharedMap::default() };
+        self.by_id.insert(id, Arc::new(topic));
+        if let Some(entry) = collision_entry(&name) {
+            self.by_collision_key.insert(entry, ());
+        }
+        self.by_name.insert(name, id);
         Ok(())
     }
 
     pub(super) fn remove(&mut self, id: TopicId) -> Result<Arc<Topic>, ReplayError> {
-        if !self.by_id.contains_key(&id) {
-            return Err(ReplayError::UnknownTopic { id });
+        let topic = self.by_id.remove(&id).ok_or(ReplayError::UnknownTopic { id })?;
+        self.by_name.remove(&topic.name);
+        if let Some(entry) = collision_entry(&topic.name) {
+            self.by_collision_key.remove(&entry);
         }
-        let topic = Arc::make_mut(&mut self.by_id).remove(&id).ok_or(ReplayError::UnknownTopic { id })?;
-        Arc::make_mut(&mut self.by_name).remove(&topic.name);
         Ok(topic)
     }
 
@@ -178,14 +197,24 @@ impl Topics {
             vec![self.id(name).ok_or_else(|| ReplayError::UnknownTopicName { name: name.to_owned() })?]
         };
         for id in ids {
-            for partition in self.topic_mut(id)?.partitions.values_mut().filter(|p| has_elr(p)) {
-                let partition = Arc::make_mut(partition);
-                partition.elr = Box::default();
-                partition.last_known_elr = Box::default();
+            let partitions = &mut self.topic_mut(id)?.partitions;
+            for (index, partition) in partitions.clone().iter().filter(|(_, p)| has_elr(p)) {
+                let cleared = Partition {
+                    elr: Box::default(),
+                    last_known_elr: Box::default(),
+                    ..Partition::clone(partition)
+                };
+                partitions.insert(*index, Arc::new(cleared));
             }
         }
         Ok(())
     }
+}
+
+/// Returns the entry of a name in the index of collisions. Most names are their own key, and need none.
+fn collision_entry(name: &Arc<str>) -> Option<(Arc<str>, Arc<str>)> {
+    let key = collision_key(name, true);
+    (key != **name).then(|| (key.into(), Arc::clone(name)))
 }
 
 /// Converts a PartitionRecord.
@@ -266,6 +295,29 @@ mod tests {
     use kr_wire::ids::Uuid;
 
     use super::*;
+
+    #[test]
+    fn names_collide_by_dots_and_on_request_by_case_until_the_topic_is_removed() {
+        let mut topics = Topics::default();
+        for (id, name) in (1..).zip(["a.b", "c_d", "E.f"]) {
+            topics.create(name, TopicId(Uuid::from_u128(id))).unwrap();
+        }
+        let cases = [
+            ("a_b", Some("a.b"), Some("a.b")),
+            ("c.d", Some("c_d"), Some("c_d")),
+            ("C.d", None, Some("c_d")),
+            ("e_f", None, Some("E.f")),
+            ("E_f", Some("E.f"), Some("E.f")),
+            ("a-b", None, None),
+        ];
+        for (name, with_case, without_case) in cases {
+            assert_eq!(topics.colliding(name, false).as_deref(), with_case, "{name}");
+            assert_eq!(topics.colliding(name, true).as_deref(), without_case, "{name}");
+        }
+
+        topics.remove(TopicId(Uuid::from_u128(1))).unwrap();
+        assert_eq!(topics.colliding("a_b", true), None);
+    }
 
     #[test]
     fn partitions_share_an_equal_state_until_one_of_them_changes() {

@@ -1,4 +1,5 @@
 //! Tests with requests and metadata logs that were recorded from Apache Kafka.
 
+mod deltas;
 mod exchanges;
 mod recorded;

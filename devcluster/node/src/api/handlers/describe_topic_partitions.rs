@@ -92,7 +92,8 @@ fn describe(
             continue;
         };
 
-        let mut rest = topic.partitions.range(PartitionId(start)..);
+        let first = PartitionId(start);
+        let mut rest = topic.partitions.iter_from(&first);
         let partitions: Vec<PartitionAnswer> =
             rest.by_ref().take(left).map(|(index, p)| partition(image, *index, p)).collect();
         left -= partitions.len();
