@@ -66,7 +66,7 @@ pub(crate) fn converted(
         let partitions = by_id(&assignment.partitions, cluster);
         let member = consumer_member(member, group.protocol(), epoch, &partitions)?;
         upgraded.target.insert(member.id.clone(), Arc::new(partitions));
-        upgraded.members.insert(member.id.clone(), Arc::new(member));
+        upgraded.set_member(&Arc::clone(&member.id), Some(member));
     }
     upgraded.protocol_state.metadata_hash = metadata_hash(&upgraded.subscribed_topics(), cluster);
     Ok(Some(upgraded))

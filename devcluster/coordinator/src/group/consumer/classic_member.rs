@@ -61,9 +61,9 @@ impl ConsumerGroup {
 
     /// Returns true if another member still has a partition of this member's target assignment.
     pub(crate) fn waits_for_others(&self, member: &ConsumerMember) -> bool {
-        let taken = self.taken_partitions(&member.id);
+        let is_taken = |topic, partition| self.protocol_state.index.is_taken(topic, partition, member);
         let target = self.target_of(&member.id);
-        target.iter().any(|(topic, partitions)| partitions.iter().any(|at| taken.contains(&(*topic, *at))))
+        target.iter().any(|(topic, partitions)| partitions.iter().any(|at| is_taken(*topic, *at)))
     }
 
     /// Returns the members that a LeaveGroup request identifies, each by member id, instance id or both.

@@ -8,7 +8,7 @@ use kr_wire::group_records::{
     TargetAssignmentMetadataValue,
 };
 
-use super::assignor::{Subscriber, assign};
+use super::assignor::assign;
 use super::member::Partitions;
 use super::metadata_hash::metadata_hash;
 use super::reconcile::Reconciliation;
@@ -133,21 +133,7 @@ impl Draft {
         if !group.is_assignment_outdated() || group.must_delay_assignment(interval, context.now) {
             return;
         }
-        let is_missing = |name: &&String| context.cluster.topic(name).is_none();
-        let subscriber = |member: &Arc<ConsumerMember>| Subscriber {
-            id: Arc::clone(&member.id),
-            instance_id: member.metadata.instance_id.clone(),
-            topics: group.subscribed_topic_ids(member, &context.cluster),
-            missing_topics: member
-                .metadata
-                .subscribed_topic_names
-                .iter()
-                .filter(is_missing)
-                .cloned()
-                .collect(),
-            previous: group.target_of(&member.id),
-        };
-        let subscribers: Vec<Subscriber> = group.members().map(subscriber).collect();
+        let subscribers = group.subscribers(&context.cluster);
         let preferred = group.preferred_assignor().and_then(Assignor::from_name);
         let assignor = preferred.unwrap_or(context.settings.default_assignor);
         self.write_targets(assign(assignor, &subscribers, &context.cluster), context.now);
@@ -168,10 +154,14 @@ impl Draft {
         let reconciliation = Reconciliation {
             target: &self.group.target_of(member_id),
             target_epoch: self.group.assignment_epoch,
-            subscribed: self.group.subscribed_topic_ids(&member, cluster),
+            subscribed: self.group.topic_ids(
+                &member.metadata.subscribed_topic_names,
+                member.regex(),
+                cluster,
+            ),
             subscription_changed,
             owned,
-            taken: self.group.taken_partitions(member_id),
+            index: &self.group.protocol_state.index,
         };
         let next = reconciliation.next(&member)?;
         if next != *member {

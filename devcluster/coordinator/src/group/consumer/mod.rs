@@ -16,6 +16,7 @@ mod describe;
 pub(crate) mod draft;
 pub(crate) mod embedded_protocol;
 pub(crate) mod heartbeat;
+mod index;
 pub(crate) mod member;
 pub(crate) mod metadata_hash;
 mod reconcile;
@@ -26,8 +27,9 @@ pub(crate) mod request_check;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::group_records::ConsumerGroupRegularExpressionValue;
-use kr_wire::ids::{PartitionId, TopicId};
+use kr_wire::ids::TopicId;
 
+use self::index::{MemberIndex, Subscription};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::{ModernGroup, ModernMember};
 
@@ -50,52 +52,64 @@ pub(crate) struct Consumer {
     has_partition_metadata: bool,
     /// Version of the cluster metadata that the subscriptions were last checked against. It is not recorded.
     compared_metadata: Option<i64>,
+    index: MemberIndex,
 }
 
 impl ConsumerGroup {
-    /// Returns the names of the topics that a member subscribes to, by name or regular expression.
-    fn subscription<'a>(&'a self, member: &'a ConsumerMember) -> impl Iterator<Item = &'a str> {
-        let resolved = member.regex().and_then(|regex| self.protocol_state.regexes.get(regex));
+    /// Returns the names of the topics of a subscription by names and regular expression.
+    fn topic_names<'a>(
+        &'a self,
+        names: &'a [String],
+        regex: Option<&str>,
+    ) -> impl Iterator<Item = &'a str> + use<'a> {
+        let resolved = regex.and_then(|regex| self.protocol_state.regexes.get(regex));
         let matched = resolved.into_iter().flat_map(|resolved| &resolved.topics);
-        member.metadata.subscribed_topic_names.iter().chain(matched).map(String::as_str)
+        names.iter().chain(matched).map(String::as_str)
     }
 
-    /// Returns the existing topics that a member subscribes to.
-    fn subscribed_topic_ids(&self, member: &ConsumerMember, cluster: &ClusterMetadata) -> BTreeSet<TopicId> {
-        self.subscription(member).filter_map(|name| Some(cluster.topic(name)?.id)).collect()
+    /// Like [`Self::topic_names`], but returns the ids of those that exist.
+    fn topic_ids(
+        &self,
+        names: &[String],
+        regex: Option<&str>,
+        cluster: &ClusterMetadata,
+    ) -> BTreeSet<TopicId> {
+        self.topic_names(names, regex).filter_map(|name| Some(cluster.topic(name)?.id)).collect()
+    }
+
+    /// Returns the different subscriptions of the members.
+    fn subscriptions(&self) -> impl Iterator<Item = &Subscription> {
+        self.protocol_state.index.subscriptions().map(|(subscription, _)| subscription)
     }
 
     /// Returns the regular expressions that members subscribe to.
     fn subscribed_regexes(&self) -> BTreeSet<&str> {
-        self.members.values().filter_map(|member| member.regex()).collect()
+        self.subscriptions().filter_map(|subscription| subscription.regex.as_deref()).collect()
     }
 
     /// Returns the names of all topics that any member subscribes to.
     pub(crate) fn subscribed_topics(&self) -> BTreeSet<&str> {
-        self.members.values().flat_map(|member| self.subscription(member)).collect()
+        self.subscribed_names().collect()
     }
 
     /// Returns true if any member subscribes to the topic.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
-        self.members.values().any(|member| self.subscription(member).any(|name| name == topic))
+        self.subscribed_names().any(|name| name == topic)
     }
 
-    /// Returns the partitions that members other than `except` own or may still own.
-    fn taken_partitions(&self, except: &str) -> BTreeSet<(TopicId, PartitionId)> {
-        let others = self.members.values().filter(|member| &*member.id != except);
-        let assignments = others.flat_map(|member| [&member.assigned, &member.pending_revocation]);
-        assignments
-            .flatten()
-            .flat_map(|(topic, partitions)| partitions.keys().map(move |partition| (*topic, *partition)))
-            .collect()
+    /// Like [`Self::subscribed_topics`], but names may repeat.
+    fn subscribed_names(&self) -> impl Iterator<Item = &str> {
+        self.subscriptions().flat_map(|wanted| self.topic_names(&wanted.names, wanted.regex.as_deref()))
     }
 
     /// Returns the assignor that most members prefer, or `None` if no member has a preference. Like Kafka, prefers
     /// `uniform` to `range` if there are as many votes for each.
     pub(crate) fn preferred_assignor(&self) -> Option<&str> {
         let mut votes = BTreeMap::<&str, usize>::new();
-        for name in self.members.values().filter_map(|member| member.metadata.server_assignor.as_deref()) {
-            *votes.entry(name).or_default() += 1;
+        for (subscription, members) in self.protocol_state.index.subscriptions() {
+            if let Some(name) = &subscription.assignor {
+                *votes.entry(name).or_default() += members.len();
+            }
         }
         votes.into_iter().max_by_key(|(name, count)| (*count, *name)).map(|(name, _)| name)
     }

@@ -18,6 +18,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
 
 use super::ConsumerMember;
+use super::index::MemberIndex;
 use super::member::{Assignment, Partitions};
 use crate::group::modern::{MemberState, Refusal};
 
@@ -33,8 +34,8 @@ pub(crate) struct Reconciliation<'a> {
     pub(crate) subscription_changed: bool,
     /// Partitions that the member reports to own. `None` if the request does not contain them.
     pub(crate) owned: Option<&'a Partitions>,
-    /// Partitions owned by other members.
-    pub(crate) taken: BTreeSet<(TopicId, PartitionId)>,
+    /// Owners of the group's partitions.
+    pub(super) index: &'a MemberIndex,
 }
 
 impl Reconciliation<'_> {
@@ -110,7 +111,7 @@ impl Reconciliation<'_> {
         next.pending_revocation = Assignment::new();
         for (topic, partitions) in self.target.iter().filter(|(topic, _)| self.subscribed.contains(topic)) {
             for at in partitions {
-                if self.taken.contains(&(*topic, *at)) {
+                if self.index.is_taken(*topic, *at, member) {
                     next.state = MemberState::Unreleased;
                 } else {
                     let assigned = next.assigned.entry(*topic).or_default();

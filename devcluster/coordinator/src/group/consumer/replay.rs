@@ -76,6 +76,10 @@ impl ModernProtocol for Consumer {
         }
     }
 
+    fn member_changed(&mut self, before: Option<&ConsumerMember>, after: Option<&ConsumerMember>) {
+        self.index.update(before, after);
+    }
+
     fn tombstones(group: &ConsumerGroup, id: &str) -> Vec<GroupRecord> {
         let regexes = group.protocol_state.regexes.keys().map(|regex| regex_key(id, regex));
         let mut records: Vec<GroupRecord> =

@@ -70,6 +70,9 @@ pub(crate) trait ModernProtocol: Clone + Debug + Default + PartialEq {
     /// Returns the tombstones of the records that only this protocol has.
     fn tombstones(group: &ModernGroup<Self>, id: &str) -> Vec<GroupRecord>;
 
+    /// Updates state that follows from the members. `None` means that the member does not exist.
+    fn member_changed(&mut self, _before: Option<&ModernMember<Self>>, _after: Option<&ModernMember<Self>>) {}
+
     /// Forgets state of a deleted member that is not recorded.
     fn member_deleted(_group: &mut ModernGroup<Self>, _member_id: &str) {}
 
@@ -240,7 +243,7 @@ impl<P: ModernProtocol> ModernGroup<P> {
                 self.change_member(&key.member_id, |member| member.metadata = metadata.clone());
             }
             ModernRecord::Metadata(key, None) => {
-                self.members.remove(key.member_id.as_str());
+                self.set_member(&key.member_id, None);
                 self.forced_to_revoke.remove(key.member_id.as_str());
                 P::member_deleted(self, &key.member_id);
             }
@@ -276,9 +279,19 @@ impl<P: ModernProtocol> ModernGroup<P> {
     }
 
     fn change_member(&mut self, id: &str, change: impl FnOnce(&mut ModernMember<P>)) {
-        let id: Arc<str> = id.into();
-        let new = || Arc::new(ModernMember::new(Arc::clone(&id)));
-        change(Arc::make_mut(self.members.entry(Arc::clone(&id)).or_insert_with(new)));
+        let known = self.members.get(id).map(|member| ModernMember::clone(member));
+        let mut member = known.unwrap_or_else(|| ModernMember::new(id.into()));
+        change(&mut member);
+        self.set_member(id, Some(member));
+    }
+
+    /// Adds, replaces or removes a member. Nothing else may change `members`.
+    pub(crate) fn set_member(&mut self, id: &str, member: Option<ModernMember<P>>) {
+        self.protocol_state.member_changed(self.members.get(id).map(Arc::as_ref), member.as_ref());
+        match member {
+            Some(member) => self.members.insert(Arc::clone(&member.id), Arc::new(member)),
+            None => self.members.remove(id),
+        };
     }
 
     /// Returns the records that delete the group, in Kafka's order.

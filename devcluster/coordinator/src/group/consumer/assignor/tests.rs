@@ -20,20 +20,20 @@ fn cluster(partitions: &[usize]) -> ClusterMetadata {
 }
 
 fn member(name: &str, topics: &[u128]) -> Subscriber {
-    let topics = topics.iter().map(|topic| id(*topic)).collect();
+    let topics = Arc::new(topics.iter().map(|topic| id(*topic)).collect());
     Subscriber {
         id: name.into(),
         instance_id: None,
         topics,
         missing_topics: Default::default(),
-        previous: Partitions::new(),
+        previous: Arc::default(),
     }
 }
 
 /// Returns the members with their new target assignment as the previous one.
 fn after(members: &[Subscriber], targets: &Targets) -> Vec<Subscriber> {
     let with = |member: &Subscriber| Subscriber {
-        previous: targets.get(&member.id).cloned().unwrap_or_default(),
+        previous: Arc::new(targets.get(&member.id).cloned().unwrap_or_default()),
         ..member.clone()
     };
     members.iter().map(with).collect()
@@ -133,8 +133,8 @@ fn groups_without_members_or_topics_get_nothing() {
 #[test]
 fn uniform_moves_nothing_between_members_whose_shares_differ_by_one() {
     let mut members = [member("a", &[1]), member("b", &[1])];
-    members[0].previous = [(id(1), [0, 1].map(PartitionId).into())].into();
-    members[1].previous = [(id(1), [2, 3, 4].map(PartitionId).into())].into();
+    members[0].previous = Arc::new([(id(1), [0, 1].map(PartitionId).into())].into());
+    members[1].previous = Arc::new([(id(1), [2, 3, 4].map(PartitionId).into())].into());
     let targets = assign(Assignor::Uniform, &members, &cluster(&[5]));
     assert_eq!((indexes(&targets, "a", 1), indexes(&targets, "b", 1)), (vec![0, 1], vec![2, 3, 4]));
 }

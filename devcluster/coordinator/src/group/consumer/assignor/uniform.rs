@@ -68,7 +68,7 @@ pub(super) fn in_kafkas_order(members: &[Subscriber]) -> Vec<&Subscriber> {
         (hash ^ hash >> 16) as usize & (buckets - 1)
     };
     let mut members: Vec<&Subscriber> = members.iter().collect();
-    members.sort_by_key(bucket);
+    members.sort_by_cached_key(bucket);
     members
 }
 
@@ -81,8 +81,8 @@ mod tests {
         let member = |id: &str| Subscriber {
             id: id.into(),
             instance_id: None,
-            topics: BTreeSet::new(),
-            missing_topics: BTreeSet::new(),
+            topics: Default::default(),
+            missing_topics: Default::default(),
             previous: Default::default(),
         };
         let members = ["range", "uniform"].map(member);
