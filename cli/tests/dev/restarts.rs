@@ -55,6 +55,17 @@ fn leaders_are_balanced_after_all_brokers_restart_but_not_after_one() {
 }
 
 #[test]
+fn large_cluster_is_ready_only_with_its_preferred_leaders() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "--port", &lasting_port(), "--topic", "orders:2400:3"]);
+
+    user.done(&words("dev down"));
+    user.done(&words("dev up -d --wait 5m"));
+
+    assert_eq!(node_fields(&user, "leading"), [800, 800, 800]);
+}
+
+#[test]
 fn stopped_cluster_moves_with_its_data_if_its_ports_are_taken() {
     for (options, port) in [("--quorum dynamic", lasting_port()), ("--secure oauth", "0".to_owned())] {
         let user = User::new();

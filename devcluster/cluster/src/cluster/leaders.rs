@@ -11,8 +11,6 @@ use tokio::sync::watch;
 use crate::cluster::{Cluster, Inner, ask_all, running};
 use crate::readiness::{self, Seen};
 
-/// Maximum number of elections that readiness waits for. More would delay a start noticeably, so they follow it.
-const AWAITED_ELECTIONS_MAX: usize = 1000;
 /// Maximum time without a change of the ISRs. Preferred leaders that are still out of sync are then left out.
 const ISR_PATIENCE: Duration = Duration::from_secs(10);
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
@@ -70,7 +68,7 @@ impl Cluster {
         if imbalanced == 0 {
             self.finish_balancing(restart);
         }
-        (1..=AWAITED_ELECTIONS_MAX).contains(&imbalanced)
+        imbalanced > 0
     }
 
     fn finish_balancing(&self, restart: Instant) {

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
+use kr_wire::messages::elect_leaders_request::TopicPartitions;
 use kr_wire::messages::{
-    BrokerId, ElectLeadersRequest, MetadataRequest, UnregisterBrokerRequest, UnregisterControllerRequest,
+    BrokerId, ElectLeadersRequest, MetadataRequest, MetadataResponse, TopicName, UnregisterBrokerRequest,
+    UnregisterControllerRequest,
 };
 
 use super::{Brokers, METADATA_VERSION};
@@ -13,6 +15,8 @@ use crate::nodes::membership::Assignment;
 use crate::state_file::NodeState;
 
 const ELECT_LEADERS_VERSION: i16 = 2;
+/// Number of elections in one request. The controller refuses more than 10,000.
+const ELECTIONS_PER_REQUEST: usize = 5_000;
 
 /// Errors that leave nothing to unregister. Before `metadata.version` 4.4-IV2, a controller always stays registered.
 const NOTHING_TO_UNREGISTER: [ErrorCode; 3] = [
@@ -22,13 +26,17 @@ const NOTHING_TO_UNREGISTER: [ErrorCode; 3] = [
 ];
 
 impl Brokers<'_> {
+    async fn all_topics(&self, timeout: Duration) -> Result<MetadataResponse, String> {
+        let request = MetadataRequest::default().with_topics(None).with_allow_auto_topic_creation(false);
+        match self.ask(&request.into(), METADATA_VERSION, timeout).await? {
+            ResponseKind::Metadata(metadata) => Ok(metadata),
+            _ => unreachable!("the response is decoded with the key of the request"),
+        }
+    }
+
     /// Returns the replicas of all partitions, including those of internal topics.
     pub(crate) async fn assignments(&self, timeout: Duration) -> Result<Vec<Assignment>, String> {
-        let request = MetadataRequest::default().with_topics(None).with_allow_auto_topic_creation(false);
-        let ResponseKind::Metadata(metadata) = self.ask(&request.into(), METADATA_VERSION, timeout).await?
-        else {
-            unreachable!("the response is decoded with the key of the request")
-        };
+        let metadata = self.all_topics(timeout).await?;
         let ids = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect();
         let mut all = Vec::new();
         for topic in &metadata.topics {
@@ -64,8 +72,31 @@ impl Brokers<'_> {
 
     /// Elects the preferred leader of every partition where it is in sync.
     pub(crate) async fn elect_preferred_leaders(&self, timeout: Duration) -> Result<(), String> {
+        let metadata = self.all_topics(timeout).await?;
+        let mut displaced = Vec::new();
+        for topic in &metadata.topics {
+            let Some(name) = &topic.name else { continue };
+            let partitions = topic.partitions.iter();
+            let partitions =
+                partitions.filter(|partition| partition.replica_nodes.first() != Some(&partition.leader_id));
+            displaced.extend(partitions.map(|partition| (name, partition.partition_index)));
+        }
+
+        for partitions in displaced.chunks(ELECTIONS_PER_REQUEST) {
+            self.elect(partitions, timeout).await?;
+        }
+        Ok(())
+    }
+
+    async fn elect(&self, partitions: &[(&TopicName, i32)], timeout: Duration) -> Result<(), String> {
+        let topics = partitions.chunk_by(|(one, _), (other, _)| one == other).map(|of_topic| {
+            let indexes = of_topic.iter().map(|(_, index)| *index).collect();
+            TopicPartitions::default().with_topic(of_topic[0].0.clone()).with_partitions(indexes)
+        });
         let timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
-        let request = ElectLeadersRequest::default().with_topic_partitions(None).with_timeout_ms(timeout_ms);
+        let request = ElectLeadersRequest::default()
+            .with_topic_partitions(Some(topics.collect()))
+            .with_timeout_ms(timeout_ms);
         let ResponseKind::ElectLeaders(response) =
             self.ask(&request.into(), ELECT_LEADERS_VERSION, timeout).await?
         else {
