@@ -291,6 +291,14 @@ impl Refusing for OpenFiles {
         });
     }
 
+    fn pauses(&self) -> impl Iterator<Item = Duration> {
+        kr_os::refusals::pauses()
+    }
+
+    fn note_failure(&self) {
+        kr_os::refusals::note_failure();
+    }
+
     #[expect(clippy::disallowed_methods, reason = "the real disk waits for other programs")]
     fn pause(&self, duration: Duration) {
         std::thread::sleep(duration);

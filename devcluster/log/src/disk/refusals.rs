@@ -7,8 +7,6 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use kr_os::refusals::pauses;
-
 use crate::mutants::{self, Mutant};
 
 /// Disk that may refuse an operation on files that are in use.
@@ -18,6 +16,12 @@ pub(crate) trait Refusing {
 
     /// Closes this file, or the files below this directory. Their handles reopen them at the next use.
     fn close_below(&self, path: &Path);
+
+    /// Returns the pauses between the attempts of an operation.
+    fn pauses(&self) -> impl Iterator<Item = Duration>;
+
+    /// Records that an operation was still refused after all its pauses.
+    fn note_failure(&self) {}
 
     /// Waits for other programs to close their files.
     fn pause(&self, duration: Duration);
@@ -30,15 +34,22 @@ pub(crate) trait Refusing {
         displaced: &[&Path],
         mut operation: impl FnMut() -> io::Result<T>,
     ) -> io::Result<T> {
-        for pause in pauses().filter(|_| !mutants::planted(Mutant::RefusalNotRepeated)) {
-            match operation() {
-                Err(error) if self.may_pass(&error, path) => self.pause(pause),
+        let mut pauses = None;
+        loop {
+            let refusal = match operation() {
+                Err(error) if self.may_pass(&error, path) => error,
                 result => return result,
-            }
+            };
+            let pause = pauses.get_or_insert_with(|| self.pauses()).next();
+            let Some(pause) = pause.filter(|_| !mutants::planted(Mutant::RefusalNotRepeated)) else {
+                self.note_failure();
+                return Err(refusal);
+            };
+
+            self.pause(pause);
             if !mutants::planted(Mutant::RenamedFilesStayOpen) {
                 displaced.iter().for_each(|path| self.close_below(path));
             }
         }
-        operation()
     }
 }

@@ -79,6 +79,10 @@ impl ReplicaDriver<'_> {
     }
 
     fn open_replica(&mut self, key: PartitionKey, topic: &Arc<str>) -> bool {
+        // After a fatal error, the next log would probably fail too.
+        if self.env.has_stopped {
+            return false;
+        }
         let settings = self.partition_settings(topic);
         let Some((mut log, high_watermark)) = self.open_log(key, topic, &settings.log) else { return false };
         log.set_config(settings.log);
