@@ -24,8 +24,9 @@ pub(super) async fn open(
     observer: &mut dyn Observer,
 ) -> Result<(Archive, LockedFile), OpsError> {
     let name = path.display().to_string();
-    let file =
-        File::open(path).map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
+    // NFS gives an exclusive lock only for a file that is open for writing.
+    let file = File::options().read(true).write(true).open(path);
+    let file = file.map_err(|error| OpsError::failed(format!("cannot add to {name}")).caused_by(error))?;
     let refused = |why: &str| OpsError::new(Kind::Refused, format!("did not add to {name}: {why}"));
     let lock = file.try_clone().and_then(LockedFile::try_lock);
     let lock =

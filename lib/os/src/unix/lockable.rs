@@ -19,11 +19,16 @@ impl Lockable {
             !fcntl_getfl(&file).is_ok_and(|flags| flags.contains(OFlags::APPEND)),
             "Windows can neither lock nor truncate a file that is only open for appending"
         );
+        #[cfg(target_os = "linux")]
+        debug_assert!(
+            !fcntl_getfl(&file).is_ok_and(|flags| flags & (OFlags::ACCMODE | OFlags::PATH) == OFlags::RDONLY),
+            "NFS gives no exclusive lock for a file that is only open for reading"
+        );
         Self { file }
     }
 
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
-        File::open(path).map(Self::from_file)
+        File::open(path).map(|file| Self { file })
     }
 
     pub(crate) fn try_lock(&self) -> Result<(), TryLockError> {
