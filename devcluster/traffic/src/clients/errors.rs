@@ -1,12 +1,13 @@
 //! Finding about errors that a client keeps receiving.
 //!
 //! Clients recover from retriable errors by themselves, so these must last for a while, and concern the same topic or
-//! group. Errors that are a step of the protocol never count.
+//! group. A retry that succeeds clears them. Errors that are a step of the protocol never count.
 
 use std::time::Duration;
 
-use kr_node::ServedRequest;
+use kr_node::{RequestOutcome, ServedRequest};
 use kr_text::duration::show_duration;
+use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
@@ -14,7 +15,7 @@ use super::error_kinds::ErrorKind;
 use super::report::{ClientFinding, FindingKind};
 use super::shortened;
 use super::windows::Peak;
-use crate::trace::{api_name, failed_resource};
+use crate::trace::{RequestSubject, api_name, subjects_with};
 
 /// Requests with an error that is not retriable which make a finding.
 const PERMANENT_ERRORS: usize = 5;
@@ -25,6 +26,9 @@ const RETRIABLE_SPAN: Duration = Duration::from_secs(5);
 const RAPID_ERRORS: usize = 50;
 /// Pause after which the count of an error starts again. It is longer than the backoff of all libraries.
 const RUN_PAUSE: Duration = Duration::from_secs(15);
+/// The same for Produce and Fetch, if such a request has succeeded meanwhile. Most are only counted, so it is unknown
+/// whether that was the retry. It is twice the longest default backoff of the libraries.
+const PAUSE_AFTER_SUCCESS: Duration = Duration::from_secs(2);
 /// Maximum number of different errors to remember for a client.
 const MAX_ERRORS: usize = 32;
 
@@ -50,6 +54,10 @@ struct ErrorRun {
     problem: Problem,
     /// Topic, group or other resource of a transient error, if it is known.
     resource: Option<String>,
+    /// Partition of the resource in the last error.
+    partition: Option<i64>,
+    /// Time without the error after which the count starts again.
+    ending_pause: Duration,
     count: usize,
     injected: usize,
     first: Now,
@@ -83,14 +91,50 @@ pub(super) fn has_problem(served: &ServedRequest) -> bool {
 
 impl Errors {
     pub(super) fn add(&mut self, served: &ServedRequest, now: Now) {
+        if served.errors.is_empty() && served.outcome == RequestOutcome::Answered {
+            self.clear_retried(served, now);
+        }
+
         self.failed_requests += u64::from(has_problem(served));
         for (problem, is_injected) in problems(served) {
             let api_key = served.header.api_key;
-            let resource = match problem {
-                Problem::Code(code) if problem.is_transient(api_key) => failed_resource(served, code),
+            let subject = match problem {
+                Problem::Code(code) if problem.is_transient(api_key) => {
+                    subjects_with(served, code).into_iter().min()
+                }
                 _ => None,
             };
-            self.run_of(api_key, problem, resource.as_deref().map(shortened), now).add(is_injected, now);
+            let resource = subject.as_ref().map(|subject| shortened(&subject.name));
+            let run = self.run_of(api_key, problem, resource, now);
+            run.partition = subject.and_then(|subject| subject.partition);
+            run.add(is_injected, now);
+        }
+    }
+
+    /// Forgets the errors that a successful request has retried. Those of fault rules stay, because a test may look for
+    /// their finding.
+    fn clear_retried(&mut self, served: &ServedRequest, now: Now) {
+        let api_key = served.header.api_key;
+        if api_key == ApiKey::Produce as i16 || api_key == ApiKey::Fetch as i16 {
+            self.add_counted_success(api_key);
+        }
+
+        let is_open = |run: &ErrorRun| {
+            let is_recent = now.mono - run.last.mono <= RUN_PAUSE;
+            run.api_key == api_key && run.resource.is_some() && is_recent && run.injected == 0
+        };
+        if self.runs.iter().any(is_open) {
+            let succeeded = subjects_with(served, ErrorCode::NONE);
+            self.runs.retain(|run| !is_open(run) || !succeeded.iter().any(|subject| run.concerns(subject)));
+        }
+    }
+
+    /// Notes a successful Produce or Fetch request whose partitions are unknown.
+    pub(super) fn add_counted_success(&mut self, api_key: i16) {
+        for run in
+            self.runs.iter_mut().filter(|run| run.api_key == api_key && run.problem.is_transient(api_key))
+        {
+            run.ending_pause = PAUSE_AFTER_SUCCESS;
         }
     }
 
@@ -126,6 +170,8 @@ impl Errors {
             api_key,
             problem,
             resource,
+            partition: None,
+            ending_pause: RUN_PAUSE,
             count: 0,
             injected: 0,
             first: now,
@@ -141,10 +187,15 @@ impl Errors {
 }
 
 impl ErrorRun {
+    fn concerns(&self, subject: &RequestSubject) -> bool {
+        self.partition == subject.partition && self.resource == Some(shortened(&subject.name))
+    }
+
     fn add(&mut self, is_injected: bool, now: Now) {
-        if now.mono - self.last.mono > RUN_PAUSE {
+        if now.mono - self.last.mono > self.ending_pause {
             (self.count, self.injected, self.first) = (0, 0, now);
         }
+        self.ending_pause = RUN_PAUSE;
         self.count += 1;
         self.injected += usize::from(is_injected);
         self.last = now;

@@ -140,6 +140,10 @@ impl ClientTable {
             if count > 0 {
                 *client.requests.entry(api as i16).or_default() += count;
             }
+            let failures = counts.failures.iter().filter(|(api_key, _)| *api_key == api as i16);
+            if count > failures.count() as u64 {
+                client.errors.add_counted_success(api as i16);
+            }
         }
         client.last_seen = now;
         let requests = produces + fetches;

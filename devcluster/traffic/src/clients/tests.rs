@@ -393,6 +393,69 @@ fn errors_are_a_finding_if_they_last_and_are_not_part_of_the_protocol() {
 }
 
 #[test]
+fn retry_that_succeeds_clears_its_error_but_a_success_for_another_id_does_not() {
+    let end = |bench: &mut Bench, id: &str, code: ErrorCode| {
+        let request = EndTxnRequest::default().with_transactional_id(text(id));
+        let response = EndTxnResponse::default().with_error_code(code.0);
+        let errors = Vec::from_iter(code.ok().err());
+        bench.add(1, ServedRequest { errors, ..served(request, Some(response.into())) });
+    };
+    let findings = |failed: fn(u64) -> String, succeeded: fn(u64) -> String| {
+        let step = |bench: &mut Bench, index| {
+            end(bench, &failed(index), ErrorCode::NOT_COORDINATOR);
+            end(bench, &succeeded(index), ErrorCode::NONE);
+        };
+        repeated(60, 500, step).findings()
+    };
+
+    assert_eq!(findings(|index| format!("job-{index}"), |index| format!("job-{index}")), []);
+    assert_eq!(findings(|_| "job".to_owned(), |_| "job".to_owned()), []);
+    assert_eq!(findings(|_| "stuck".to_owned(), |_| "job".to_owned()), [RepeatedError]);
+
+    let mut outage = repeated(20, 500, |bench, _| end(bench, "job", ErrorCode::NOT_COORDINATOR));
+    assert_eq!(outage.findings(), [RepeatedError]);
+    end(&mut outage, "job", ErrorCode::NONE);
+    assert_eq!(outage.findings(), []);
+}
+
+#[test]
+fn success_for_another_partition_does_not_clear_an_error() {
+    let list = |bench: &mut Bench, partition, code: ErrorCode| {
+        let partition =
+            list_offsets_response::ListOffsetsPartitionResponse::default().with_partition_index(partition);
+        let topic = list_offsets_response::ListOffsetsTopicResponse::default().with_name(text("orders"));
+        let topic = topic.with_partitions(vec![partition.with_error_code(code.0)]);
+        let response = ListOffsetsResponse::default().with_topics(vec![topic]);
+        let errors = Vec::from_iter(code.ok().err());
+        bench
+            .add(1, ServedRequest { errors, ..served(ListOffsetsRequest::default(), Some(response.into())) });
+    };
+    let findings = |succeeded| {
+        let step = |bench: &mut Bench, _| {
+            list(bench, 0, ErrorCode::NOT_LEADER_OR_FOLLOWER);
+            list(bench, succeeded, ErrorCode::NONE);
+        };
+        repeated(20, 500, step).findings()
+    };
+    assert_eq!(findings(0), []);
+    assert_eq!(findings(1), [RepeatedError]);
+}
+
+#[test]
+fn occasional_errors_among_counted_writes_are_no_finding() {
+    let findings = |pause_ms| {
+        let step = |bench: &mut Bench, _| {
+            bench.fail(1, produce(-1, &[b"a"], Some((7, 0))), ErrorCode::NOT_LEADER_OR_FOLLOWER);
+            let counts = RequestCounts { produces: 5, records: 500, ..RequestCounts::default() };
+            bench.table.add_counts(NODE, ConnId(1), &counts, bench.now);
+        };
+        repeated(20, pause_ms, step).findings().contains(&RepeatedError)
+    };
+    assert!(!findings(5_000), "a leader moves now and then");
+    assert!(findings(1_000), "one partition stays at the wrong broker");
+}
+
+#[test]
 fn repeated_errors_name_fault_rules_and_the_causes_of_refused_logins() {
     let injected = repeated(5, 1000, |bench, _| {
         let code = ErrorCode::INVALID_TXN_STATE;

@@ -136,18 +136,40 @@ pub(crate) fn api_name(key: i16) -> Option<&'static str> {
     api::row(key).map(|row| row.name)
 }
 
-/// Returns the lowest name of a topic, group or other resource that has failed with this error. Large responses are
-/// not read, because the table of clients calls this on the thread of a node.
-pub(crate) fn failed_resource(served: &ServedRequest, code: ErrorCode) -> Option<String> {
-    const MAX_RESPONSE_BYTES: usize = 16 << 10;
-    if served.response_bytes() > MAX_RESPONSE_BYTES {
-        return None;
-    }
+/// Topic, group or other resource of a request, possibly with a partition.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct RequestSubject {
+    pub(crate) name: String,
+    pub(crate) partition: Option<i64>,
+}
+
+/// Returns the subjects that a response reports with this error code. If the response names none, as for InitProducerId,
+/// that is the group or transactional id of the request.
+///
+/// Large messages are not read, because the table of clients calls this on the thread of a node.
+pub(crate) fn subjects_with(served: &ServedRequest, code: ErrorCode) -> Vec<RequestSubject> {
+    const MAX_BYTES: usize = 16 << 10;
+    let version = served.header.api_version;
     let mut redactor = Redactor::new(&served.topic_names, served.listener == Listener::Broker, false);
-    let response = redactor.json(served.decoded_response()?.tree(served.header.api_version));
-    let failed =
-        items::items(&response).into_iter().filter(|item| item.number("error_code") == Some(code.0.into()));
-    failed.filter_map(|item| item.name).min().map(str::to_owned)
+    let subject = |item: &items::MessageItem<'_>| {
+        Some(RequestSubject { name: item.name?.to_owned(), partition: item.partition })
+    };
+
+    if served.response_bytes() > MAX_BYTES {
+        return Vec::new();
+    }
+    let response =
+        served.decoded_response().map(|response| redactor.json(response.tree(version))).unwrap_or_default();
+    let mut reported = items::items(&response);
+    reported.retain(|item| item.number("error_code") == Some(code.0.into()));
+    let subjects: Vec<RequestSubject> = reported.iter().filter_map(subject).collect();
+    if !subjects.is_empty() || served.request_bytes > MAX_BYTES {
+        return subjects;
+    }
+
+    let request =
+        served.decoded_request().map(|request| redactor.json(request.tree(version))).unwrap_or_default();
+    items::items(&request).first().and_then(subject).into_iter().collect()
 }
 
 fn errors(served: &ServedRequest, response: &Value) -> Vec<RequestError> {
