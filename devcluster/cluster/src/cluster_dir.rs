@@ -9,7 +9,7 @@
 //!                       node-1/        log directory of node 1, in Kafka's format
 //! ```
 
-use std::fs::{self, DirEntry, File, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use kr_os::private_file::create_private_dir;
 
 use crate::deletion;
 use crate::error::UpError;
-use crate::logs::is_log_name;
+use crate::ownership::Inventory;
 use crate::spec::is_valid_name;
 use crate::state_file::{self, State, StateError};
 use crate::symlinks::{Symlinks, refuse_broken_link};
@@ -35,11 +35,11 @@ pub const PROCESS_LOG: &str = "process.log";
 pub(crate) const LOCK: &str = "lock";
 pub(crate) const LOGS: &str = "logs";
 pub(crate) const SECURITY: &str = "security";
-/// Directory with the future content of a cluster. With its suffix, a leftover does not prevent a new cluster.
-const STAGING: &str = "import.tmp";
-const CONTROL: &str = "control.sock";
-const COPIES: &str = "copies";
-const FIXTURE_STATE: &str = "state.tmp";
+/// Directory with the future content of a cluster.
+pub(crate) const STAGING: &str = "import.tmp";
+pub(crate) const CONTROL: &str = "control.sock";
+pub(crate) const COPIES: &str = "copies";
+pub(crate) const FIXTURE_STATE: &str = "state.tmp";
 /// Directory with a marker for each log directory that a node has used.
 pub(crate) const FORMATTED: &str = "formatted";
 /// Client file of an open cluster with a schema registry.
@@ -210,56 +210,28 @@ impl ClusterDir {
         State::read(&self.dir)
     }
 
-    /// Returns the name of a file that does not belong to a cluster without a state file, if there is one.
+    /// Returns a file that `kr` has not written, relative to the directory, if it prevents a new cluster. Those in
+    /// [`ClusterDir::logs`] do not, because that may be a link to the logs of other programs.
     pub fn holds_foreign_files(&self) -> io::Result<Option<String>> {
-        for entry in fs::read_dir(&self.dir)? {
-            let name = entry?.file_name();
-            let ours = [LOCK, LOGS, CONTROL, SECURITY].iter().any(|known| name == *known)
-                || name.as_encoded_bytes().ends_with(b".tmp");
-            if !ours {
-                return Ok(Some(name.to_string_lossy().into_owned()));
-            }
-        }
-        Ok(None)
+        let foreign = Inventory::read(&self.dir)?.foreign;
+        let obstacle = foreign.iter().filter(|path| path.parent() != Some(&self.logs())).min();
+        Ok(obstacle.map(|path| path.strip_prefix(&self.dir).unwrap_or(path).display().to_string()))
     }
 
-    /// Returns the links among the directory and its entries.
+    /// Returns a message for the user if the deletion of the cluster has left its directory with the files of others.
+    pub fn remains_note(&self) -> Option<String> {
+        let example =
+            Inventory::read(&self.dir).ok().filter(|_| !self.holds_state())?.foreign.into_iter().min()?;
+        Some(format!("kept the files that kr did not write, such as {}", example.display()))
+    }
+
+    /// Returns the links among the directory and the cluster's entries in it.
     pub fn symlinks(&self) -> Symlinks {
-        let entries = self.entries().unwrap_or_default();
-        Symlinks::among(entries.iter().map(DirEntry::path).chain([self.dir.clone()]))
+        let entries = fs::read_dir(&self.dir).into_iter().flatten().flatten().map(|entry| entry.path());
+        let paths = entries.chain([self.dir.clone()]);
+        let foreign = Inventory::read(&self.dir).unwrap_or_default().foreign;
+        Symlinks::among(paths.filter(|path| !foreign.contains(path)))
     }
-
-    /// Returns the entries of the directory that belong to the cluster.
-    pub(crate) fn entries(&self) -> io::Result<Vec<DirEntry>> {
-        own_entries(&self.dir, is_entry_name)
-    }
-
-    /// Returns the entries of [`ClusterDir::logs`] that belong to the cluster.
-    pub(crate) fn log_entries(&self) -> io::Result<Vec<DirEntry>> {
-        own_entries(&self.logs(), |name| name == PROCESS_LOG || is_log_name(name))
-    }
-}
-
-/// Returns the entries of a directory. If it is a link, it may be shared, so they are only those that `is_own` accepts.
-fn own_entries(dir: &Path, is_own: fn(&str) -> bool) -> io::Result<Vec<DirEntry>> {
-    let mut entries: Vec<DirEntry> = fs::read_dir(dir)?.collect::<io::Result<_>>()?;
-    if dir.is_symlink() {
-        entries.retain(|entry| entry.file_name().to_str().is_some_and(is_own));
-    }
-    Ok(entries)
-}
-
-/// Returns true if `kr` gives this name to a file or a directory of a cluster.
-fn is_entry_name(name: &str) -> bool {
-    let files = [state_file::FILE_NAME, CLIENT_FILE, LOCK, CONTROL];
-    let directories = [LOGS, SECURITY, COPIES, FORMATTED, STAGING, FIXTURE_STATE];
-    let is_unfinished_file = name.ends_with(".tmp") && files.iter().any(|file| name.starts_with(file));
-
-    files.contains(&name)
-        || directories.contains(&name)
-        || deletion::LEFTOVERS.contains(&name)
-        || state_file::is_log_dir_name(name)
-        || is_unfinished_file
 }
 
 #[cfg(test)]

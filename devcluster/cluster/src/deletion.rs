@@ -1,29 +1,27 @@
 //! Deletion and replacement of the data of a cluster. No other file of this crate removes data.
 //!
 //! [`delete`] takes a [`DeletionProof`], and there are three ways to get one: the user has named the cluster without
-//! ambiguity, the cluster was created as an ephemeral one, or the directory has no data yet.
+//! ambiguity, the cluster was created as an ephemeral one, or the directory has no data yet. In each case, it deletes only
+//! [the cluster's files](crate::ownership).
 
-use std::fs::{self, DirEntry};
-use std::path::PathBuf;
-use std::{fmt, io};
+use std::path::{Path, PathBuf};
+use std::{fmt, fs, io};
 
 use kr_os::file::release_name;
 use kr_os::refusals;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster_dir::{ClusterDir, ClusterLock, LOCK, LOGS, PROCESS_LOG};
+use crate::cluster_dir::{ClusterDir, ClusterLock, FORMATTED, LOCK, PROCESS_LOG, SECURITY};
 use crate::error::UpError;
+use crate::ownership::Inventory;
 use crate::spec::naming::Naming;
 use crate::state_file::{self, NodeState, State};
 
-/// Names of the staging directory while the old content is deleted, and while its entries are moved. With their suffix,
-/// a leftover does not prevent a new cluster.
-const COMPLETE: &str = "complete.tmp";
-const MOVING: &str = "moving.tmp";
+/// Names of the staging directory while the old content is deleted, and while its entries are moved.
+pub(crate) const COMPLETE: &str = "complete.tmp";
+pub(crate) const MOVING: &str = "moving.tmp";
 /// Name of a log directory while it is deleted.
-const TRASH: &str = "deleted.tmp";
-/// Directories that an interrupted deletion can leave behind.
-pub(crate) const LEFTOVERS: [&str; 3] = [COMPLETE, MOVING, TRASH];
+pub(crate) const TRASH: &str = "deleted.tmp";
 
 /// Proof that the data of one cluster may be deleted.
 #[derive(Debug)]
@@ -80,7 +78,7 @@ impl DeletionProof {
 
     /// Returns the proof for a directory that has neither a cluster nor foreign files. The caller keeps the lock.
     pub(crate) fn from_unused(cluster_dir: &ClusterDir, _lock: &ClusterLock) -> Option<Self> {
-        let is_unused = matches!(cluster_dir.holds_foreign_files(), Ok(None));
+        let is_unused = !cluster_dir.holds_state() && matches!(cluster_dir.holds_foreign_files(), Ok(None));
         is_unused.then(|| Self { cluster_dir: cluster_dir.clone(), subject: Subject::OwnFiles })
     }
 
@@ -147,6 +145,9 @@ pub(crate) fn delete(
     let dir = cluster_dir.dir();
     let had_cluster = cluster_dir.holds_state();
     let links = cluster_dir.symlinks();
+    if let Deletion::Replacement = deletion {
+        refuse_collisions(cluster_dir)?;
+    }
 
     cluster_dir.remove_control_socket();
     match deletion {
@@ -160,6 +161,19 @@ pub(crate) fn delete(
     let deleted =
         DeletedCluster { name: cluster_dir.name(), dir: dir.to_owned(), links_note: links.removal_note() };
     Ok(had_cluster.then_some(deleted))
+}
+
+/// Fails if the new content of a cluster would take the place of a file that `kr` has not written.
+fn refuse_collisions(cluster_dir: &ClusterDir) -> Result<(), UpError> {
+    let dir = cluster_dir.dir();
+    let inventory = Inventory::read(dir).map_err(|source| UpError::disk("read", dir, source))?;
+    let mut names = inventory.foreign.iter().filter_map(|path| path.strip_prefix(dir).ok());
+    match names.find(|name| cluster_dir.staging().join(name).exists()) {
+        Some(name) => {
+            Err(UpError::Foreign { path: dir.to_owned(), why: format!("it contains {}", name.display()) })
+        }
+        None => Ok(()),
+    }
 }
 
 /// Completes a replacement that [`delete`] has begun, possibly in a process that was killed. The caller holds the lock.
@@ -177,12 +191,27 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
             fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
         // Without the state file, the other entries would look like foreign files.
         names.sort_by_key(|name| name != state_file::FILE_NAME);
-        names.iter().try_for_each(|name| refusals::rename(moving.join(name), dir.join(name)))?;
+        for name in names {
+            let (from, to) = (moving.join(&name), dir.join(&name));
+            // This directory has stayed if others have files in it.
+            if name == SECURITY && to.exists() {
+                move_entries(&from, &to)?
+            } else {
+                refusals::rename(from, to)?
+            }
+        }
         fs::remove_dir(moving)?;
     }
 
     discard_staging(cluster_dir);
     Ok(())
+}
+
+fn move_entries(from: &Path, to: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()? {
+        refusals::rename(entry.path(), to.join(entry.file_name()))?;
+    }
+    fs::remove_dir(from)
 }
 
 /// Deletes content that has not become that of the cluster. Errors are ignored, because it only takes space.
@@ -221,43 +250,55 @@ pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: 
 }
 
 /// Deletes the directory of a cluster, although this process has files open in it. If it is a link, the link stays for the
-/// next cluster, unless other files remain that would prevent its start.
+/// next cluster, unless other files remain that would prevent its start. A real directory stays if others have files in it.
 fn remove_directory(cluster_dir: &ClusterDir) -> io::Result<()> {
-    let dir = cluster_dir.dir();
-    // The lock goes last, so that no other process starts a cluster among the remains.
-    ignore_missing(cluster_dir.entries().and_then(|entries| remove_all_but(entries, &[LOCK, LOGS])))?;
-    for log in cluster_dir.log_entries().unwrap_or_default() {
-        release_name(&log.path(), cluster_dir.root());
+    let (dir, logs) = (cluster_dir.dir(), cluster_dir.logs());
+    let lock = dir.join(LOCK);
+    let Inventory { mut own, foreign } = Inventory::read(dir)?;
+    own.retain(|path| *path != lock);
+    for log in own.iter().filter(|path| path.starts_with(&logs)) {
+        release_name(log, cluster_dir.root());
     }
-    release_name(&dir.join(LOCK), cluster_dir.root());
+    remove_in_order(own)?;
 
-    if dir.is_symlink() {
-        remove_all_but(cluster_dir.entries()?, &[])?;
-        if fs::read_dir(dir)?.next().is_none() {
-            return Ok(());
-        }
+    let (foreign_logs, others): (Vec<_>, Vec<_>) = foreign.iter().partition(|path| path.starts_with(&logs));
+    let keeps_logs = !foreign_logs.is_empty() && !logs.is_symlink();
+    if !keeps_logs {
+        ignore_missing(refusals::remove_dir_all(&logs))?;
     }
-    refusals::remove_dir_all(dir)
+
+    // The lock goes last, so that no other process starts a cluster among the remains.
+    release_name(&lock, cluster_dir.root());
+    let is_obsolete = if dir.is_symlink() { !others.is_empty() } else { others.is_empty() && !keeps_logs };
+    if dir.is_symlink() || !is_obsolete {
+        ignore_missing(refusals::remove_file(&lock))?;
+    }
+    // For a link, this deletes only the link.
+    if is_obsolete { refusals::remove_dir_all(dir) } else { Ok(()) }
 }
 
 /// Deletes the entries of [`Deletion::Content`], except those with the names in `kept`.
 fn wipe(cluster_dir: &ClusterDir, kept: &[&str]) -> io::Result<()> {
-    remove_all_but(cluster_dir.entries()?, &[&[LOCK, LOGS], kept].concat())?;
-    remove_all_but(cluster_dir.log_entries()?, &[PROCESS_LOG])
+    let dir = cluster_dir.dir();
+    let mut kept: Vec<PathBuf> = kept.iter().map(|name| dir.join(name)).collect();
+    kept.extend([dir.join(LOCK), cluster_dir.logs().join(PROCESS_LOG)]);
+
+    let mut own = Inventory::read(dir)?.own;
+    own.retain(|path| !kept.contains(path));
+    remove_in_order(own)
 }
 
-/// Deletes entries of a directory, except the names in `kept`.
-fn remove_all_but(entries: Vec<DirEntry>, kept: &[&str]) -> io::Result<()> {
-    for entry in entries {
-        if kept.iter().any(|kept| entry.file_name() == *kept) {
-            continue;
-        }
+/// Deletes files and whole directories. If the process is killed meanwhile, the state file still shows whose the rest is,
+/// and the markers of the log directories prevent a start with a part of the data.
+fn remove_in_order(mut paths: Vec<PathBuf>) -> io::Result<()> {
+    paths.sort_by_key(|path| (path.ends_with(state_file::FILE_NAME), path.ends_with(FORMATTED)));
+    for path in paths {
         // For a link to a directory, this deletes only the link.
-        if entry.path().is_dir() {
-            refusals::remove_dir_all(entry.path())?;
+        ignore_missing(if path.is_dir() {
+            refusals::remove_dir_all(path)
         } else {
-            refusals::remove_file(entry.path())?;
-        }
+            refusals::remove_file(path)
+        })?;
     }
     Ok(())
 }
@@ -271,11 +312,11 @@ fn ignore_missing(outcome: io::Result<()>) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use kr_node::Profile;
 
     use super::*;
+    #[cfg(unix)]
+    use crate::cluster_dir::LOGS;
 
     fn stopped_cluster(root: &Path, name: &str, id: &str) -> ClusterDir {
         let cluster_dir = ClusterDir::of(root, name);
@@ -366,7 +407,8 @@ mod tests {
                 let lock = cluster_dir.lock().unwrap().unwrap();
                 let own =
                     ["node-1", "node-1-dir-2", "logs/node-1.log.1"].map(|name| cluster_dir.dir().join(name));
-                own.iter().for_each(|dir| fs::create_dir(dir).unwrap());
+                own[..2].iter().for_each(|dir| fs::create_dir(dir).unwrap());
+                fs::write(&own[2], "").unwrap();
                 fs::create_dir(cluster_dir.staging()).unwrap();
                 let path = cluster_dir.dir().join(part).components().collect::<PathBuf>();
                 let target = root.path().join("disk");

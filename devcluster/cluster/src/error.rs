@@ -226,7 +226,7 @@ impl UpError {
                 "start again with --fresh, which deletes all data of the cluster, or choose another --name"
             }
             Self::Snapshot { .. } => "--metadata needs a snapshot, such as `kr migrate dry-run --out` writes",
-            Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or remove the directory yourself",
+            Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or move those files elsewhere",
             Self::MissingLogDirs { paths } => return Some(hint_for_missing(paths)),
             Self::BrokenLink { .. } => {
                 "mount its disk or put the data back; to do without that data, replace the link by an empty directory"

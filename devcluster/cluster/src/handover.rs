@@ -14,7 +14,7 @@ use crate::secure::{self, SecurityDir};
 use crate::state_file::State;
 
 /// Keys that sign certificates and tokens. Brokers and clients do not need them.
-const SIGNING_KEYS: [&str; 2] = ["ca.key", "token.key"];
+const SIGNING_KEYS: [&str; 2] = [secure::AUTHORITY_KEY_FILE, secure::TOKEN_KEY_FILE];
 
 /// Returns the properties that all nodes of a cluster have, without the timers of its profile. For a secured cluster,
 /// also writes certificates and client files to the directory `security` in `target`, to which the properties refer.

@@ -23,6 +23,7 @@ mod leftovers;
 mod logs;
 mod nodes;
 mod os;
+mod ownership;
 mod plan;
 mod readiness;
 mod registry;
@@ -63,6 +64,7 @@ pub use crate::nodes::dispatcher::Notice;
 pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
 pub use crate::os::open_files::TooFew;
 pub use crate::os::ports::PortError;
+pub use crate::ownership::{foreign_files_in_copy, is_file_manager_file};
 pub use crate::plan::check;
 pub use crate::plan::error::PlanError;
 pub use crate::plan::properties::{

@@ -31,6 +31,14 @@ pub(crate) fn is_log_name(file_name: &str) -> bool {
     is_of_node || name == SUPERVISOR || name == REQUESTS_LOG
 }
 
+/// Returns true if a text is empty, or begins like a line of a log.
+pub(crate) fn is_log_start(text: &str) -> bool {
+    let mut words = text.split(' ');
+    let is_time =
+        words.next().is_some_and(|word| word.len() == timestamp(UNIX_EPOCH).len() && word.ends_with('Z'));
+    text.is_empty() || is_time && matches!(words.next(), Some("ERROR" | "WARN" | "INFO"))
+}
+
 fn path(dir: &Path, name: &str) -> PathBuf {
     dir.join(format!("{name}.log"))
 }

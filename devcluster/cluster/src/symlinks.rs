@@ -1,6 +1,6 @@
 //! Links with which users move the directory of a cluster, or a part of it, to another disk.
 //!
-//! Their targets may have other files too. A deletion therefore takes only files with the names of `kr` from a linked
+//! Their targets may have other files too. A deletion takes only [the cluster's files](crate::ownership) from a linked
 //! cluster directory or `logs`, and does not follow any other link.
 
 use std::fs;

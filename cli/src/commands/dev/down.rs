@@ -151,7 +151,7 @@ async fn down(
     if !is_gone && let Some(proof) = proof {
         proof.delete_cluster().await.map_err(up_error)?;
     }
-    if let Some(note) = links.removal_note() {
+    for note in links.removal_note().into_iter().chain(cluster_dir.remains_note()) {
         context.note(&note);
     }
     if deleted {

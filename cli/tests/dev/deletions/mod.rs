@@ -1,5 +1,7 @@
 //! Tests that `kr dev` deletes only the cluster that the user means, and says so.
 
+#[cfg(unix)]
+mod foreign_files;
 mod lines;
 mod random;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security};
+use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security, is_file_manager_file};
 use kr_kafka::topic_name;
 use kr_log::layout::{self, Leftover};
 use kr_metadata::ResourceType;
@@ -131,6 +131,13 @@ impl Snapshot {
     }
 }
 
+/// Returns true if a directory has the description or the state file of a snapshot. One that is damaged may lack either.
+pub(super) fn is_snapshot(dir: &Path) -> bool {
+    let info = fs::read(dir.join(INFO_FILE));
+    info.is_ok_and(|text| serde_json::from_slice::<SnapshotInfo>(&text).is_ok())
+        || matches!(State::read(dir), Ok(Some(_)))
+}
+
 /// Copies the files of a cluster that is stopped or frozen. Returns its state.
 pub(super) fn copy_cluster(
     cluster_dir: &ClusterDir,
@@ -189,8 +196,7 @@ fn total_size(state: &State, dir: &Path, is_wanted: FileFilter) -> Result<u64, I
 
 /// Returns false for the files that file managers and archivers add to the directory of a log, such as `.DS_Store`.
 fn is_cluster_file(name: &str) -> bool {
-    let is_from_windows = ["Thumbs.db", "desktop.ini"].contains(&name) || name.ends_with(":Zone.Identifier");
-    !name.starts_with('.') && !is_from_windows
+    !name.starts_with('.') && !is_file_manager_file(name)
 }
 
 /// Returns true for the unfinished output of a compaction. The cleaner threads of a frozen node keep writing and renaming

@@ -7,7 +7,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use kr_devcluster::{ClusterDir, State, is_valid_name};
+use kr_devcluster::{ClusterDir, State, foreign_files_in_copy, is_valid_name};
 use kr_log::{Disk, RealDisk};
 use kr_os::lock::{DirLock, is_locked};
 use kr_os::refusals;
@@ -81,7 +81,9 @@ impl Snapshots {
 
     /// Returns the directory of a snapshot, if it exists. A replacement that was interrupted leaves the old content.
     pub fn path(&self, name: &str) -> Option<PathBuf> {
-        [self.dir.join(name), self.old(name)].into_iter().find(|dir| is_valid_name(name) && dir.is_dir())
+        [self.dir.join(name), self.old(name)]
+            .into_iter()
+            .find(|dir| is_valid_name(name) && content::is_snapshot(dir))
     }
 
     /// Opens a snapshot.
@@ -117,12 +119,14 @@ impl Snapshots {
     }
 
     /// Takes the exclusive lock to change what has this name. Fails if that is a snapshot, and `proof` is not for it.
+    /// Also fails if it has files that `kr` did not write.
     fn lock_name(&self, name: &str, proof: Option<&NamedSnapshot>) -> Result<DirLock, InterchangeError> {
         let lock = self.lock(DirLock::exclusive)?;
         if self.named(name).is_ok_and(|present| Some(&present) != proof) {
             let reason = format!("another process has just saved a snapshot \"{name}\"");
             return Err(InterchangeError::refused(reason, "check it with `kr dev snapshot list`"));
         }
+        [self.dir.join(name), self.old(name)].iter().try_for_each(|dir| refuse_foreign_files(dir))?;
         Ok(lock)
     }
 
@@ -133,8 +137,7 @@ impl Snapshots {
     pub fn draft(&self) -> Result<SnapshotDraft, InterchangeError> {
         create_dir(&self.dir)?;
         let _names = self.lock(DirLock::exclusive)?;
-        for entry in self.entries()?.iter().filter(|entry| entry.starts_with('.') && entry.ends_with(".tmp"))
-        {
+        for entry in self.entries()?.iter().filter(|entry| is_temporary(entry)) {
             let path = self.dir.join(entry);
             if matches!(is_locked(&path), Ok(false)) {
                 // The next snapshot tries again.
@@ -189,6 +192,32 @@ impl Snapshots {
 
     fn temporary(&self) -> PathBuf {
         self.dir.join(format!(".{:016x}.tmp", rand::random::<u64>()))
+    }
+}
+
+/// Returns true for a name from [`Snapshots::temporary`].
+fn is_temporary(name: &str) -> bool {
+    let id = name.strip_prefix('.').and_then(|name| name.strip_suffix(".tmp"));
+    id.is_some_and(|id| id.len() == 16 && u64::from_str_radix(id, 16).is_ok())
+}
+
+/// Fails if a path exists, and is anything but a snapshot with only its own files.
+fn refuse_foreign_files(dir: &Path) -> Result<(), InterchangeError> {
+    if !dir.exists() {
+        return Ok(());
+    }
+    if !content::is_snapshot(dir) {
+        let reason = format!("{} exists, but is not a snapshot", dir.display());
+        return Err(InterchangeError::refused(reason, "choose another name, or move it elsewhere"));
+    }
+
+    let foreign = foreign_files_in_copy(dir).map_err(InterchangeError::at("read", dir))?;
+    match foreign.iter().filter(|path| **path != dir.join(INFO_FILE)).min() {
+        Some(path) => {
+            let reason = format!("the snapshot contains {}, which kr did not write", path.display());
+            Err(InterchangeError::refused(reason, "move or delete that file first"))
+        }
+        None => Ok(()),
     }
 }
 

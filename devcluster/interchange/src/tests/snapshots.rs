@@ -139,7 +139,7 @@ async fn killed_replacement_leaves_the_old_snapshot_and_the_next_save_cleans_up(
     let (original, snapshots) = saved().await;
     let dir = original.root().join("snapshots");
     fs::rename(dir.join("base"), dir.join(".base.old")).unwrap();
-    fs::create_dir(dir.join(".1234.tmp")).unwrap();
+    fs::create_dir(dir.join(".0123456789abcdef.tmp")).unwrap();
     assert_eq!(snapshots.names().unwrap(), ["base"]);
     restore(&original, Spec::named("second"), &Transfer::default()).await.unwrap();
     let other = snapshots.draft().unwrap();
@@ -147,4 +147,27 @@ async fn killed_replacement_leaves_the_old_snapshot_and_the_next_save_cleans_up(
     assert_eq!(fs::read_dir(&dir).unwrap().count(), 2, "the draft of another process stays");
     drop(other);
     assert_eq!(fs::read_dir(&dir).unwrap().count(), 1);
+}
+
+#[tokio::test]
+async fn files_of_others_among_the_snapshots_are_neither_deleted_nor_replaced() {
+    let (original, snapshots) = saved().await;
+    let dir = original.root().join("snapshots");
+    let foreign = ["ui/snapshot.json", ".notes.tmp/a", "base/notes.md"].map(|name| dir.join(name));
+    for file in &foreign {
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, "{}").unwrap();
+    }
+
+    assert_eq!(snapshots.names().unwrap(), ["base"]);
+    assert!(snapshots.named("ui").is_err());
+    let draft = snapshots.draft().unwrap().copy(&original.copy(), &Transfer::default()).unwrap();
+    assert!(draft.commit("ui", None).unwrap_err().to_string().ends_with("is not a snapshot"));
+    assert!(snapshots.delete(snapshots.named("base").unwrap()).unwrap_err().to_string().contains("notes.md"));
+    assert!(save(&original, &Transfer::default(), true).is_err());
+    assert!(foreign.iter().all(|file| file.exists()));
+
+    fs::remove_file(&foreign[2]).unwrap();
+    fs::remove_file(dir.join("base/cluster.json")).unwrap();
+    snapshots.delete(snapshots.named("base").unwrap()).unwrap();
 }

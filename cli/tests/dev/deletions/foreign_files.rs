@@ -1,0 +1,94 @@
+//! Tests that `kr dev` deletes all files of a cluster, and none that only have the names of its directories.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::net::TcpListener;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+
+use super::messages;
+use crate::{User, words};
+
+const FOREIGN: [&str; 8] = [
+    "notes.tmp",
+    "java.properties",
+    "logs/app.log",
+    "logs/node-9.log",
+    "security/policy.md",
+    "copies/2026/orders.jsonl",
+    "formatted/report.txt",
+    "node-9/index.js",
+];
+
+fn add_files(dir: &Path, names: &[&str]) {
+    for file in names.iter().map(|name| dir.join(name)) {
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, "mine").unwrap();
+    }
+}
+
+fn files(dir: &Path) -> BTreeSet<PathBuf> {
+    let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    paths.flat_map(|path| if path.is_dir() { files(&path) } else { [path].into() }).collect()
+}
+
+/// Starts a cluster with one node and stops it. Returns its directory.
+fn stopped(user: &User, options: &str) -> PathBuf {
+    user.done(&words(&format!("dev up -d -n 1 --port 0 --topic orders:1{options}")));
+    let dir = user.item(&words("dev status"))["data_dir"].as_str().unwrap().into();
+    user.done(&words("dev down"));
+    dir
+}
+
+#[test]
+fn replacement_and_deletion_leave_exactly_the_files_of_others() {
+    for (options, is_linked) in [("", true), (" --secure oauth", true), (" --secure mtls", false)] {
+        let user = User::new();
+        let mut dir = stopped(&user, options);
+        user.done(&words("dev snapshot save base"));
+        if is_linked {
+            let disk = user.home.path().join("disk");
+            fs::rename(&dir, &disk).and_then(|()| symlink(&disk, &dir)).unwrap();
+            dir = disk;
+        }
+        add_files(&dir, &FOREIGN);
+
+        user.done(&words("dev snapshot restore base --name dev --yes"));
+        user.done(&words("dev down"));
+        user.done(&words(&format!("dev up -d -n 1 --port 0 --fresh{options}")));
+        let note = messages(&user, "dev down --delete --yes");
+
+        assert_eq!(files(&dir), FOREIGN.iter().map(|name| dir.join(name)).collect(), "{options}");
+        assert!(note.contains(if is_linked { "where files remain" } else { "kr did not write" }), "{note}");
+    }
+}
+
+#[test]
+fn failed_first_start_deletes_no_file_of_others() {
+    let user = User::new();
+    let dir = stopped(&user, "").with_file_name("new");
+    let holder = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = holder.local_addr().unwrap().port();
+
+    for name in FOREIGN.into_iter().chain(["security/ca.pem", "security/users/list", "logs/requests.log"]) {
+        add_files(&dir, &[name]);
+        user.fails(&words(&format!("dev up -d -n 1 --name new --port {port}")));
+
+        assert_eq!(files(&dir), [dir.join(name)].into());
+        fs::remove_dir_all(&dir).unwrap();
+    }
+}
+
+#[test]
+fn files_of_a_killed_start_and_of_a_file_manager_block_nothing() {
+    let user = User::new();
+    let dir = stopped(&user, " --secure oauth");
+    fs::remove_file(dir.join("cluster.json")).unwrap();
+    ["node-1", "formatted"].iter().for_each(|name| fs::remove_dir_all(dir.join(name)).unwrap());
+    add_files(&dir, &[".DS_Store", "security/.DS_Store", "cluster.json.0123abcd.tmp"]);
+
+    user.done(&words("dev up -d -n 1 --port 0"));
+    user.done(&words("dev down --delete --yes"));
+
+    assert!(!dir.exists());
+}
