@@ -167,7 +167,9 @@ impl Terminal {
 
     /// Waits until the program ends. If a signal has killed it, the exit code is above 128.
     pub fn end(&mut self) -> ExitStatus {
-        let code = self.wait_for_report("status").expect("the program ends");
+        let Some(code) = self.wait_for_report("status") else {
+            panic!("the program does not end:\n{}", self.output.0.lock().unwrap().screen.screen().contents());
+        };
         // The second byte of a wait status is the exit code.
         ExitStatus::from_raw(code << 8)
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use kr_client::admin::{Position, TopicPartition, TotalLag};
 
 use crate::group::alarms::LateAlarm;
-use crate::group::progress::left_behind;
+use crate::group::progress::{left_behind, restarts_without_commit};
 use crate::group::{
     FindingId, GroupAlarms, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, Limit, OffsetSums,
     Since, TopicLag,
@@ -59,6 +59,7 @@ impl GroupEvidence {
             problem.waiting_since = judged.longest_wait(&problem.stalled);
             problem.limit_ms = late_group::limit(&judged).map(Limit::ms);
             problem.keeps_restarting = seen.times.membership.keeps_restarting(seen.at_ms);
+            problem.restarts_without_commit = restarts_without_commit(&judged.second);
         }
 
         let mut problems = problems.into_iter();

@@ -59,6 +59,9 @@ impl GroupSummary {
             {
                 format!("keeps restarting, and is stuck{place}")
             }
+            CauseKind::StoppedGroup if problem.restarts_without_commit => {
+                "keeps restarting, and commits nothing: records have waited".to_owned()
+            }
             CauseKind::RebalanceLoop if has_lag => {
                 return Some(format!("group {} keeps rebalancing", self.id));
             }
@@ -176,5 +179,23 @@ mod tests {
             assert!(named(false, true, until).unwrap().starts_with("group g is stuck at t-1"));
             assert_eq!((named(true, false, until), named(false, false, until)), (None, None), "{until}");
         }
+    }
+
+    #[test]
+    fn restarts_without_any_commit_are_named_but_runs_that_work_off_a_backlog_are_not() {
+        let named = |committed: fn(i64) -> i64| {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            let cases = (1_950..=2_005).step_by(5).map(|second| {
+                let is_running = second % 15 == 0;
+                let members = Vec::from_iter(is_running.then(|| member(&second.to_string(), &[0])));
+                let state = if is_running { "Stable" } else { "Empty" };
+                group.see(second, state, members, &[committed(second)])
+            });
+            judge(&cases.reduce(|_, newer| newer).unwrap()).1
+        };
+
+        let crash_loop = named(|_| 1_900).unwrap();
+        assert!(crash_loop.starts_with("group g keeps restarting, and "), "{crash_loop}");
+        assert_eq!(named(|second| second / 15 * 15 - 100), None);
     }
 }

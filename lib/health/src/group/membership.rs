@@ -61,6 +61,11 @@ impl Membership {
         period_ms < LOOP_PERIOD_MAX_MS && now_ms - last_ms < RECENT_MS.max(2 * period_ms)
     }
 
+    /// Returns the time of the start before the last one, if the members keep restarting.
+    pub(crate) fn restarting_since_ms(self, now_ms: i64) -> Option<i64> {
+        self.starts_ms[0].filter(|_| self.keeps_restarting(now_ms))
+    }
+
     /// Keeps the memory of a long run from before a gap in the observations.
     pub(super) fn resume(&mut self, before_gap: Self) {
         self.has_run_long |= before_gap.has_run_long;

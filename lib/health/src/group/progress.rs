@@ -178,6 +178,14 @@ pub(crate) fn keeps_committing(case: &GroupEvidence, partition: &TopicPartition)
     has_just_committed && seen.unread_age_ms(partition) < Some(LEFT_BEHIND_AFTER_MS)
 }
 
+/// Returns true if the members were seen to start twice while records waited, and have committed nothing since.
+pub(crate) fn restarts_without_commit(seen: &GroupObservation) -> bool {
+    let Some(start_ms) = seen.times.membership.restarting_since_ms(seen.at_ms) else { return false };
+    let partitions = || seen.times.partitions.values();
+    let has_waited = partitions().any(|times| times.unread.is_some_and(|unread| unread.at_ms < start_ms));
+    has_waited && partitions().all(|times| times.committed.at_ms <= start_ms)
+}
+
 /// Notes that records wait for the next commit of a group that is known to commit rarely.
 pub(crate) fn commits_rarely(case: &GroupEvidence) -> Option<GroupFinding> {
     let seen = &case.second;

@@ -107,6 +107,9 @@ pub struct GroupProblem {
     /// True if all members were seen to be replaced again and again.
     #[serde(default, with = "json_only")]
     pub keeps_restarting: bool,
+    /// True if the group has committed nothing since the earlier of its last two starts, although records were waiting.
+    #[serde(default, with = "json_only")]
+    pub restarts_without_commit: bool,
 }
 
 impl GroupProblem {
@@ -128,6 +131,7 @@ impl GroupProblem {
             waiting_since: None,
             limit_ms: None,
             keeps_restarting: false,
+            restarts_without_commit: false,
         }
     }
 }
