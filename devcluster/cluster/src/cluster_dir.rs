@@ -21,6 +21,7 @@ use kr_os::private_file::create_private_dir;
 
 use crate::deletion;
 use crate::error::UpError;
+use crate::names::{CONTROL, COPIES, FIXTURE_STATE, LOCK, LOGS, PROCESS_LOG, STAGING};
 use crate::ownership::Inventory;
 use crate::spec::is_valid_name;
 use crate::state_file::{self, State, StateError};
@@ -28,22 +29,6 @@ use crate::symlinks::{Symlinks, refuse_broken_link};
 
 /// Maximum number of attempts to create a directory that other processes delete meanwhile.
 const CREATE_ATTEMPTS: usize = 100;
-
-/// File in [`ClusterDir::logs`] that receives the standard error of a background process, usually panics.
-pub const PROCESS_LOG: &str = "process.log";
-
-pub(crate) const LOCK: &str = "lock";
-pub(crate) const LOGS: &str = "logs";
-pub(crate) const SECURITY: &str = "security";
-/// Directory with the future content of a cluster.
-pub(crate) const STAGING: &str = "import.tmp";
-pub(crate) const CONTROL: &str = "control.sock";
-pub(crate) const COPIES: &str = "copies";
-pub(crate) const FIXTURE_STATE: &str = "state.tmp";
-/// Directory with a marker for each log directory that a node has used.
-pub(crate) const FORMATTED: &str = "formatted";
-/// Client file of an open cluster with a schema registry.
-pub(crate) const CLIENT_FILE: &str = "java.properties";
 
 /// Directory of a cluster. It need not exist.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,17 +11,12 @@ use kr_os::file::release_name;
 use kr_os::refusals;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster_dir::{ClusterDir, ClusterLock, FORMATTED, LOCK, PROCESS_LOG, SECURITY};
+use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::error::UpError;
+use crate::names::{COMPLETE, FORMATTED, LOCK, MOVING, PROCESS_LOG, SECURITY, TRASH};
 use crate::ownership::Inventory;
 use crate::spec::naming::Naming;
 use crate::state_file::{self, NodeState, State};
-
-/// Names of the staging directory while the old content is deleted, and while its entries are moved.
-pub(crate) const COMPLETE: &str = "complete.tmp";
-pub(crate) const MOVING: &str = "moving.tmp";
-/// Name of a log directory while it is deleted.
-pub(crate) const TRASH: &str = "deleted.tmp";
 
 /// Proof that the data of one cluster may be deleted.
 #[derive(Debug)]
@@ -316,7 +311,7 @@ mod tests {
 
     use super::*;
     #[cfg(unix)]
-    use crate::cluster_dir::LOGS;
+    use crate::names::LOGS;
 
     fn stopped_cluster(root: &Path, name: &str, id: &str) -> ClusterDir {
         let cluster_dir = ClusterDir::of(root, name);

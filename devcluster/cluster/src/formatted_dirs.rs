@@ -7,8 +7,9 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::cluster_dir::{ClusterDir, FORMATTED};
+use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
+use crate::names::FORMATTED;
 use crate::state_file::{NodeState, State};
 use crate::symlinks::refuse_broken_link;
 

@@ -7,14 +7,15 @@ use std::path::Path;
 
 use kr_os::private_file::create_private_dir;
 
-use crate::cluster_dir::{ClusterDir, SECURITY};
+use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
+use crate::names::{AUTHORITY_KEY_FILE, SECURITY, TOKEN_KEY_FILE};
 use crate::plan::properties::replication_defaults;
 use crate::secure::{self, SecurityDir};
 use crate::state_file::State;
 
 /// Keys that sign certificates and tokens. Brokers and clients do not need them.
-const SIGNING_KEYS: [&str; 2] = [secure::AUTHORITY_KEY_FILE, secure::TOKEN_KEY_FILE];
+const SIGNING_KEYS: [&str; 2] = [AUTHORITY_KEY_FILE, TOKEN_KEY_FILE];
 
 /// Returns the properties that all nodes of a cluster have, without the timers of its profile. For a secured cluster,
 /// also writes certificates and client files to the directory `security` in `target`, to which the properties refer.

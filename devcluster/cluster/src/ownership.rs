@@ -13,12 +13,12 @@ use base64::prelude::BASE64_STANDARD;
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 
-use crate::cluster_dir::{
-    CLIENT_FILE, CONTROL, COPIES, FIXTURE_STATE, FORMATTED, LOCK, LOGS, PROCESS_LOG, SECURITY, STAGING,
-};
-use crate::deletion::{COMPLETE, MOVING, TRASH};
 use crate::logs;
-use crate::secure::{AUTHORITY_KEY_FILE, AUTHORITY_NAME, DELEGATION_KEY_FILE, TOKEN_KEY_FILE, USERS};
+use crate::names::{
+    AUTHORITY_KEY_FILE, AUTHORITY_NAME, CLIENT_FILE, COMPLETE, CONTROL, COPIES, DELEGATION_KEY_FILE,
+    FIXTURE_STATE, FORMATTED, LOCK, LOGS, MOVING, PROCESS_LOG, SECURITY, STAGING, TOKEN_KEY_FILE, TRASH,
+    USERS,
+};
 use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
 use crate::state_file::{FILE_NAME, State, is_log_dir_name};
 

@@ -14,9 +14,10 @@ use kr_os::private_file::write_private_unsynced;
 use kr_registry_server::{ClusterAccess, Login, Registry, TlsLoader};
 use tokio::sync::watch;
 
-use crate::cluster_dir::{CLIENT_FILE, ClusterDir};
+use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::logs;
+use crate::names::CLIENT_FILE;
 use crate::nodes::host::Site;
 use crate::nodes::reservation::take;
 use crate::os::ports::{Port, PortError};

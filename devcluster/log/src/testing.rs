@@ -272,10 +272,6 @@ impl Refusing for MemDisk {
         self.state().windows.iter_mut().for_each(|rules| rules.close_below(path));
     }
 
-    fn pauses(&self) -> impl Iterator<Item = Duration> {
-        kr_os::refusals::all_pauses()
-    }
-
     fn pause(&self, _duration: Duration) {}
 }
 

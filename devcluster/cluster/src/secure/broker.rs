@@ -4,6 +4,7 @@ use kr_client::options::jaas;
 
 use super::files::{self, SecurityDir};
 use crate::error::UpError;
+use crate::names::DELEGATION_KEY_FILE;
 use crate::spec::secure_mode::SecureMode;
 use crate::spec::secure_properties::{PLAIN_MODULE, Properties, merged};
 
@@ -15,7 +16,7 @@ pub(super) fn properties(
 ) -> Result<Properties, UpError> {
     let secret = match mode {
         SecureMode::Plain => plain_users(dir)?,
-        SecureMode::Scram => files::secret(&dir.path().join(files::DELEGATION_KEY_FILE))?,
+        SecureMode::Scram => files::secret(&dir.path().join(DELEGATION_KEY_FILE))?,
         SecureMode::Tls | SecureMode::Mtls | SecureMode::Oauth => String::new(),
     };
     Ok(merged(mode, dir.path(), &secret, own))

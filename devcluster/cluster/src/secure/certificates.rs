@@ -9,12 +9,11 @@ use rcgen::KeyPair;
 use super::authority::{Authority, CertificateSubject, CertifiedKey};
 use super::files::{self, SecurityDir};
 use crate::error::UpError;
+use crate::names::{AUTHORITY_KEY_FILE, AUTHORITY_NAME};
 use crate::spec::secure_mode::CertificateDefect;
 use crate::spec::secure_properties::{MAPPING_RULES, STRIMZI_UNIT};
 use crate::state_file::State;
 
-/// Start of the name of each cluster's authority.
-pub(crate) const AUTHORITY_NAME: &str = "kr dev authority";
 /// Host in a certificate with [`CertificateDefect::HostName`].
 const WRONG_HOST: &str = "wrong-host.invalid";
 
@@ -107,7 +106,7 @@ fn authority(dir: &SecurityDir, state: &State) -> Result<Authority, UpError> {
 }
 
 fn authority_key(dir: &SecurityDir) -> PathBuf {
-    dir.path().join(files::AUTHORITY_KEY_FILE)
+    dir.path().join(AUTHORITY_KEY_FILE)
 }
 
 /// Returns a name that no other cluster has, so that one trust store can hold the authorities of several.

@@ -17,15 +17,11 @@ use kr_maps::CollectMap;
 use kr_os::lock::UpdateLock;
 use kr_os::private_file::{create_private_dir, write_private_unsynced};
 
-use crate::cluster_dir::{ClusterDir, SECURITY};
+use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
+use crate::names::{SECURITY, USERS};
 use crate::spec::is_valid_name;
 use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
-
-pub(crate) const AUTHORITY_KEY_FILE: &str = "ca.key";
-pub(crate) const TOKEN_KEY_FILE: &str = "token.key";
-pub(crate) const DELEGATION_KEY_FILE: &str = "delegation.key";
-pub(crate) const USERS: &str = "users";
 
 /// Directory with the certificates, secrets and client files of a cluster.
 #[derive(Clone, Debug)]

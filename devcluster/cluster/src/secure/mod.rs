@@ -17,12 +17,10 @@ use kr_node::{ListenerConfig, Listeners};
 use kr_wire::metadata_records::MetadataRecord;
 
 pub use self::authority::{Authority, CertificateSubject, CertifiedKey};
-pub(crate) use self::certificates::AUTHORITY_NAME;
 pub(crate) use self::changes::update_plain_users;
 pub use self::changes::{add_user, renew_certificate, write_login, write_strimzi_login};
 pub use self::clients::{Login, admin_options};
 pub use self::files::SecurityDir;
-pub(crate) use self::files::{AUTHORITY_KEY_FILE, DELEGATION_KEY_FILE, TOKEN_KEY_FILE, USERS};
 pub(crate) use self::tokens::TokenEndpoint;
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;

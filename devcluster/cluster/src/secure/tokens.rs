@@ -22,6 +22,7 @@ use super::files::{self, SecurityDir};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::logs;
+use crate::names::TOKEN_KEY_FILE;
 use crate::spec::is_valid_name;
 use crate::spec::secure_properties::{AUDIENCE, ISSUER};
 
@@ -59,7 +60,7 @@ impl TokenEndpoint {
     /// valid after a restart.
     pub(crate) fn open(cluster_dir: &ClusterDir) -> Result<Self, UpError> {
         let dir = SecurityDir::of(cluster_dir);
-        let path = dir.path().join(files::TOKEN_KEY_FILE);
+        let path = dir.path().join(TOKEN_KEY_FILE);
         if !path.exists() {
             files::write_private(&path, &rcgen::KeyPair::generate()?.serialize_pem())?;
         }

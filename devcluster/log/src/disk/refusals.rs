@@ -7,6 +7,8 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
+use kr_os::refusals::all_pauses;
+
 use crate::mutants::{self, Mutant};
 
 /// Disk that may refuse an operation on files that are in use.
@@ -18,7 +20,9 @@ pub(crate) trait Refusing {
     fn close_below(&self, path: &Path);
 
     /// Returns the pauses between the attempts of an operation.
-    fn pauses(&self) -> impl Iterator<Item = Duration>;
+    fn pauses(&self) -> impl Iterator<Item = Duration> {
+        all_pauses()
+    }
 
     /// Records that an operation was still refused after all its pauses.
     fn note_failure(&self) {}
