@@ -140,7 +140,8 @@ impl GroupEvidence {
 
         // A slow group lags even in the partitions in which it makes progress.
         let is_affected = |partition: &&TopicPartition| {
-            seen.lag(partition) != Some(0)
+            // An empty partition may have no committed offset, and then has no lag either.
+            seen.positions.get(*partition).and_then(Position::unread) != Some(0)
                 && !seen.has_no_next_record(partition)
                 && (kind == CauseKind::SlowGroup || !self.has_moved(partition))
         };
