@@ -3,6 +3,7 @@
 //! Times are measured by the leader's clock, so the clocks of other machines do not matter.
 
 use kr_client::admin::QuorumStatus;
+use kr_health::FaultTolerance;
 use kr_text::list::comma_separated;
 
 use super::replication::{QuorumReplicaRow, age_cell, rows};
@@ -21,6 +22,9 @@ struct Status {
     replicas: Vec<Replica>,
     /// Voters whose lag is unknown, because they have not fetched from the active controller.
     unknown_lag_voters: Vec<i32>,
+    /// Sentence about the voters that are silent or behind, if there are any.
+    #[serde(skip)]
+    problem: Option<String>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -54,12 +58,15 @@ impl Item for Status {
     fn write(items: &[Self], page: &mut Page) {
         for status in items {
             let number = |number: Option<i64>| number.map_or("-".to_owned(), |number| number.to_string());
-            page.fields([
+            let fields = [
                 ("Active controller", status.leader.map_or("none".to_owned(), |id| id.to_string())),
                 ("Controller epoch", number(status.leader_epoch.map(i64::from))),
                 ("High watermark", number(status.high_watermark)),
                 ("Max voter lag", status.describe_lag()),
-            ]);
+            ];
+            page.fields(Vec::from_iter(
+                fields.into_iter().chain(status.problem.clone().map(|problem| ("Problem", problem))),
+            ));
             page.gap();
             page.table(&table(&status.replicas));
         }
@@ -116,8 +123,19 @@ fn status(quorum: &QuorumStatus) -> Status {
         high_watermark: quorum.high_watermark.map(|offset| offset.0),
         max_voter_lag,
         unknown_lag_voters,
+        problem: describe_problem(&FaultTolerance::of(quorum, None)),
         replicas: rows.into_iter().map(replica).collect(),
     }
+}
+
+fn describe_problem(tolerance: &FaultTolerance) -> Option<String> {
+    let ids = comma_separated(&tolerance.lost);
+    let voters = match tolerance.lost.len() {
+        0 => return None,
+        1 => format!("voter {ids} does"),
+        _ => format!("voters {ids} do"),
+    };
+    Some(format!("{voters} not keep up ({}); see `kr doctor`", tolerance.describe()))
 }
 
 #[cfg(test)]
@@ -145,6 +163,18 @@ mod tests {
             nodes: Vec::new(),
         });
         (status.max_voter_lag, status.describe_lag())
+    }
+
+    #[test]
+    fn lost_voter_is_named_with_its_effect() {
+        let problem = |lost: &[i32]| {
+            describe_problem(&FaultTolerance { voters: 3, lost: lost.iter().copied().map(NodeId).collect() })
+        };
+        assert_eq!(problem(&[]), None);
+        assert_eq!(
+            problem(&[3]).unwrap(),
+            "voter 3 does not keep up (one more controller down stops the quorum); see `kr doctor`"
+        );
     }
 
     #[test]
