@@ -22,7 +22,7 @@ use kr_os::private_file::create_private_dir;
 use crate::deletion;
 use crate::error::UpError;
 use crate::names::{CONTROL, COPIES, FIXTURE_STATE, LOCK, LOGS, PROCESS_LOG, STAGING};
-use crate::ownership::Inventory;
+use crate::ownership::{Inventory, is_needed_by_cluster};
 use crate::spec::is_valid_name;
 use crate::state_file::{self, State, StateError};
 use crate::symlinks::{Symlinks, refuse_broken_link};
@@ -195,12 +195,15 @@ impl ClusterDir {
         State::read(&self.dir)
     }
 
-    /// Returns a file that `kr` has not written, relative to the directory, if it prevents a new cluster. Those in
-    /// [`ClusterDir::logs`] do not, because that may be a link to the logs of other programs.
+    /// Returns a file that `kr` has not written, relative to the directory, if it prevents a new cluster: it has the name of
+    /// one of the cluster's files, or is behind a link, which may lead to the wrong disk. Those in [`ClusterDir::logs`] never do.
     pub fn holds_foreign_files(&self) -> io::Result<Option<String>> {
         let foreign = Inventory::read(&self.dir)?.foreign;
-        let obstacle = foreign.iter().filter(|path| path.parent() != Some(&self.logs())).min();
-        Ok(obstacle.map(|path| path.strip_prefix(&self.dir).unwrap_or(path).display().to_string()))
+        let names = foreign.iter().filter_map(|path| path.strip_prefix(&self.dir).ok());
+        let is_linked = self.dir.is_symlink();
+        let is_obstacle =
+            |name: &&Path| is_needed_by_cluster(name) || is_linked && name.parent() != Some(Path::new(LOGS));
+        Ok(names.filter(is_obstacle).min().map(|name| name.display().to_string()))
     }
 
     /// Returns a message for the user if the deletion of the cluster has left its directory with the files of others.

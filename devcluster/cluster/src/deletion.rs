@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::error::UpError;
 use crate::names::{COMPLETE, FORMATTED, LOCK, MOVING, PROCESS_LOG, SECURITY, TRASH};
-use crate::ownership::Inventory;
+use crate::ownership::{Inventory, is_inside_security};
 use crate::spec::naming::Naming;
 use crate::state_file::{self, NodeState, State};
 
@@ -146,9 +146,9 @@ pub(crate) fn delete(
 
     cluster_dir.remove_control_socket();
     match deletion {
-        Deletion::Directory => ignore_missing(remove_directory(cluster_dir))
-            .map_err(|source| UpError::disk("remove", dir, source))?,
-        Deletion::Content => wipe(cluster_dir, &[]).map_err(|source| UpError::disk("empty", dir, source))?,
+        Deletion::Directory if !dir.exists() => {}
+        Deletion::Directory => remove_directory(cluster_dir)?,
+        Deletion::Content => wipe(cluster_dir, &[])?,
         Deletion::Replacement => refusals::rename(cluster_dir.staging(), dir.join(COMPLETE))
             .and_then(|()| finish_replacement(cluster_dir))
             .map_err(|source| UpError::disk("write", dir, source))?,
@@ -161,8 +161,9 @@ pub(crate) fn delete(
 /// Fails if the new content of a cluster would take the place of a file that `kr` has not written.
 fn refuse_collisions(cluster_dir: &ClusterDir) -> Result<(), UpError> {
     let dir = cluster_dir.dir();
-    let inventory = Inventory::read(dir).map_err(|source| UpError::disk("read", dir, source))?;
-    let mut names = inventory.foreign.iter().filter_map(|path| path.strip_prefix(dir).ok());
+    let mut foreign = read_inventory(dir)?.foreign;
+    foreign.retain(|path| !is_inside_security(dir, path));
+    let mut names = foreign.iter().filter_map(|path| path.strip_prefix(dir).ok());
     match names.find(|name| cluster_dir.staging().join(name).exists()) {
         Some(name) => {
             Err(UpError::Foreign { path: dir.to_owned(), why: format!("it contains {}", name.display()) })
@@ -177,7 +178,7 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
     let complete = dir.join(COMPLETE);
     let moving = dir.join(MOVING);
     if complete.exists() {
-        wipe(cluster_dir, &[COMPLETE, state_file::FILE_NAME])?;
+        wipe(cluster_dir, &[COMPLETE, state_file::FILE_NAME]).map_err(io::Error::other)?;
         refusals::rename(complete, &moving)?;
     }
 
@@ -202,11 +203,25 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
     Ok(())
 }
 
+/// Moves the entries of a directory into an existing one. A file there is the user's, and wins over its copy in a snapshot.
 fn move_entries(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()? {
-        refusals::rename(entry.path(), to.join(entry.file_name()))?;
+        let (source, target) = (entry.path(), to.join(entry.file_name()));
+        if source.is_dir() && target.is_dir() {
+            move_entries(&source, &target)?;
+        } else if !target.exists() {
+            refusals::rename(source, target)?;
+        }
     }
-    fs::remove_dir(from)
+    refusals::remove_dir_all(from)
+}
+
+/// Deletes the certificates and users of a start that was killed before it wrote the state file. They belong to another cluster id.
+pub(crate) fn discard_unfinished_security(proof: &DeletionProof, _lock: &ClusterLock) -> Result<(), UpError> {
+    let dir = proof.cluster_dir.dir();
+    let mut own = read_inventory(dir)?.own;
+    own.retain(|path| path.starts_with(dir.join(SECURITY)) && !path.is_symlink());
+    remove_in_order(own)
 }
 
 /// Deletes content that has not become that of the cluster. Errors are ignored, because it only takes space.
@@ -246,10 +261,10 @@ pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: 
 
 /// Deletes the directory of a cluster, although this process has files open in it. If it is a link, the link stays for the
 /// next cluster, unless other files remain that would prevent its start. A real directory stays if others have files in it.
-fn remove_directory(cluster_dir: &ClusterDir) -> io::Result<()> {
+fn remove_directory(cluster_dir: &ClusterDir) -> Result<(), UpError> {
     let (dir, logs) = (cluster_dir.dir(), cluster_dir.logs());
     let lock = dir.join(LOCK);
-    let Inventory { mut own, foreign } = Inventory::read(dir)?;
+    let Inventory { mut own, foreign } = read_inventory(dir)?;
     own.retain(|path| *path != lock);
     for log in own.iter().filter(|path| path.starts_with(&logs)) {
         release_name(log, cluster_dir.root());
@@ -259,43 +274,44 @@ fn remove_directory(cluster_dir: &ClusterDir) -> io::Result<()> {
     let (foreign_logs, others): (Vec<_>, Vec<_>) = foreign.iter().partition(|path| path.starts_with(&logs));
     let keeps_logs = !foreign_logs.is_empty() && !logs.is_symlink();
     if !keeps_logs {
-        ignore_missing(refusals::remove_dir_all(&logs))?;
+        remove(&logs)?;
     }
 
     // The lock goes last, so that no other process starts a cluster among the remains.
     release_name(&lock, cluster_dir.root());
     let is_obsolete = if dir.is_symlink() { !others.is_empty() } else { others.is_empty() && !keeps_logs };
     if dir.is_symlink() || !is_obsolete {
-        ignore_missing(refusals::remove_file(&lock))?;
+        remove(&lock)?;
     }
-    // For a link, this deletes only the link.
-    if is_obsolete { refusals::remove_dir_all(dir) } else { Ok(()) }
+    if is_obsolete { remove(dir) } else { Ok(()) }
 }
 
 /// Deletes the entries of [`Deletion::Content`], except those with the names in `kept`.
-fn wipe(cluster_dir: &ClusterDir, kept: &[&str]) -> io::Result<()> {
+fn wipe(cluster_dir: &ClusterDir, kept: &[&str]) -> Result<(), UpError> {
     let dir = cluster_dir.dir();
     let mut kept: Vec<PathBuf> = kept.iter().map(|name| dir.join(name)).collect();
     kept.extend([dir.join(LOCK), cluster_dir.logs().join(PROCESS_LOG)]);
 
-    let mut own = Inventory::read(dir)?.own;
+    let mut own = read_inventory(dir)?.own;
     own.retain(|path| !kept.contains(path));
     remove_in_order(own)
 }
 
 /// Deletes files and whole directories. If the process is killed meanwhile, the state file still shows whose the rest is,
 /// and the markers of the log directories prevent a start with a part of the data.
-fn remove_in_order(mut paths: Vec<PathBuf>) -> io::Result<()> {
+fn remove_in_order(mut paths: Vec<PathBuf>) -> Result<(), UpError> {
     paths.sort_by_key(|path| (path.ends_with(state_file::FILE_NAME), path.ends_with(FORMATTED)));
-    for path in paths {
-        // For a link to a directory, this deletes only the link.
-        ignore_missing(if path.is_dir() {
-            refusals::remove_dir_all(path)
-        } else {
-            refusals::remove_file(path)
-        })?;
-    }
-    Ok(())
+    paths.iter().try_for_each(|path| remove(path))
+}
+
+/// Deletes a file or a whole directory, if it exists. Of a link to a directory, it deletes only the link.
+fn remove(path: &Path) -> Result<(), UpError> {
+    let removed = if path.is_dir() { refusals::remove_dir_all(path) } else { refusals::remove_file(path) };
+    ignore_missing(removed).map_err(|source| UpError::disk("remove", path, source))
+}
+
+fn read_inventory(dir: &Path) -> Result<Inventory, UpError> {
+    Inventory::read(dir).map_err(|source| UpError::disk("read", dir, source))
 }
 
 fn ignore_missing(outcome: io::Result<()>) -> io::Result<()> {

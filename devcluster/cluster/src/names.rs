@@ -13,7 +13,7 @@ pub(crate) const COPIES: &str = "copies";
 pub(crate) const FIXTURE_STATE: &str = "state.tmp";
 /// Directory with a marker for each log directory that a node has used.
 pub(crate) const FORMATTED: &str = "formatted";
-/// Client file of an open cluster with a schema registry.
+/// Client file for Java: of a user, or of an open cluster with a schema registry.
 pub(crate) const CLIENT_FILE: &str = "java.properties";
 
 /// Names of the staging directory while the old content is deleted, and while its entries are moved.
@@ -27,6 +27,16 @@ pub(crate) const AUTHORITY_KEY_FILE: &str = "ca.key";
 pub(crate) const TOKEN_KEY_FILE: &str = "token.key";
 pub(crate) const DELEGATION_KEY_FILE: &str = "delegation.key";
 pub(crate) const USERS: &str = "users";
+
+/// Files in a user's directory: the key, the certificate, and both together for Java.
+pub(crate) const KEY: &str = "key.pem";
+pub(crate) const CERTIFICATE: &str = "certificate.pem";
+pub(crate) const KEYSTORE: &str = "keystore.pem";
+pub(crate) const PASSWORD: &str = "password";
+pub(crate) const PRINCIPAL: &str = "principal";
+/// Client files in a user's directory, besides [`CLIENT_FILE`].
+pub(crate) const LIBRDKAFKA_FILE: &str = "librdkafka.properties";
+pub(crate) const KCAT_FILE: &str = "kcat.conf";
 
 /// Start of the name of each cluster's authority.
 pub(crate) const AUTHORITY_NAME: &str = "kr dev authority";

@@ -15,9 +15,9 @@ use kr_log::meta_properties::MetaProperties;
 
 use crate::logs;
 use crate::names::{
-    AUTHORITY_KEY_FILE, AUTHORITY_NAME, CLIENT_FILE, COMPLETE, CONTROL, COPIES, DELEGATION_KEY_FILE,
-    FIXTURE_STATE, FORMATTED, LOCK, LOGS, MOVING, PROCESS_LOG, SECURITY, STAGING, TOKEN_KEY_FILE, TRASH,
-    USERS,
+    AUTHORITY_KEY_FILE, AUTHORITY_NAME, CERTIFICATE, CLIENT_FILE, COMPLETE, CONTROL, COPIES,
+    DELEGATION_KEY_FILE, FIXTURE_STATE, FORMATTED, KCAT_FILE, KEY, KEYSTORE, LIBRDKAFKA_FILE, LOCK, LOGS,
+    MOVING, PASSWORD, PRINCIPAL, PROCESS_LOG, SECURITY, STAGING, TOKEN_KEY_FILE, TRASH, USERS,
 };
 use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
 use crate::state_file::{FILE_NAME, State, is_log_dir_name};
@@ -73,7 +73,15 @@ pub fn foreign_files_in_copy(dir: &Path) -> io::Result<Vec<PathBuf>> {
         Owner::Absent => Owner::Unreadable,
         owner => owner,
     };
-    Ok(owner.examine(dir, &[])?.foreign)
+    let mut foreign = owner.examine(dir, &[])?.foreign;
+    // The copy has all files of `security`, because broker properties may name the user's own.
+    foreign.retain(|path| !is_inside_security(dir, path));
+    Ok(foreign)
+}
+
+/// Returns true for the entries below the directory `security` of a cluster.
+pub(crate) fn is_inside_security(dir: &Path, path: &Path) -> bool {
+    path.parent().is_some_and(|parent| parent.starts_with(dir.join(SECURITY)))
 }
 
 /// Returns true for the files that file managers and archivers add to any directory. They go with their directory.
@@ -138,12 +146,14 @@ impl Owner {
             [COPIES, _, name] => Claim::own_if(name.ends_with(".jsonl") && begins(path, is_progress_file)),
 
             [SECURITY] if self.may_have_written(path) => Claim::Shared,
-            [SECURITY, USERS] => {
-                Claim::own_if(self.is_secured() || has_own_authority(&path.with_file_name(AUTHORITY_FILE)))
+            [SECURITY, USERS]
+                if self.is_secured() || has_own_authority(&path.with_file_name(AUTHORITY_FILE)) =>
+            {
+                Claim::Shared
             }
-            [SECURITY, name] => {
-                Claim::own_if(SECURITY_FILES.contains(name) || is_unfinished(name, &SECURITY_FILES))
-            }
+            [SECURITY, USERS, _] => Claim::Shared,
+            [SECURITY, USERS, _, name] => Claim::own_if(is_one_of(name, &USER_FILES)),
+            [SECURITY, name] => Claim::own_if(is_one_of(name, &SECURITY_FILES)),
             _ => Claim::Foreign,
         }
     }
@@ -184,6 +194,20 @@ impl Owner {
 /// Files directly in the directory `security`.
 const SECURITY_FILES: [&str; 6] =
     [AUTHORITY_FILE, AUTHORITY_KEY_FILE, KEYSTORE_FILE, KEY_SET_FILE, TOKEN_KEY_FILE, DELEGATION_KEY_FILE];
+
+/// Files in the directory of a user.
+const USER_FILES: [&str; 8] =
+    [PASSWORD, PRINCIPAL, KEY, CERTIFICATE, KEYSTORE, CLIENT_FILE, LIBRDKAFKA_FILE, KCAT_FILE];
+
+/// Returns true if a new cluster would write an entry with this path, relative to its directory.
+pub(crate) fn is_needed_by_cluster(path: &Path) -> bool {
+    let name = path.to_string_lossy();
+    is_log_dir_name(&name) || [SECURITY, CLIENT_FILE, FORMATTED, COPIES].contains(&&*name)
+}
+
+fn is_one_of(name: &str, files: &[&str]) -> bool {
+    files.contains(&name) || is_unfinished(name, files)
+}
 
 /// Returns true for the name under which one of these files is written before it is renamed.
 fn is_unfinished(name: &str, files: &[&str]) -> bool {

@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use kr_kafka::topic_name;
-use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
+use kr_log::{LogError, RealDisk};
 use kr_node::{Listeners, Profile, Seed};
 use kr_os::local_socket::{self, LocalListener};
 use kr_server::{DeferredSyncs, FlushPool, MemoryNetwork, Syncs};
@@ -18,9 +18,10 @@ use tokio::sync::{broadcast, mpsc, watch};
 use crate::cluster::control::{self, Remote};
 use crate::cluster::{self, Cluster, End, Inner};
 use crate::cluster_dir::{ClusterDir, ClusterLock};
-use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete, vacate};
+use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete, discard_unfinished_security, vacate};
 use crate::error::UpError;
 use crate::logs::{self, REQUESTS_LOG};
+use crate::names::LOCK;
 use crate::nodes::dispatcher::{COMMANDS, Dispatcher};
 use crate::nodes::host::{Host, Site, random_id, random_secret};
 use crate::nodes::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
@@ -103,6 +104,7 @@ pub async fn up_and_report(
     }
 
     let created = DeletionProof::from_unused(&cluster_dir, &lock);
+    created.iter().try_for_each(|proof| discard_unfinished_security(proof, &lock))?;
     let outcome = start(cluster_dir, lock.clone(), reserved, &others, started).await;
     if outcome.is_err()
         && let Some(proof) = created
@@ -213,7 +215,7 @@ pub(crate) async fn lock(cluster_dir: &ClusterDir, name: &str) -> Result<Option<
             Err(error) if error.kind() == io::ErrorKind::NotFound && began.elapsed() < BUSY_TIMEOUT => {
                 continue;
             }
-            Err(source) => return Err(UpError::disk("lock", cluster_dir.dir(), source)),
+            Err(source) => return Err(UpError::disk("lock", &cluster_dir.dir().join(LOCK), source)),
         }
         if remote.status().await.is_ok() {
             return Ok(None);
@@ -252,13 +254,11 @@ fn replaced_cluster(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<Dele
 /// Returns the state of the cluster that starts again, if there is one.
 fn existing_state(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpError> {
     let dir = cluster_dir.dir();
+    let path = dir.join(crate::state_file::FILE_NAME);
     let state = match cluster_dir.state() {
         Ok(state) => state,
-        Err(StateError::Io(source)) => return Err(UpError::disk("read", dir, source)),
-        Err(error) => {
-            let path = dir.join(crate::state_file::FILE_NAME);
-            return Err(UpError::State { path, why: error.to_string() });
-        }
+        Err(StateError::Io(source)) => return Err(UpError::disk("read", &path, source)),
+        Err(error) => return Err(UpError::State { path, why: error.to_string() }),
     };
     if state.is_some() && spec.ephemeral {
         return Err(UpError::KeepsData { name: spec.name.clone() });
@@ -431,8 +431,11 @@ fn check_identity(
 ) -> Result<(), UpError> {
     let path = cluster_dir.dir().join(planned.node.dir_name());
     let foreign = |why: String| UpError::Foreign { path: path.clone(), why };
-    let Some(meta) = MetaProperties::read(disk, &path).map_err(|error| foreign(error.to_string()))? else {
-        return Ok(());
+    let meta = match MetaProperties::read(disk, &path) {
+        Ok(Some(meta)) => meta,
+        Ok(None) => return Ok(()),
+        Err(LogError::Io { action, path, source }) => return Err(UpError::disk(action, &path, source)),
+        Err(error) => return Err(foreign(error.to_string())),
     };
     if let Some(other) = meta.cluster_id.filter(|id| *id != state.cluster_id) {
         return Err(foreign(format!("it belongs to cluster id {other}, not to {}", state.cluster_id)));

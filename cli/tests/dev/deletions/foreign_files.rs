@@ -92,3 +92,34 @@ fn files_of_a_killed_start_and_of_a_file_manager_block_nothing() {
 
     assert!(!dir.exists());
 }
+
+#[test]
+fn start_after_a_killed_one_has_certificates_that_its_clients_trust() {
+    let user = User::new();
+    let dir = stopped(&user, " --secure mtls");
+    fs::remove_file(dir.join("cluster.json")).unwrap();
+    ["node-1", "formatted"].iter().for_each(|name| fs::remove_dir_all(dir.join(name)).unwrap());
+
+    user.done(&words("dev up -d -n 1 --port 0 --secure mtls"));
+    user.done(&words("topic list"));
+}
+
+#[test]
+fn files_beside_those_of_the_users_stay_and_block_nothing() {
+    const NAMES: [&str; 3] = ["notes.md", "security/ca.pem.bak", "security/users/alice/app.properties"];
+    let user = User::new();
+    let dir = stopped(&user, " --secure scram");
+    add_files(&dir, &NAMES);
+    user.done(&words("dev snapshot save base"));
+    fs::write(dir.join(NAMES[2]), "edited").unwrap();
+
+    user.done(&words("dev snapshot restore base --name dev --yes"));
+    user.done(&words("topic list"));
+    user.done(&words("dev snapshot delete base --yes"));
+    user.done(&words("dev down --delete --yes"));
+
+    assert_eq!(files(&dir), NAMES.iter().map(|name| dir.join(name)).collect());
+    assert_eq!(fs::read_to_string(dir.join(NAMES[2])).unwrap(), "edited");
+    user.done(&words("dev up -d -n 1 --port 0 --secure scram"));
+    user.done(&words("topic list"));
+}

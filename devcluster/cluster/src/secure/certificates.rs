@@ -9,18 +9,13 @@ use rcgen::KeyPair;
 use super::authority::{Authority, CertificateSubject, CertifiedKey};
 use super::files::{self, SecurityDir};
 use crate::error::UpError;
-use crate::names::{AUTHORITY_KEY_FILE, AUTHORITY_NAME};
+use crate::names::{AUTHORITY_KEY_FILE, AUTHORITY_NAME, CERTIFICATE, KEY, KEYSTORE};
 use crate::spec::secure_mode::CertificateDefect;
 use crate::spec::secure_properties::{MAPPING_RULES, STRIMZI_UNIT};
 use crate::state_file::State;
 
 /// Host in a certificate with [`CertificateDefect::HostName`].
 const WRONG_HOST: &str = "wrong-host.invalid";
-
-/// Files in a user's directory: the key, the certificate, and both together for Java.
-pub(super) const KEY: &str = "key.pem";
-pub(super) const CERTIFICATE: &str = "certificate.pem";
-pub(super) const KEYSTORE: &str = "keystore.pem";
 
 impl From<rcgen::Error> for UpError {
     fn from(error: rcgen::Error) -> Self {

@@ -5,18 +5,15 @@ use std::path::{Path, PathBuf};
 use kr_client::Options;
 use kr_client::options::{Secret, jaas};
 
-use super::certificates::{self, CERTIFICATE, KEY, KEYSTORE};
+use super::certificates;
 use super::files::{self, SecurityDir};
 use crate::address_map::address_map;
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
+use crate::names::{CERTIFICATE, CLIENT_FILE, KCAT_FILE, KEY, KEYSTORE, LIBRDKAFKA_FILE};
 use crate::spec::secure_mode::{ADMIN, ANONYMOUS, SecureMode};
 use crate::spec::secure_properties::PLAIN_MODULE;
 use crate::state_file::State;
-
-const JAVA_FILE: &str = "java.properties";
-const LIBRDKAFKA_FILE: &str = "librdkafka.properties";
-const KCAT_FILE: &str = "kcat.conf";
 
 const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 const OAUTH_MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
@@ -118,7 +115,7 @@ impl Login {
     /// Returns environment variables with the paths of the files, and with the values for other clients.
     pub fn variables(&self) -> Settings {
         let mut variables = vec![
-            ("KR_JAVA_CONFIG", self.file(JAVA_FILE)),
+            ("KR_JAVA_CONFIG", self.file(CLIENT_FILE)),
             ("KR_LIBRDKAFKA_CONFIG", self.file(LIBRDKAFKA_FILE)),
             ("KCAT_CONFIG", self.file(KCAT_FILE)),
             ("KAFKA_SECURITY_PROTOCOL", self.mode.protocol().name().to_owned()),
@@ -158,7 +155,7 @@ impl Login {
         let note =
             self.java_option().map(|option| format!("# Start Java with {option}\n")).unwrap_or_default();
         let java = note + &content([self.java(), self.java_registry()].concat(), escaped_for_java);
-        files::write_private(&self.directory().join(JAVA_FILE), &java)?;
+        files::write_private(&self.directory().join(CLIENT_FILE), &java)?;
         let librdkafka = content(self.librdkafka(), str::to_owned);
         files::write_private(&self.directory().join(LIBRDKAFKA_FILE), &librdkafka)?;
         files::write_private(&self.directory().join(KCAT_FILE), &librdkafka)

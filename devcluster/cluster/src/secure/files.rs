@@ -19,7 +19,7 @@ use kr_os::private_file::{create_private_dir, write_private_unsynced};
 
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
-use crate::names::{SECURITY, USERS};
+use crate::names::{PASSWORD, PRINCIPAL, SECURITY, USERS};
 use crate::spec::is_valid_name;
 use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
 
@@ -68,11 +68,11 @@ impl SecurityDir {
     }
 
     pub(super) fn password(&self, user: &str) -> PathBuf {
-        self.user(user).join("password")
+        self.user(user).join(PASSWORD)
     }
 
     pub(super) fn principal(&self, user: &str) -> PathBuf {
-        self.user(user).join("principal")
+        self.user(user).join(PRINCIPAL)
     }
 
     /// Returns the names of all users, with their directories.
