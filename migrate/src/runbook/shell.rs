@@ -17,6 +17,7 @@ const UNITS: &str = include_str!("shell/units.sh");
 const PROBES: &str = include_str!("shell/probes.sh");
 const CONNECTIONS: &str = include_str!("shell/connections.sh");
 const STEPS: &str = include_str!("shell/steps.sh");
+const LOCK: &str = include_str!("shell/lock.sh");
 const CHANGES: &str = include_str!("shell/changes.sh");
 const COMPATIBILITY: &str = include_str!("shell/compatibility.sh");
 const ENGINE: &str = include_str!("shell/engine.sh");
@@ -40,6 +41,7 @@ pub(super) fn definitions(variables: &Variables) -> String {
         credentials(&variables.access, variables.access.compose.is_some()),
         without_lint_directives(CONNECTIONS),
         without_lint_directives(STEPS),
+        without_lint_directives(LOCK),
         without_lint_directives(CHANGES),
         without_lint_directives(COMPATIBILITY),
         compose(variables) + OWN_FUNCTIONS,
@@ -60,6 +62,7 @@ pub(super) fn upgrade_definitions(
         credentials(&Access { brokers: brokers.clone(), ..Access::default() }, true),
         without_lint_directives(CONNECTIONS),
         without_lint_directives(STEPS),
+        without_lint_directives(LOCK),
         project_file(document),
         without_lint_directives(UPGRADE),
         OWN_FUNCTIONS.to_owned(),

@@ -110,7 +110,7 @@ fn function(step: &Step) -> String {
 }
 
 fn body(step: &Step) -> String {
-    let mut text = format!("  echo {}\n", quoted(&format!("{}: {}", step.label, step.title)));
+    let mut text = format!("  take_lock\n  echo {}\n", quoted(&format!("{}: {}", step.label, step.title)));
     for blocker in &step.blockers {
         let _ = writeln!(text, "  echo {}", quoted(&format!("solve first: {blocker}")));
     }

@@ -39,6 +39,7 @@ begin_step() {                                                        # STEP
     services|protocol) step=$1 ;;
     *) echo 'usage: sh FILE STEP, with STEP one of services protocol' >&2; exit 2 ;;
   esac
+  take_lock
   [ -w "$PROJECT_FILE" ] || fail "cannot write $PROJECT_FILE, so nothing was changed" 'run this step as its owner'
   probe_project $BROKER_SERVICES || fail 'the project has the problems above, so nothing was changed' 'solve them, and run this step again'
   ! own_project ps -a --format '{{.Labels}}' $BROKER_SERVICES | grep -Eq '/(C-brokers|F-dual-write)/compose\.yml' ||
