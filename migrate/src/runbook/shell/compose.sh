@@ -55,7 +55,11 @@ require_no_clients() (                                                # SERVICE
   server=$1
   project() { with_former_service "$server" "$@"; }
   ports=$(printf '%s\n' "${PROJECT_ZOOKEEPER%%/*}" :2181 | tr , '\n' | sed -n 's/.*://p' | xargs printf "^$ESTABLISHED %04X \\n")
-  clients=$({ sockets_of "$1" && sleep 5 && sockets_of "$1"; } | grep "$ports" | sort | uniq -d | grep -c .) || exit 0
+  running=$(project ps -q --status running "$1" 2>/dev/null) && [ -z "$running" ] && exit 0
+  sockets=$(sockets_of "$1" && sleep 5 && sockets_of "$1") ||
+    fail "the final file is in use, but $1 was not removed, because its connections cannot be read" \
+      'make sure that no client uses it; then stop its container, and run this step again'
+  clients=$(printf '%s\n' "$sockets" | grep "$ports" | sort | uniq -d | grep -c .) || exit 0
   fail "the final file is in use, but $1 was not removed, because clients are connected to it ($clients)" \
     "stop them, and run this step again; if they need ZooKeeper, copy its service back into your file from $READ_FILE"
 )

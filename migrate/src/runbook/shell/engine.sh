@@ -55,9 +55,15 @@ LISTENING=0A ESTABLISHED=01
 # Fails unless a running broker keeps its listeners, and every controller reaches it.
 probe_running_broker() (                                              # NODE
   select_container "$1"
-  if ! endpoints=$(endpoints_of "$1") || ! sockets=$(sockets_of "$container"); then
-    progress "warning: the listeners of $1 are not tested, because its registration in ZooKeeper or its sockets cannot be read" >&2
+  if ! endpoints=$(endpoints_of "$1"); then
+    progress "warning: the listeners of $1 are not tested, because its registration in ZooKeeper cannot be read" >&2
     exit 0
+  fi
+  if ! sockets=$(sockets_of "$container"); then
+    [ "$UNSAFE" != 1 ] || exit 0
+    echo "cannot read the sockets of the service $container, so its listeners cannot be compared with the generated files"
+    echo "hint: docker compose exec $container cat /proc/net/tcp must work; to continue without this test, set UNSAFE=1"
+    exit 1
   fi
 
   moved=$(for files in "$MIGRATION_FILES" "$KRAFT_FILES"; do moved_listeners "$files"; done | sort -u)

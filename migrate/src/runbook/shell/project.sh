@@ -36,15 +36,26 @@ probe_project() (                                                     # SERVICE.
   label=com.docker.compose.project
   origins=$(own_project ps -a --format "{{.Label \"$label.config_files\"}}|{{.Label \"$label.environment_file\"}}" "$@" 2>/dev/null) ||
     { echo "missing: access to the Docker engine: $(own_project ps 2>&1)"; exit 1; }
-  printf '%s\n' "$origins" | sed 's#,[^,|]*/[A-G]-[a-z-]*/compose\.yml##' | sort -u | while IFS='|' read -r files env_file; do
-    [ -z "$files" ] || probe_origin "$files" "$env_file" || exit 1
+  printf '%s\n' "$origins" | sed 's#,[^,|]*/[A-G]-[a-z-]*/compose\.yml##' | sort -u | while IFS='|' read -r files env_files; do
+    [ -z "$files" ] || probe_origin "$files" "$env_files" || exit 1
   done
 )
 # Compares the files from which containers were made with the project in $own.
-probe_origin() (                                                      # FILE,FILE... ENV_FILE
-  files=$1
-  if [ -f "$2" ]; then set -- --env-file "$2"; else set --; fi
+probe_origin() (                                                      # FILE,FILE... ENV_FILE,ENV_FILE...
+  files=$1 env_files=$2
+  set --
   set -f
+  # A path may contain a comma.
+  if [ -f "$env_files" ]; then IFS=; else IFS=,; fi
+  for file in $env_files; do
+    if [ ! -f "$file" ]; then
+      echo "the containers were made with the env file $file, which cannot be read"
+      echo "hint: put it back; an empty file is enough if $PROJECT_FILE has all its values"
+      exit 1
+    fi
+    set -- "$@" --env-file "$file"
+  done
+
   IFS=,
   for file in $files; do
     [ -f "$file" ] || { progress "warning: containers were made from $file, which is gone; your file must have its settings" >&2; exit 0; }
