@@ -127,16 +127,22 @@ fn guide(position: &str, work: impl Into<String>, clients: &'static str, way_bac
 
 /// Returns step 0: the checks and backups before anything is changed.
 fn prepare(cluster: &Cluster<'_>) -> Step {
-    let actions = vec![
+    let is_compose = cluster.access.compose.is_some();
+    let (automation, files) = if is_compose {
+        ("", "your Compose file, and every")
+    } else {
+        (": operators, GitOps, Cruise Control, autoscaling", "and every server.properties,")
+    };
+    let mut actions = vec![
         do_before(
             "make sure that all brokers run Kafka 3.9.2 or a newer 3.9, with the same inter.broker.protocol.version",
         ),
-        do_before(
-            "until the migration is final, stop everything that changes topics, ACLs, quotas and brokers: operators, GitOps, Cruise Control, autoscaling",
-        ),
-        do_before(
-            "back up the data directory of one ZooKeeper server, and every server.properties, JAAS file and meta.properties",
-        ),
+        do_before(format!(
+            "until the migration is final, stop everything that changes topics, ACLs, quotas and brokers{automation}"
+        )),
+        do_before(format!(
+            "back up the data directory of one ZooKeeper server, {files} JAAS file and meta.properties"
+        )),
         match &cluster.access.folder {
             Some(folder) => {
                 remark(format!("after a change of the inputs, run `kr migrate prepare {}`", operand(folder)))
@@ -146,15 +152,19 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
                 option("--out", cluster.directory)
             )),
         },
-        do_before(
+    ];
+    if !is_compose {
+        actions.push(do_before(
             "set org.apache.kafka.metadata.migration=TRACE in the logging configuration that the controllers will use",
-        ),
+        ));
+    }
+    actions.extend([
         run("judge check"),
         run("judge dry-run"),
         cluster.probe_all("try_access"),
         cluster.compare_brokers(),
         run(TRY_ZOOKEEPER_SHELL),
-    ];
+    ]);
 
     let signals = vec!["no blockers, and every replica in sync".to_owned()];
     let way_back = "not needed: nothing was changed".to_owned();
@@ -223,14 +233,17 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
 }
 
 fn dual_write(cluster: &Cluster<'_>) -> Step {
-    let mut actions = vec![
-        caution("do not format the storage of the brokers: it is used as it is"),
+    let mut actions = Vec::new();
+    if cluster.access.compose.is_none() {
+        actions.push(caution("do not format the storage of the brokers: it is used as it is"));
+    }
+    actions.extend([
         caution(
             "in KRaft mode, the first subscription of KafkaJS to a topic that does not exist fails: create topics first",
         ),
         cluster.require_access(Goal::DualWrite, Stage::Kraft),
         cluster.down_first(Goal::DualWrite, Stage::Kraft),
-    ];
+    ]);
     actions.extend(cluster.roll(Goal::DualWrite, Stage::Kraft));
     actions.extend(cluster.compose_command(Stage::Kraft));
     let minutes = Some(cluster.roll_minutes());

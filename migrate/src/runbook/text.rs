@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use kr_text::escape::escape;
 use kr_text::shell::quoted;
 
+use super::guide::WayBack;
 use super::shell::definitions;
 use super::{GuideLine, Runbook, Step};
 
@@ -85,8 +86,9 @@ pub fn script(runbook: &Runbook) -> String {
     }
     // Without the trap, bash continues after Ctrl-C if the running command handles the signal.
     let _ = write!(text, "set -eu\ntrap 'exit 130' INT\n\n{}", definitions(&runbook.variables));
-    for step in &runbook.steps {
-        let _ = write!(text, "\n{}() {{\n{}}}\n", function(step), body(step));
+    for (index, step) in runbook.steps.iter().enumerate() {
+        let next = next_command(step, runbook.steps.get(index + 1));
+        let _ = write!(text, "\n{}() {{\n{}  progress \"{next}\"\n}}\n", function(step), body(step));
     }
     text.push_str("\ncase ${1:-} in\n");
     for step in &runbook.steps {
@@ -107,6 +109,24 @@ pub fn script(runbook: &Runbook) -> String {
 /// Name of a step's function. Not every shell accepts a hyphen.
 fn function(step: &Step) -> String {
     format!("step_{}", step.name.replace('-', "_"))
+}
+
+/// Returns the last line of a step, for double quotes in the shell.
+fn next_command(step: &Step, next: Option<&Step>) -> String {
+    let is_final = |step: &Step| step.guide.way_back == WayBack::Impossible;
+    match next {
+        Some(next) if is_final(next) && !is_final(step) => {
+            format!(
+                "next: after some days, because there is no way back, run $(as_command sh \"$0\" {})",
+                next.name
+            )
+        }
+        Some(next) => format!("next: $(as_command sh \"$0\" {})", next.name),
+        None => {
+            let verb = if is_final(step) { "post" } else { "status" };
+            format!("next: $(as_command kr migrate {verb} ${{PREPARED_FOLDER:+\"$PREPARED_FOLDER\"}})")
+        }
+    }
 }
 
 fn body(step: &Step) -> String {

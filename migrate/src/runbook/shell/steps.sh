@@ -1,6 +1,15 @@
 # shellcheck shell=sh
 # Runs a command that judges the cluster, with the folder or the files that the nodes use next, the secret and the waivers.
 judge() {                                                             # check, dry-run or gate PHASE
+  [ "$1" != gate ] || { ask_kr "$@"; return; }
+  judged=$(ask_kr "$@" 2>&1) || { code=$?; printf '%s\n' "$judged"; return "$code"; }
+  # The dry run would repeat the findings of the checks, and the step names its own next command.
+  case $1 in
+    dry-run) echo 'done: the dry run completes' ;;
+    *) printf '%s\n' "$judged" | sed '/^Next/,$d' ;;
+  esac
+}
+ask_kr() {
   case "$*" in 'gate dual-write'* | 'gate final'*) broker_files=$KRAFT_FILES ;; *) broker_files=$MIGRATION_FILES ;; esac
   case $1 in gate) set -- migrate "$@" ;; *) set -- migrate_zk "$@" ;; esac
   if [ -n "$PREPARED_FOLDER" ]; then
@@ -72,6 +81,10 @@ require_running() {
   done
 }
 STARTED=
+# Prints words so that they can be pasted into a shell.
+as_command() {
+  printf '%s\n' "$@" | sed "/[^A-Za-z0-9_./:=@+-]/{s/'/'\\\\''/g;s/.*/'&'/;}" | paste -s -d ' ' -
+}
 progress() { printf '%s\n' "$1"; [ -z "${PROGRESS_LOG:-}" ] || printf '%s\n' "$1" >>"$PROGRESS_LOG"; }
 show_problems() {
   # shellcheck disable=SC2086 # LOGS is a list of patterns.
