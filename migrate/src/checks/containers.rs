@@ -252,7 +252,10 @@ fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom>
         found.push(Symptom::of(&subject, evidence).with_fix(fix));
     }
 
-    let unaffected = users.kafka_tools.iter().filter(|tool| tool.missing_variable.is_none());
+    let unaffected = users
+        .kafka_tools
+        .iter()
+        .filter(|tool| tool.missing_variable.is_none() && tool.unused_variables().is_empty());
     let tools: Vec<&str> = unaffected.map(|tool| tool.name).collect();
     if !tools.is_empty() {
         let fix = "remove ZooKeeper from the settings of these services, and point them at the brokers: after the migration, Kafka no longer updates ZooKeeper";

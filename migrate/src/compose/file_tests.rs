@@ -261,3 +261,29 @@ fn work_for_the_final_file_grows_linearly() {
     });
     assert!(large < 15 * small, "{small} and {large} allocations");
 }
+
+#[test]
+fn tool_loses_its_variable_for_zookeeper_only_if_it_names_the_brokers() {
+    let prepared = |fields: &str| {
+        Prepared::new(
+            &format!("{HEAD}{ENVIRONMENT}  ui:\n    image: provectuslabs/kafka-ui\n    {fields}\n"),
+            &[],
+        )
+    };
+
+    for fields in [
+        "environment: {BROKERS: 'kafka:9092', ZK: 'zk:2181'}",
+        "environment: ['ZK=zk:2181/kafka', 'BROKERS=PLAINTEXT://kafka:9092']",
+    ] {
+        assert_eq!(Vec::from_iter(prepared(fields).final_service("ui").variables.into_keys()), ["BROKERS"]);
+    }
+    for fields in [
+        "environment: {ZK: 'zk:2181'}",
+        "environment: {BROKERS: 'elsewhere:9092', ZK: 'zk:2181'}",
+        "environment: {BROKERS: 'kafka:9092', OPTIONS: '-Xmx1g -Dzk=zk:2181'}",
+        "environment: {BROKERS: 'kafka:9092', ZK: 'zk:2181'}\n    command: wait-for zk:2181",
+    ] {
+        let FinalFile { text, manual_edits } = prepared(fields).final_file();
+        assert!(manual_edits.len() == 1 && text.contains("zk:2181"), "{text}");
+    }
+}

@@ -17,7 +17,7 @@ use super::file_editor::FileEditor;
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
 use crate::deployment::service::{mounts, names, services, zookeeper_services};
-use crate::deployment::zookeeper_users::ZooKeeperUsers;
+use crate::deployment::zookeeper_users::{KafkaTool, ZooKeeperUsers};
 
 /// Name of the file in the folder.
 pub const FINAL_FILE: &str = "compose.final.yml";
@@ -84,13 +84,8 @@ impl ComposeProject {
             .concat();
         change_variables(&mut editor, &nodes);
         manual_edits.extend(self.remove_zookeeper(&mut editor));
-        for tool in self.zookeeper_users().kafka_tools {
-            manual_edits.push(format!(
-                "remove {} from service {}; if it cannot work without ZooKeeper, remove the service",
-                tool.zookeeper_settings(),
-                tool.name
-            ));
-        }
+        let tools = self.zookeeper_users().kafka_tools;
+        manual_edits.extend(tools.iter().filter_map(|tool| detach_tool(&mut editor, tool)));
 
         for node in &nodes {
             manual_edits.extend(
@@ -98,7 +93,8 @@ impl ComposeProject {
             );
         }
         let zookeepers = self.zookeepers();
-        let changed = original.services.iter().filter(|old| self.has_side_effects(old, &editor, &zookeepers));
+        let changed =
+            original.services.iter().filter(|old| self.has_side_effects(old, &editor, &zookeepers, &tools));
         manual_edits.extend(changed.map(|service| {
             format!("service {} shares text with a node: restore its settings from your file", service.name)
         }));
@@ -197,6 +193,12 @@ impl ComposeProject {
         is_read_in_part || !self.zookeeper_users().others.is_empty()
     }
 
+    /// Returns the services of the tools that lose their variables for ZooKeeper in the final file.
+    pub(crate) fn detached_tools(&self) -> Vec<&str> {
+        let tools = self.zookeeper_users().kafka_tools.into_iter();
+        tools.filter(|tool| !tool.unused_variables().is_empty()).map(|tool| tool.name).collect()
+    }
+
     fn zookeeper_users(&self) -> ZooKeeperUsers<'_> {
         let nodes: Vec<_> = self.nodes.iter().map(|node| &node.source).collect();
         ZooKeeperUsers::from_nodes(&nodes)
@@ -246,14 +248,31 @@ impl ComposeProject {
     }
 
     /// Returns true if the edits changed more in a service than the migration needs.
-    fn has_side_effects(&self, old: &Service, editor: &FileEditor<'_>, zookeepers: &BTreeSet<&str>) -> bool {
+    fn has_side_effects(
+        &self,
+        old: &Service,
+        editor: &FileEditor<'_>,
+        zookeepers: &BTreeSet<&str>,
+        tools: &[KafkaTool<'_>],
+    ) -> bool {
         let Some(new) = editor.service(&old.name) else { return false };
         let is_node = self.is_node(&old.name);
+        let unused =
+            tools.iter().find(|tool| tool.name == old.name).map_or(&[][..], KafkaTool::unused_variables);
+        let used_variables = |service: &Service| {
+            let mut variables = service.variables.clone();
+            variables.retain(|name, _| !unused.contains(name));
+            variables
+        };
+
         let essence = |service: &Service| {
             let mut fields = service.fields.as_object().cloned().unwrap_or_default();
             fields.retain(|name, _| {
                 !(REFERENCES.contains(&name.as_str()) || is_node && OF_NODES.contains(&name.as_str()))
             });
+            if !unused.is_empty() {
+                fields.remove("environment");
+            }
             let references = REFERENCES.iter().flat_map(|field| names(&service.fields[*field]));
             let others = references.filter(|reference| {
                 let name = reference.split(':').next().unwrap_or(reference);
@@ -261,8 +280,25 @@ impl ComposeProject {
             });
             (fields, others.map(str::to_owned).collect::<BTreeSet<_>>())
         };
-        essence(old) != essence(new) || !is_node && old.variables != new.variables
+        essence(old) != essence(new) || !is_node && used_variables(old) != used_variables(new)
     }
+}
+
+/// Removes ZooKeeper from the variables of a tool. Returns the edit that is left to the operator, if there is one.
+fn detach_tool(editor: &mut FileEditor<'_>, tool: &KafkaTool<'_>) -> Option<String> {
+    let unused = tool.unused_variables();
+    unused.iter().for_each(|name| editor.change_variable(tool.name, name, None, &[tool.name]));
+
+    let is_gone =
+        |name: &String| editor.service(tool.name).is_some_and(|new| !new.variables.contains_key(name));
+    if !unused.is_empty() && unused.iter().all(is_gone) {
+        return None;
+    }
+    Some(format!(
+        "remove {} from service {}; if it cannot work without ZooKeeper, remove the service",
+        tool.zookeeper_settings(),
+        tool.name
+    ))
 }
 
 /// Gives the existing nodes their final variables.

@@ -26,6 +26,9 @@ const BROKER_LOOKUPS: [(&str, &str); 2] = [
     ("KAFKA_REST_ZOOKEEPER_CONNECT", "KAFKA_REST_BOOTSTRAP_SERVERS"),
 ];
 
+/// Fields of a service that run commands.
+const COMMANDS: [&str; 3] = ["command", "entrypoint", "healthcheck"];
+
 /// Service that uses ZooKeeper only for Kafka.
 pub(crate) struct KafkaTool<'a> {
     pub name: &'a str,
@@ -33,18 +36,31 @@ pub(crate) struct KafkaTool<'a> {
     variables: Vec<String>,
     /// Variable that the tool lacks to find brokers in KRaft mode, which do not register in ZooKeeper.
     pub missing_variable: Option<&'static str>,
+    /// True if the tool names the brokers too, and only variables that hold nothing else name ZooKeeper.
+    is_independent: bool,
 }
 
 impl<'a> KafkaTool<'a> {
-    fn new(name: &'a str, service: &Value, servers: &[ZooKeeperService<'_>]) -> Self {
+    fn new(name: &'a str, service: &Value, servers: &[ZooKeeperService<'_>], nodes: &[&Properties]) -> Self {
         let with_address =
             environment(service).filter(|(_, value)| names_server(&Value::from(*value), servers));
-        let variables = with_address.map(|(name, _)| name.to_owned()).collect();
+        let (variables, values): (Vec<String>, Vec<&str>) =
+            with_address.map(|(name, value)| (name.to_owned(), value)).unzip();
 
         let has = |name: &str| variable(service, name).is_some();
         let lookup = BROKER_LOOKUPS.into_iter().find(|(old, new)| has(old) && !has(new));
         let missing_variable = if service["env_file"].is_null() { lookup.map(|(_, new)| new) } else { None };
-        Self { name, variables, missing_variable }
+
+        let is_independent = missing_variable.is_none()
+            && !COMMANDS.iter().any(|field| names_server(&service[*field], servers))
+            && values.iter().all(|value| is_connect_string(value, servers))
+            && environment(service).any(|(_, value)| names_broker(value, nodes));
+        Self { name, variables, missing_variable, is_independent }
+    }
+
+    /// Returns the variables that the final file removes. There are none if the tool needs an edit by hand.
+    pub(crate) fn unused_variables(&self) -> &[String] {
+        if self.is_independent { &self.variables } else { &[] }
     }
 
     /// Names the settings that lead the tool to ZooKeeper.
@@ -76,11 +92,11 @@ impl<'a> ZooKeeperUsers<'a> {
             if is_node(name) || is_server(name) || image.contains("zookeeper") {
                 continue;
             }
-            let fields = ["command", "entrypoint", "healthcheck", "environment"];
-            let has_address = fields.iter().any(|field| names_server(&service[*field], &servers));
+            let mut fields = COMMANDS.iter().chain(&["environment"]);
+            let has_address = fields.any(|field| names_server(&service[*field], &servers));
             if KAFKA_TOOLS.iter().any(|tool| image.contains(tool)) {
                 if has_address {
-                    users.kafka_tools.push(KafkaTool::new(name, service, &servers));
+                    users.kafka_tools.push(KafkaTool::new(name, service, &servers, nodes));
                 }
                 continue;
             }
@@ -103,6 +119,29 @@ pub(crate) fn names_server(field: &Value, servers: &[ZooKeeperService<'_>]) -> b
     let text = field.to_string();
     servers.iter().any(|server| {
         text.contains(&server.address) || text.split(['"', '=']).any(|value| value == server.name)
+    })
+}
+
+/// Returns true if a value is nothing but a list of these servers, perhaps with a chroot.
+fn is_connect_string(value: &str, servers: &[ZooKeeperService<'_>]) -> bool {
+    let (list, chroot) = value.split_once('/').unwrap_or((value, ""));
+    let is_server = |entry: &str| {
+        servers.iter().any(|server| [server.address.as_str(), server.name].contains(&entry.trim()))
+    };
+    list.split(',').all(is_server) && !chroot.contains(char::is_whitespace)
+}
+
+/// Returns true if a value has an address that one of the brokers advertises, or the name of its service with a port.
+fn names_broker(value: &str, nodes: &[&Properties]) -> bool {
+    let words = value.split(|c: char| c.is_whitespace() || ",/=\"'[]".contains(c));
+    words.filter_map(|word| word.rsplit_once(':')).any(|(host, port)| {
+        nodes.iter().filter(|node| node.is_broker()).any(|broker| {
+            let is_advertised = broker
+                .advertised_listeners()
+                .iter()
+                .any(|own| own.host == host && port.parse() == Ok(own.port));
+            is_advertised || broker.service().is_some_and(|service| service.name == host)
+        })
     })
 }
 

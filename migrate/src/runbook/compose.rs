@@ -21,6 +21,9 @@ impl Cluster<'_> {
 pub(super) fn apply_final_file(project: &ComposeProject) -> Vec<Instruction> {
     let nodes: Vec<&str> = project.nodes.iter().map(|node| node.name.as_str()).collect();
     let mut actions = vec![run(format!("apply_final_file {}", nodes.join(" ")))];
+    actions.extend(
+        project.detached_tools().into_iter().map(|name| run(format!("renew_if_running {}", operand(name)))),
+    );
 
     if !project.keeps_zookeeper() {
         let servers: Vec<String> = project.zookeepers().into_iter().map(operand).collect();

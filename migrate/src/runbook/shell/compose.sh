@@ -44,6 +44,8 @@ apply_final_file() {                                                  # NODE...
     start_unfinished
   done
 }
+# Gives a tool its variables of the final file, so that it disconnects from ZooKeeper. One that is stopped stays so.
+renew_if_running() { has_ended "$1" || apply_to "$1"; }               # SERVICE
 # Runs Compose for a service that your file no longer has.
 with_former_service() {                                               # SERVICE ARGUMENTS...
   former=$1
