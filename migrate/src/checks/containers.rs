@@ -137,7 +137,7 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
         (Storage::Anonymous, None) => Some(
             symptom("is in an anonymous volume: the script keeps it, `docker compose down` does not")
                 .at(Severity::Warning)
-                .with_fix("stop the project only with `docker compose stop`"),
+                .with_fix("move it into a named volume with the route of `kr migrate dry-run`; until then, stop the project only with `docker compose stop`"),
         ),
     }
 }

@@ -32,6 +32,12 @@ pub(super) fn apply_final_file(project: &ComposeProject) -> Vec<Instruction> {
             servers.iter().map(|name| run(format!("with_former_service {name} rm --stop --force {name}"))),
         );
     }
+    for node in project.nodes.iter().filter(|node| !node.is_controller && !node.has_lasting_volume()) {
+        actions.push(do_after(format!(
+            "do not run `docker compose down` until {} has its data in a named volume: its topics would stay, but be empty",
+            node.service
+        )));
+    }
     if !project.document.has_default_name() {
         actions.push(do_after(
             "if you merged your file from others, move those to a backup directory, and rename it to compose.yml: otherwise \

@@ -17,8 +17,8 @@ use crate::config::{PROTOCOL_VERSION, kafka2};
 use crate::deployment::has_image_of;
 use crate::deployment::images::{Target, ZOOKEEPER_IMAGE, ZooKeeperImage, next_image};
 use crate::deployment::service::{
-    Storage, host_port, host_ports, is_in_memory, log_directories, misplaced_volume, missing_zookeeper_port,
-    mounts, storage, variable, zookeeper_services,
+    Storage, host_port, host_ports, is_in_memory, log_directories, missing_zookeeper_port, mounts, storage,
+    variable, zookeeper_services,
 };
 use crate::runbook::route::change::Round;
 use crate::runbook::route::{BRIDGE, WITH_ZOOKEEPER_3_5, current_protocol};
@@ -211,7 +211,7 @@ impl ComposeRoute<'_> {
         for directory in log_directories(node) {
             match storage(&service.fields, image.declared_volumes, &directory) {
                 Storage::Lasting => change.lasting.push(directory),
-                Storage::Anonymous if !leaves_root && misplaced_volume(&service.fields).is_none() => {}
+                // The controllers get named volumes. After `down`, they would know topics whose records are gone.
                 Storage::Anonymous | Storage::Temporary => {
                     let is_usual =
                         change.moves.is_empty() && Path::new(&directory).starts_with(next.data_volume);
