@@ -1,5 +1,6 @@
 //! Checks of the nodes that are services of a Compose file. They apply until the migration begins.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use kr_kafka::finding::{Severity, Symptom};
@@ -13,7 +14,7 @@ use crate::config::Voter;
 use crate::config::inner_listener::InnerListener;
 use crate::deployment::service::{
     MissingPort, Storage, is_container_name, log_directories, misplaced_volume, missing_zookeeper_port,
-    published_listeners, service_at, storage, uses_host_network, zookeeper_services,
+    mounts, published_listeners, service_at, storage, uses_host_network, zookeeper_services,
 };
 use crate::deployment::zookeeper_users::{KafkaTool, ZooKeeperUsers, names_server};
 use crate::deployment::{Deployment, has_image_of, unmanageable};
@@ -183,6 +184,7 @@ fn unfit_services(facts: &Facts<'_>) -> Vec<Symptom> {
         found.extend(of_zookeeper(broker, &ZooKeeperUsers::from_nodes(&nodes)));
         let is_new = |file: &&Properties| nodes.iter().all(|node| node.node_id() != file.node_id());
         for file in facts.controller_files().filter(is_new) {
+            found.extend(unmounted_stores(file, &nodes));
             found.extend(
                 of_new_controller(file, broker).or_else(|| borrowed_certificate(file, broker, facts)),
             );
@@ -324,6 +326,41 @@ fn of_new_controller(file: &Properties, broker: &Properties) -> Option<Symptom> 
         image.user, image.data_volume
     );
     Some(symptom(evidence).with_fix("give the first of these directories to --controller-dir"))
+}
+
+/// Reports the keystores and truststores of a new controller that its container would lack. It gets the mounts of a broker.
+fn unmounted_stores(file: &Properties, nodes: &[&Properties]) -> Vec<Symptom> {
+    let is_store =
+        |key: &str| key.ends_with("ssl.keystore.location") || key.ends_with("ssl.truststore.location");
+    let is_available = |path: &str| {
+        nodes.iter().filter_map(|node| node.service()).any(|service| may_have_file(service, path))
+    };
+    let is_of_broker =
+        |path: &str| nodes.iter().any(|node| node.entries().any(|(_, value)| value.trim() == path));
+
+    let paths = file
+        .entries()
+        .filter(|(key, _)| is_store(key) && !file.is_unresolved(key))
+        .map(|(_, path)| path.trim());
+    let missing: BTreeSet<&str> = paths.filter(|path| !is_of_broker(path) && !is_available(path)).collect();
+    let symptom = |path| {
+        let fix =
+            "mount that file or its directory in the service of the broker, whose mounts the controllers get";
+        let evidence = format!("needs {path}, which is in none of its mounts");
+        Symptom::of(format!("controller {}", file.node_id().unwrap_or_default()), evidence)
+            .at(Severity::Error)
+            .with_fix(fix)
+    };
+    missing.into_iter().map(symptom).collect()
+}
+
+/// Returns false if a file can be neither in the mounts of a service nor in an image of the operator.
+fn may_have_file(service: &Service, path: &str) -> bool {
+    let fields = &service.fields;
+    let name = path.rsplit('/').next().unwrap_or(path);
+    mounts(fields).iter().any(|mount| mount.source.is_some() && Path::new(path).starts_with(mount.target))
+        || ["secrets", "configs"].iter().any(|field| fields[*field].to_string().contains(name))
+        || !fields["build"].is_null()
 }
 
 /// Reports a new controller with the keystore of its broker, which is older than the name of the controller.

@@ -16,7 +16,9 @@ use super::environment::{NodeEnvironment, escaped};
 use super::file_editor::FileEditor;
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
-use crate::deployment::service::{mounts, names, services, zookeeper_services};
+use crate::deployment::service::{
+    has_zookeeper_image, mounts, names, services, uses_host_network, zookeeper_services,
+};
 use crate::deployment::zookeeper_users::{KafkaTool, ZooKeeperUsers};
 
 /// Name of the file in the folder.
@@ -172,14 +174,14 @@ impl ComposeProject {
         let named: BTreeSet<&str> = servers.map(|server| server.name).collect();
 
         let is_member = |name: &str, service: &Value| {
-            let has_image = service["image"]
-                .as_str()
-                .is_some_and(|image| image.split(':').any(|part| part.ends_with("zookeeper")));
             // Brokers need not list all servers, but the servers list each other.
             let is_peer = named.iter().any(|other| {
-                self.document.services[*other]["environment"].to_string().contains(&format!("{name}:"))
+                let other = &self.document.services[*other];
+                let shares_host = uses_host_network(other) && uses_host_network(service);
+                let host = if shares_host { "localhost" } else { name };
+                other["environment"].to_string().contains(&format!("{host}:"))
             });
-            named.contains(name) || has_image && (named.is_empty() || is_peer)
+            named.contains(name) || has_zookeeper_image(service) && (named.is_empty() || is_peer)
         };
         services(&self.document)
             .filter(|(name, service)| is_member(name, service))

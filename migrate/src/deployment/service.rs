@@ -244,11 +244,35 @@ pub(crate) fn zookeeper_services(broker: &Properties) -> Vec<ZooKeeperService<'_
         let (host, port) = server.rsplit_once(':').unwrap_or((server, ""));
         let port = port.parse().unwrap_or(ZOOKEEPER_PORT);
 
-        let name = service_at(document, host)?;
-        let address_on_host = address_on_host(&document.services[name], port);
+        let (name, address_on_host) = match service_at(document, host) {
+            Some(name) => (name, address_on_host(&document.services[name], port)),
+            None if is_loopback(host) && uses_host_network(&broker.service()?.fields) => {
+                (zookeeper_at_host_port(document, port)?, Some(format!("127.0.0.1:{port}")))
+            }
+            None => return None,
+        };
         Some(ZooKeeperService { name, address: format!("{host}:{port}"), address_on_host, port })
     });
     servers.collect()
+}
+
+/// Returns the service of ZooKeeper that has this port of the host.
+fn zookeeper_at_host_port(document: &ComposeDocument, port: u16) -> Option<&str> {
+    const PORT_VARIABLES: [&str; 3] = ["ZOOKEEPER_CLIENT_PORT", "ZOO_PORT_NUMBER", "ZOO_PORT"];
+    let has_port = |service: &Value| {
+        if !uses_host_network(service) {
+            return published_ports(service).iter().any(|own| own.published == port);
+        }
+        let own = PORT_VARIABLES.iter().find_map(|name| variable(service, name));
+        own.map_or(Ok(ZOOKEEPER_PORT), str::parse) == Ok(port)
+    };
+    services(document)
+        .find(|(_, service)| has_zookeeper_image(service) && has_port(service))
+        .map(|(name, _)| name.as_str())
+}
+
+pub(crate) fn has_zookeeper_image(service: &Value) -> bool {
+    service["image"].as_str().is_some_and(|image| image.split(':').any(|part| part.ends_with("zookeeper")))
 }
 
 /// Port that a service of ZooKeeper must publish, so that the host reaches it.
