@@ -37,6 +37,12 @@ pub enum Answer {
 }
 
 impl Rule {
+    /// Returns true if the check is about ZooKeeper or its data, and matters only until the migration is final.
+    pub fn needs_zookeeper(&self) -> bool {
+        let inputs = [Input::ZooKeeper, Input::ZooKeeperOrProperties, Input::ZkServers];
+        self.step < Step::Later && self.needs.iter().any(|input| inputs.contains(input))
+    }
+
     /// Runs the check.
     pub fn run(&self, facts: &Facts<'_>) -> Answer {
         let missing: Vec<Input> = self.needs.iter().copied().filter(|input| !facts.has(*input)).collect();

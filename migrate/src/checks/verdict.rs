@@ -26,6 +26,8 @@ const STARTS: &str = "B30";
 
 /// Checks that an upgrade of the brokers solves.
 pub const ABOUT_RELEASE: [&str; 2] = ["V01", "V02"];
+/// Checks whose blockers the steps of a route solve.
+pub const SOLVED_BY_ROUTE: [&str; 4] = ["V01", "V02", "F08", "F10"];
 
 /// A check that could not run.
 #[derive(Clone)]

@@ -25,7 +25,7 @@ use crate::folder::{
 };
 use crate::model::Model;
 use crate::phase::UpgradeState;
-use crate::runbook::{Route, Upgrade};
+use crate::runbook::{Route, RoutePosition, Upgrade};
 use crate::secrets::Mask;
 use crate::source::dump::Dump;
 use crate::source::kafka::KafkaNode;
@@ -69,6 +69,21 @@ pub struct Inputs {
     pub evidence: Evidence,
     /// Accepted findings.
     pub waivers: Vec<Waiver>,
+}
+
+/// State of a migration as a whole. [`crate::phase`] has the details.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// The brokers or their Compose file must change first.
+    UpgradeDue,
+    /// The migration is next, or under way.
+    Migrating,
+    /// The cluster no longer uses ZooKeeper.
+    Finished,
+}
+
+fn knows_no_zookeeper(node: &Properties) -> bool {
+    node.is_kraft() && node.get("zookeeper.connect").is_none()
 }
 
 /// Content of the folder of a migration, as far as the verdict depends on it.
@@ -145,9 +160,34 @@ impl Inputs {
         Route::of(&Facts { properties: known.unwrap_or_default(), ..facts })
     }
 
+    /// Returns the state of the migration as a whole.
+    pub fn progress(&self, route: &Route) -> Progress {
+        if self.is_finished() {
+            Progress::Finished
+        } else if route.upgrade.is_some() || route.position == RoutePosition::UpgradeToKafka3 {
+            Progress::UpgradeDue
+        } else {
+            Progress::Migrating
+        }
+    }
+
+    /// Returns true if the controllers have left the migration. Without their log, the operator's own files must show that.
+    fn is_finished(&self) -> bool {
+        if self.log.is_some() {
+            return self.facts().is_migration_over();
+        }
+        let files = self.given_files();
+        let has_both_roles =
+            files.iter().any(Properties::is_controller) && files.iter().any(Properties::is_broker);
+        let is_zookeeper_in_use = self.model().is_some_and(|model| !model.brokers.is_empty());
+        self.folder.is_some()
+            && has_both_roles
+            && files.iter().all(knows_no_zookeeper)
+            && !is_zookeeper_in_use
+    }
+
     /// Returns the state of a Compose project's upgrade, or `None` if no script is involved.
-    pub fn upgrade_state(&self) -> Option<UpgradeState> {
-        let route = self.route();
+    pub fn upgrade_state(&self, route: &Route) -> Option<UpgradeState> {
         if route.upgrade.is_some() {
             return Some(UpgradeState::Due);
         }
@@ -198,6 +238,15 @@ impl Inputs {
     /// Runs these checks. Without a folder, they also judge the files that `kr migrate config` would write: the given
     /// ones, or those with proposed controllers.
     pub fn verdict_of(&self, checks: &[&'static Check], derived: Option<&Files>) -> Verdict {
+        if !self.is_finished() {
+            return self.verdict_with_files(checks, derived);
+        }
+        // Nobody maintains the data in ZooKeeper any more.
+        let checks = Vec::from_iter(checks.iter().copied().filter(|check| !check.rule.needs_zookeeper()));
+        Verdict { unread: Vec::new(), ..self.verdict_with_files(&checks, derived) }
+    }
+
+    fn verdict_with_files(&self, checks: &[&'static Check], derived: Option<&Files>) -> Verdict {
         if let Some(folder) = &self.folder
             && !self.folder_awaits_files()
         {

@@ -5,13 +5,15 @@ use std::collections::BTreeSet;
 use kr_kafka::properties::Properties;
 use kr_text::count::counted;
 
-use super::Inputs;
+use super::{Inputs, knows_no_zookeeper};
 use crate::checks::{Software, registered};
 use crate::folder::has_begun;
-use crate::runbook::estimated_minutes;
+use crate::runbook::{Route, estimated_minutes};
 
 /// Size of a quorum that tolerates one failure.
 const USUAL_CONTROLLERS: usize = 3;
+/// Restarts of a broker in the migration itself: into the migration mode, and into KRaft mode.
+const MIGRATION_RESTARTS: usize = 2;
 
 impl Inputs {
     /// Returns the files of the operator, without the generated ones.
@@ -27,11 +29,10 @@ impl Inputs {
     /// Returns true if the only inputs are files of nodes that know no ZooKeeper.
     pub fn has_only_kraft_nodes(&self) -> bool {
         let files = self.given_files();
-        let is_migrated = |node: &Properties| node.is_kraft() && node.get("zookeeper.connect").is_none();
         self.zookeeper.is_none()
             && self.folder.is_none()
             && self.broker_file_count() > 0
-            && files.iter().all(is_migrated)
+            && files.iter().all(knows_no_zookeeper)
     }
 
     /// Returns the number of brokers. Properties files alone do not show it, because some may be missing.
@@ -68,8 +69,8 @@ impl Inputs {
         text
     }
 
-    /// Describes how long the steps of the migration take, and what clients notice.
-    pub fn describe_duration(&self) -> String {
+    /// Describes how long the steps of a route and of the migration take, and what clients notice.
+    pub fn describe_duration(&self, route: &Route) -> String {
         let brokers = self.broker_count().unwrap_or(self.broker_file_count().max(1));
         let is_one_container = brokers == 1 && self.given_files().iter().any(|node| node.service().is_some());
         let controllers = match self.properties.iter().filter(|node| node.is_controller()).count() {
@@ -77,15 +78,24 @@ impl Inputs {
             0 => USUAL_CONTROLLERS,
             given => given,
         };
-        let minutes = estimated_minutes(brokers, controllers, self.model());
+
+        // The final Compose file restarts the brokers too, unless they already run with the same variables.
+        let is_compose = self.given_files().iter().any(|node| node.service().is_some());
+        let restarts = route.broker_restarts() + MIGRATION_RESTARTS + usize::from(is_compose);
+        let minutes = estimated_minutes(brokers, controllers, restarts, self.model());
+        let times = match restarts {
+            2 => "twice".to_owned(),
+            _ if is_compose => format!("up to {restarts} times"),
+            _ => format!("{restarts} times"),
+        };
 
         match self.broker_count() {
             Some(1) => {
-                format!("about {minutes} minutes; clients must wait while the only broker restarts, twice")
+                format!("about {minutes} minutes; clients must wait while the only broker restarts, {times}")
             }
-            Some(_) => format!("about {minutes} minutes, with two restarts of each broker"),
+            Some(_) => format!("about {minutes} minutes; each broker restarts {times}"),
             None => {
-                format!("about {minutes} minutes for {}; each restarts twice", counted(brokers, "broker"))
+                format!("about {minutes} minutes for {}; each restarts {times}", counted(brokers, "broker"))
             }
         }
     }

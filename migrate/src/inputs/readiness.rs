@@ -45,9 +45,9 @@ pub enum Obstacle {
 
 impl Obstacle {
     /// Returns the obstacle of a cluster whose nodes get these files, or `None` if it is ready.
-    pub fn of(inputs: &Inputs, verdict: &Verdict, files: Option<&Files>) -> Option<Self> {
+    pub fn of(inputs: &Inputs, verdict: &Verdict, route: &Route, files: Option<&Files>) -> Option<Self> {
         let has_problems = verdict.at_least(Severity::Error, Step::Finalize).next().is_some();
-        if verdict.demands_upgrade() && inputs.route().position == RoutePosition::UpgradeToKafka3 {
+        if verdict.demands_upgrade() && route.position == RoutePosition::UpgradeToKafka3 {
             Some(Self::Upgrade)
         } else if has_problems {
             Some(Self::Findings)

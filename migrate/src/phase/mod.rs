@@ -26,6 +26,7 @@ mod wrong_steps;
 use std::collections::BTreeSet;
 
 use self::detect::list;
+use crate::checks::SOLVED_BY_ROUTE;
 use crate::timeline::Phase;
 
 pub use conditions::Condition;
@@ -72,10 +73,12 @@ impl Assessment {
 pub fn is_all_clear(facts: &Facts, assessment: &Assessment) -> bool {
     let has_answering_broker = facts.nodes.iter().any(|node| !node.is_controller && node.is_running());
     let has_broker = has_answering_broker || !detect::in_service(facts).is_empty();
-    let is_between_steps = facts.upgrade.is_some() || trouble::is_ending_handover(facts);
     let is_harmless = |trouble: &Trouble| {
         let is_about_brokers = is_away(trouble) || trouble.check == progress_checks::SILENT_BROKERS.id;
         let stops_cluster = trouble.check == progress_checks::NO_QUORUM.id || is_about_brokers && !has_broker;
+        // While an upgrade is due, even an outage is a notice, because its script may be restarting a service.
+        let is_between_steps = trouble::is_ending_handover(facts)
+            || facts.upgrade.is_some() && !SOLVED_BY_ROUTE.contains(&trouble.check);
         trouble.urgency == Urgency::Notice && !stops_cluster && !is_between_steps
     };
     assessment.troubles.iter().all(is_harmless)

@@ -78,9 +78,16 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
     .with_commands()
 }
 
-/// Returns the total duration of the steps of [`plan`], if no restart was measured. Each node starts twice.
-pub fn estimated_minutes(brokers: usize, controllers: usize, model: Option<&Model>) -> usize {
-    2 * (controllers * RESTART_MINUTES + estimated_roll_minutes(brokers, model)) + copy_minutes(model)
+/// Returns the total duration of a migration, if no restart was measured. Each controller starts twice.
+pub fn estimated_minutes(
+    brokers: usize,
+    controllers: usize,
+    broker_restarts: usize,
+    model: Option<&Model>,
+) -> usize {
+    2 * controllers * RESTART_MINUTES
+        + broker_restarts * estimated_roll_minutes(brokers, model)
+        + copy_minutes(model)
 }
 
 fn copy_minutes(model: Option<&Model>) -> usize {

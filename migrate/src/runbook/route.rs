@@ -79,6 +79,9 @@ pub struct UpgradeStep {
     /// True for the last step, which only says to check again.
     #[serde(skip)]
     pub is_repetition: bool,
+    /// True if the step restarts brokers.
+    #[serde(skip)]
+    restarts_brokers: bool,
     /// Edits of a Compose file, as people read them.
     #[serde(skip)]
     difference: Vec<String>,
@@ -134,6 +137,11 @@ impl Route {
             }
         };
         Self { position, steps, upgrade: None }
+    }
+
+    /// Returns the number of times that the steps restart a broker.
+    pub fn broker_restarts(&self) -> usize {
+        self.steps.iter().filter(|step| step.restarts_brokers).count()
     }
 
     /// Returns a heading and the numbered steps, or nothing if no upgrade is due.
@@ -193,6 +201,11 @@ fn step(advice: impl Into<String>) -> UpgradeStep {
     UpgradeStep { advice: advice.into(), ..UpgradeStep::default() }
 }
 
+/// Returns a step that ends with a rolling restart of the brokers.
+fn with_restart(change: &str) -> UpgradeStep {
+    UpgradeStep { restarts_brokers: true, ..step(format!("{change}, and {RESTART_BROKERS}")) }
+}
+
 fn repetition(advice: impl Into<String>) -> UpgradeStep {
     UpgradeStep { is_repetition: true, ..step(advice) }
 }
@@ -218,17 +231,16 @@ fn to_kafka_3(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
     if software.line < Some(BRIDGE) {
         steps.extend(preparations(facts, software));
         if software.line.is_some_and(|line| line < WITH_ZOOKEEPER_3_5) {
-            steps.push(step(format!("install {between}, and {RESTART_BROKERS}")));
+            steps.push(with_restart(&format!("install {between}")));
             steps.push(step(
                 "upgrade ZooKeeper to 3.5 or newer, one server at a time; each needs a snapshot first",
             ));
         }
-        steps.push(step(format!("install {bridge}, and {RESTART_BROKERS}")));
+        steps.push(with_restart(&format!("install {bridge}")));
     }
-    let raise = format!(
-        "when the cluster works well, raise the protocol version, which rules out a downgrade, and {RESTART_BROKERS}"
-    );
-    steps.push(UpgradeStep { settings: vec![protocol_setting(facts, "3.9")], ..step(raise) });
+    let raise =
+        with_restart("when the cluster works well, raise the protocol version, which rules out a downgrade");
+    steps.push(UpgradeStep { settings: vec![protocol_setting(facts, "3.9")], ..raise });
     let is_option_outdated = facts.release.is_some() && software.line < Some(BRIDGE);
     let option = if is_option_outdated { ", with the new release in --release" } else { "" };
     steps.push(step("copy the files of the brokers to this machine"));
@@ -330,7 +342,7 @@ fn install_kafka_4(software: &Software) -> [UpgradeStep; 3] {
             "install {release}, and restart the controllers one at a time; after each, run \
                 `kr wait --for quorum --timeout 10m`"
         )),
-        step(format!("install {release}, and {RESTART_BROKERS}")),
+        with_restart(&format!("install {release}")),
     ]
 }
 

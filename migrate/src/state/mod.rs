@@ -103,7 +103,11 @@ impl MigrationState {
         inputs.zookeeper = self.zookeeper;
         inputs.log = self.log;
         inputs.adopt_version_in_use();
-        Facts { verdict: Some(inputs.verdict()), upgrade: inputs.upgrade_state(), ..self.facts }
+        Facts {
+            verdict: Some(inputs.verdict()),
+            upgrade: inputs.upgrade_state(&inputs.route()),
+            ..self.facts
+        }
     }
 
     fn add_zookeeper(&mut self, read: Result<Dump, String>, is_copy: bool) {

@@ -311,7 +311,7 @@ pub async fn run(args: &BriefArgs, context: &mut Context) -> Result<Exit, CliErr
     let planner = Planner::derive(&args.inputs, &args.runbook, &inputs, context).await;
     let derived = planner.as_ref().ok().map(|planner| &planner.files);
     let verdict = inputs.verdict_of(&checks::all().collect::<Vec<_>>(), derived);
-    let obstacle = Obstacle::of(&inputs, &verdict, derived);
+    let obstacle = Obstacle::of(&inputs, &verdict, &inputs.route(), derived);
 
     let runbook = match planner {
         Ok(planner) => Some(planner.plan(&inputs, &verdict)),

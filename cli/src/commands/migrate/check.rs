@@ -116,7 +116,8 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
 
     report::write_checks(&args.report, args.selected(), &verdict, args.fail_on)?;
 
-    let mut question = Question::new(&inputs, &verdict, &args.inputs.folder.typed, context);
+    let route = inputs.route();
+    let mut question = Question::new(&inputs, &verdict, route.clone(), &args.inputs.folder.typed, context);
     question.shown_from =
         if args.only.is_empty() { args.fail_on.min(Severity::Warning) } else { Severity::Information };
     let selected = args.selected().count();
@@ -128,7 +129,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         note_skipped(&verdict, context);
         if args.only.is_empty() {
             note_assumptions(&inputs, context);
-            note_route(&inputs.route(), context);
+            note_route(&route, context);
         }
     }
 

@@ -111,7 +111,7 @@ struct DryRun {
 
 impl DryRun {
     /// Summarizes a conversion. Even a complete one ends as blocked if a check blocks it, or as unknown if a node is unreadable.
-    fn of(conversion: &Conversion, inputs: &Inputs, verdict: &Verdict, zxid: i64) -> Self {
+    fn of(conversion: &Conversion, inputs: &Inputs, verdict: &Verdict, route: Route, zxid: i64) -> Self {
         let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Kraft).collect();
         let (end, stop) = match (&conversion.outcome, blockers.first()) {
             (Outcome::Complete, None) => match verdict.unread.first() {
@@ -142,12 +142,12 @@ impl DryRun {
             skipped: SkippedChecks::of(verdict, Step::Kraft),
             is_sample: inputs.is_sample,
             has_zookeeper: true,
-            route: inputs.route(),
+            route,
         }
     }
 
     /// Summarizes the checks that need no ZooKeeper.
-    fn without_zookeeper(inputs: &Inputs, verdict: &Verdict) -> Self {
+    fn without_zookeeper(verdict: &Verdict, route: Route) -> Self {
         let (end, stop) = match verdict.blockers(Step::Kraft).next() {
             Some(blocker) => (End::Blocked, as_problem(blocker)),
             None => {
@@ -170,7 +170,7 @@ impl DryRun {
             skipped: SkippedChecks::of(verdict, Step::Kraft),
             is_sample: false,
             has_zookeeper: false,
-            route: inputs.route(),
+            route,
         }
     }
 
@@ -237,17 +237,19 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     let has_only_files = inputs.zookeeper.is_none() && !inputs.properties.is_empty() && args.out.is_none();
     use_live_properties(&mut inputs, context);
     let verdict = inputs.verdict();
+    let route = inputs.route();
 
     let (run, conversion) = if has_only_files {
-        (DryRun::without_zookeeper(&inputs, &verdict), None)
+        (DryRun::without_zookeeper(&verdict, route), None)
     } else {
         let (source, model) = require_zookeeper(&inputs)?;
         let conversion = convert(model, &inputs.settings);
-        (DryRun::of(&conversion, &inputs, &verdict, source.zxid), Some(conversion))
+        (DryRun::of(&conversion, &inputs, &verdict, route, source.zxid), Some(conversion))
     };
     report::write_checks(&args.report, checks::all(), &verdict, Severity::Blocker)?;
 
-    let mut question = Question::new(&inputs, &verdict, &args.inputs.folder.typed, context);
+    let mut question =
+        Question::new(&inputs, &verdict, run.route.clone(), &args.inputs.folder.typed, context);
     question.shown_from = Severity::Error;
     let mut answer = answer(&question, &run, conversion.as_ref(), &inputs);
     if context.wants_details() {
@@ -287,7 +289,7 @@ fn answer(question: &Question<'_>, run: &DryRun, conversion: Option<&Conversion>
         answer.facts.extend(conversion.map(|conversion| ("To copy", conversion.describe())));
     }
     if !inputs.has_begun() {
-        answer.facts.push(("Duration", inputs.describe_duration()));
+        answer.facts.push(("Duration", inputs.describe_duration(&question.route)));
     }
     answer
 }

@@ -108,7 +108,13 @@ struct PreparedFolder {
 }
 
 impl PreparedFolder {
-    fn new(folder: &Folder, inputs: &Inputs, verdict: &Verdict, obstacle: Option<Obstacle>) -> Self {
+    fn new(
+        folder: &Folder,
+        inputs: &Inputs,
+        verdict: &Verdict,
+        route: Route,
+        obstacle: Option<Obstacle>,
+    ) -> Self {
         Self {
             folder: folder.path.display().to_string(),
             voters: String::new(),
@@ -118,7 +124,7 @@ impl PreparedFolder {
             deployment: inputs.deployment(),
             findings: Finding::worst_first(verdict.at_least(Severity::Warning, Step::Later)),
             compared_brokers: compared_brokers(inputs),
-            route: inputs.route(),
+            route,
             is_sample: inputs.is_sample,
             obstacle,
         }
@@ -253,18 +259,22 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
 
     let inputs = read_stored_inputs(&folder, zookeeper, context).await?;
     let verdict = inputs.verdict();
-    let obstacle = Obstacle::of(&inputs, &verdict, Some(&planner.files));
+    let route = inputs.route();
+    let obstacle = Obstacle::of(&inputs, &verdict, &route, Some(&planner.files));
     let plan = planner.plan(&inputs, &verdict);
     folder.write(PLAN, text::script(&plan).as_bytes())?;
     if !has_begun {
         folder.write(BRIEF, Brief::of(&inputs, &verdict, Some(plan), obstacle).text().as_bytes())?;
     }
-    write_upgrade(&mut folder, &inputs, context)?;
+    write_upgrade(&mut folder, &inputs, &route, context)?;
     folder.warn_of_unmerged_files(context);
 
     let voters = config::list(&planner.files.voters);
-    let prepared =
-        PreparedFolder { voters, has_begun, ..PreparedFolder::new(&folder, &inputs, &verdict, obstacle) };
+    let prepared = PreparedFolder {
+        voters,
+        has_begun,
+        ..PreparedFolder::new(&folder, &inputs, &verdict, route, obstacle)
+    };
     show(prepared, &inputs, &verdict, context)
 }
 
@@ -278,18 +288,20 @@ async fn prepare_only_upgrade(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let inputs = values.parse()?.inputs.read_rest(Vec::new(), zookeeper, context).await;
-    let Some(inputs) = inputs.ok().filter(|inputs| inputs.route().upgrade.is_some()) else {
+    let Ok(inputs) = inputs else { return Err(error) };
+    let route = inputs.route();
+    if route.upgrade.is_none() {
         return Err(error);
-    };
+    }
     let verdict = inputs.verdict();
-    let obstacle = Obstacle::of(&inputs, &verdict, None).ok_or(error)?;
+    let obstacle = Obstacle::of(&inputs, &verdict, &route, None).ok_or(error)?;
 
     folder.stored.options = values;
     if folder.node_files().next().is_none() {
-        store_sources_and_brokers(&mut folder, &inputs, context);
+        store_sources_and_brokers(&mut folder, &inputs, &route, context);
     }
-    write_upgrade(&mut folder, &inputs, context)?;
-    show(PreparedFolder::new(&folder, &inputs, &verdict, Some(obstacle)), &inputs, &verdict, context)
+    write_upgrade(&mut folder, &inputs, &route, context)?;
+    show(PreparedFolder::new(&folder, &inputs, &verdict, route, Some(obstacle)), &inputs, &verdict, context)
 }
 
 /// Stores the options in the folder, with the changes that later runs need.
@@ -332,7 +344,8 @@ fn show(
         note_assumptions(inputs, context);
     }
 
-    let mut question = Question::new(inputs, verdict, &OptionValues::default(), context);
+    let mut question =
+        Question::new(inputs, verdict, prepared.route.clone(), &OptionValues::default(), context);
     question.obstacle = prepared.obstacle;
     let mut answer = question.answer();
     answer.facts.extend(prepared.facts());
@@ -340,7 +353,7 @@ fn show(
         answer.next = Some(upgrade_step(Path::new(&prepared.folder), upgrade));
     }
     let is_ready = prepared.verdict == Readiness::Ready;
-    if is_ready {
+    if is_ready && !prepared.has_begun {
         answer.remarks.push(sentence(prepared.deployment.coverage()));
     }
 

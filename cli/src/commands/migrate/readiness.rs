@@ -1,8 +1,8 @@
 //! The answer to "can we migrate?", which `dry-run`, `check` and `prepare` give.
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Description, ReleaseEvidence, Verdict, describe};
-use kr_migrate::inputs::{Inputs, Obstacle};
+use kr_migrate::checks::{Description, ReleaseEvidence, SOLVED_BY_ROUTE, Verdict, describe};
+use kr_migrate::inputs::{Inputs, Obstacle, Progress};
 use kr_migrate::runbook::{Route, RoutePosition, UpgradeStep, is_zookeeper_unpublished, zookeeper_on_host};
 use kr_migrate::timeline::Step;
 use kr_text::shell::operand;
@@ -14,8 +14,6 @@ use super::upgrade::prepared_upgrade_step;
 use crate::commands::prelude::*;
 use crate::output::answer::Answer;
 
-/// Checks whose blockers the steps of a route solve.
-const SOLVED_BY_ROUTE: [&str; 4] = ["V01", "V02", "F08", "F10"];
 /// Check for settings of Kafka 2, which the script of an upgrade replaces.
 const OLD_SETTINGS: &str = "V11";
 
@@ -23,7 +21,8 @@ const OLD_SETTINGS: &str = "V11";
 pub(super) struct Question<'a> {
     inputs: &'a Inputs,
     verdict: &'a Verdict,
-    route: Route,
+    pub(super) route: Route,
+    progress: Progress,
     problems: Vec<Description>,
     /// Options that the user typed, without those that contain a secret.
     options: OptionValues,
@@ -37,11 +36,12 @@ impl<'a> Question<'a> {
     pub(super) fn new(
         inputs: &'a Inputs,
         verdict: &'a Verdict,
+        mut route: Route,
         typed: &OptionValues,
         context: &Context,
     ) -> Self {
-        let obstacle = Obstacle::of(inputs, verdict, None);
-        let mut route = inputs.route();
+        let obstacle = Obstacle::of(inputs, verdict, &route, None);
+        let progress = inputs.progress(&route);
         // A cluster can migrate with an older protocol version.
         if obstacle.is_none() && route.upgrade.is_none() && route.position != RoutePosition::UpgradeToKafka4 {
             route.steps.clear();
@@ -51,6 +51,7 @@ impl<'a> Question<'a> {
             inputs,
             verdict,
             route,
+            progress,
             problems: describe(verdict.open()),
             options: typed.without_secrets(&context.environment),
             is_detailed: context.wants_details(),
@@ -144,6 +145,9 @@ impl<'a> Question<'a> {
         let condition = if is_release_known { "" } else { ", if the brokers run Kafka 3.9" };
 
         let unknown = match self.obstacle {
+            None if self.progress == Progress::Finished => {
+                return Answer::new(TextStyle::Good, "FINISHED: the cluster has migrated to KRaft");
+            }
             None => return Answer::new(TextStyle::Good, format!("READY: {subject} can migrate")),
             Some(Obstacle::Upgrade | Obstacle::Findings) => {
                 let found = self.count(&[Severity::Blocker, Severity::Error]).unwrap_or_default();
@@ -241,6 +245,9 @@ impl<'a> Question<'a> {
         }
         if self.inputs.has_begun() && !self.is_blocked() {
             let options = if folder.is_some() { String::new() } else { self.options.words() };
+            if self.progress == Progress::Finished && folder.is_some() {
+                return "`kr migrate status` shows whether a last step is left.".to_owned();
+            }
             return format!(
                 "`kr migrate status{options}` shows the phase of the migration, which has begun."
             );

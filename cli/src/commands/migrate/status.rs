@@ -153,7 +153,7 @@ impl Status {
 
         let route = facts.verdict.is_some().then(|| inputs.route());
         let is_upgrade_due = route.as_ref().is_some_and(|route| is_upgrade_due(route, assessment));
-        let next = missing_option(assessment, facts.verdict.as_ref(), inputs)
+        let next = missing_option(assessment, facts.verdict.as_ref().zip(route.as_ref()), inputs)
             .unwrap_or_else(|| next_step(assessment, route.as_ref(), is_upgrade_due, inputs));
         let skipped = match (&facts.verdict, last_step(assessment)) {
             (Some(verdict), Some(last_step)) => SkippedChecks::of(verdict, last_step),
@@ -256,12 +256,17 @@ fn show(
 }
 
 /// Returns the advice for a folder whose script would be next, although `prepare` could not decide.
-fn missing_option(assessment: &Assessment, verdict: Option<&Verdict>, inputs: &Inputs) -> Option<String> {
+fn missing_option(
+    assessment: &Assessment,
+    judged: Option<(&Verdict, &Route)>,
+    inputs: &Inputs,
+) -> Option<String> {
     if assessment.next_goal != Some(Goal::Controllers) {
         return None;
     }
     let folder = operand(&inputs.folder.as_ref()?.path.to_string_lossy());
-    let (option, value) = match Obstacle::of(inputs, verdict?, None)? {
+    let (verdict, route) = judged?;
+    let (option, value) = match Obstacle::of(inputs, verdict, route, None)? {
         Obstacle::UnknownRelease => ("--release VERSION", "the release of the brokers"),
         Obstacle::UnknownHosts => ("--voters ID@HOST:PORT,...", "the hosts of the controllers"),
         _ => return None,

@@ -16,6 +16,7 @@ use crate::commands::prelude::*;
 pub(super) fn write_upgrade(
     folder: &mut Folder,
     inputs: &Inputs,
+    route: &Route,
     context: &mut Context,
 ) -> Result<(), CliError> {
     let nodes = inputs.given_files();
@@ -27,7 +28,7 @@ pub(super) fn write_upgrade(
 
     let mut unused: Vec<String> = folder.stored.files.keys().cloned().collect();
     unused.retain(|name| name == Upgrade::SCRIPT || name.starts_with(Upgrade::VERSIONS));
-    if let Some(upgrade) = inputs.route().upgrade {
+    if let Some(upgrade) = &route.upgrade {
         let directory = folder.absolute(context).display().to_string();
         for (name, text) in upgrade.files(&directory, &broker_access(nodes.iter(), context)) {
             unused.retain(|other| *other != name);
@@ -39,12 +40,17 @@ pub(super) fn write_upgrade(
 }
 
 /// Stores what later commands need to recognise the project of a folder that has only its upgrade.
-pub(super) fn store_sources_and_brokers(folder: &mut Folder, inputs: &Inputs, context: &mut Context) {
+pub(super) fn store_sources_and_brokers(
+    folder: &mut Folder,
+    inputs: &Inputs,
+    route: &Route,
+    context: &mut Context,
+) {
     let sources = inputs.given_files();
     folder.stored.sources = fingerprints(sources);
 
     let access = broker_access(sources.iter(), context);
-    let brokers = inputs.route().upgrade.map(|upgrade| upgrade.bootstrap(&access));
+    let brokers = route.upgrade.as_ref().map(|upgrade| upgrade.bootstrap(&access));
     folder.stored.addresses.set("bootstrap-server", brokers.as_deref().filter(|list| !list.is_empty()));
 }
 

@@ -105,6 +105,7 @@ impl<'a> ComposeRoute<'a> {
 
             steps.push(UpgradeStep {
                 script_step: is_scripted.then_some(round.script_step),
+                restarts_brokers: round.changes.iter().any(|change| self.is_broker(&change.service)),
                 commands: if has_commands { self.restart_commands(round) } else { Vec::new() },
                 ..round.step(self.document)
             });
@@ -195,6 +196,10 @@ impl<'a> ComposeRoute<'a> {
             document.unset_variable_in(&document.services[server.name]["ports"].to_string())
         });
         self.brokers.iter().find_map(|(node, _)| unset_variable(node)).or(in_ports.map(str::to_owned))
+    }
+
+    fn is_broker(&self, service: &str) -> bool {
+        self.brokers.iter().any(|(_, own)| own.name == service)
     }
 
     fn is_older_than(&self, line: (u16, u16)) -> bool {

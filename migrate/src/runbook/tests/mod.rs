@@ -158,7 +158,7 @@ fn estimate_is_the_total_of_the_steps() {
     let (files, model) = (made(""), model(&[]));
     let steps = plan(&cluster_of(&files, Some(&model))).steps;
     let total: usize = steps.iter().filter_map(|step| step.minutes).sum();
-    assert_eq!(estimated_minutes(1, files.voters.len(), Some(&model)), total);
+    assert_eq!(estimated_minutes(1, files.voters.len(), 2, Some(&model)), total);
 }
 
 #[test]
