@@ -287,7 +287,7 @@ pub enum Command {
     ///
     /// These commands check a cluster and write the configs and steps for its migration, but never change
     /// it. The scripts that they write do that, one step at a time. Begin with
-    /// `kr migrate prepare`.
+    /// `kr migrate dry-run`.
     #[command(subcommand)]
     Migrate(Box<migrate::MigrateCommand>),
     /// List, add and remove ACLs, and test what they allow

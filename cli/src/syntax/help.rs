@@ -34,11 +34,7 @@ const DEV_HEADINGS: &[(&str, &str)] = &[
 ];
 
 /// Headings in the list of the verbs of `kr migrate`.
-const MIGRATE_HEADINGS: &[(&str, &str)] = &[
-    ("All that a migration needs, with the scripts of prepare", "prepare"),
-    ("Further checks", "check"),
-    ("Single parts and other tools", "config"),
-];
+const MIGRATE_HEADINGS: &[(&str, &str)] = &[("Migration, in this order", "dry-run"), ("Advanced", "check")];
 
 /// Stands for the blanks in an example while clap wraps the help, so that the example can be pasted.
 const NO_BREAK_SPACE: &str = "\u{a0}";

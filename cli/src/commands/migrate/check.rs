@@ -44,6 +44,8 @@ Exit code 3 means that a finding has at least the severity of --fail-on.";
 pub struct CheckArgs {
     #[command(flatten)]
     pub(super) inputs: InputArgs,
+    #[command(flatten)]
+    pub(super) more: folder::MoreFiles,
     /// Use a built-in sample cluster in place of your own
     #[arg(long, help_heading = HEADING, conflicts_with_all = [folder::ARG, "list"])]
     pub(super) sample: bool,

@@ -26,13 +26,14 @@ declare!("migrate dry-run", selects: Migration, needs: []);
 const EXAMPLES: &str = "Examples:
   kr migrate dry-run --sample
   kr migrate dry-run docker-compose.yml
+  kr migrate dry-run brokers/*.properties
   kr migrate dry-run --zookeeper zk1:2181/kafka --report dry-run.md
   kr migrate dry-run --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
   kr migrate dry-run --zk-data /var/lib/zookeeper
   kr migrate dry-run --zk-data /backup/zk1 --chroot /kafka -o json
   kr migrate dry-run --zk-data /backup/zk1 --out dry-run.checkpoint
 
-A file in place of DIR counts as --properties. Without ZooKeeper, only the files are checked: kr connects to no
+Files in place of DIR count as --properties. Without ZooKeeper, only the files are checked: kr connects to no
 address that it finds in them. -v also shows the warnings, and every step of a long upgrade.
 
 Exit code 3 means that the migration would fail, 1 that ZooKeeper or some of its nodes were not read.";
@@ -46,6 +47,8 @@ const SCREEN_LINES: usize = 24;
 pub struct DryRunArgs {
     #[command(flatten)]
     pub(super) inputs: InputArgs,
+    #[command(flatten)]
+    pub(super) more: folder::MoreFiles,
     /// Use a built-in sample cluster in place of your own
     #[arg(long, help_heading = HEADING, conflicts_with = folder::ARG)]
     pub(super) sample: bool,

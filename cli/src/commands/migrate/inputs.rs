@@ -72,6 +72,15 @@ impl InputArgs {
         Ok(files.map(|files| RunbookArgs { layout, files, machines }))
     }
 
+    /// Takes files in place of the folder, as if they were given with `--properties`.
+    pub(super) fn use_node_files(&mut self, files: Vec<String>) {
+        self.folder.path = None;
+        for file in files {
+            self.folder.typed.push("properties", file.clone());
+            self.properties.node_files.push(file);
+        }
+    }
+
     /// Makes the embedded sample the input.
     ///
     /// Returns a usage error if an input of a real cluster was specified.

@@ -48,6 +48,13 @@ use crate::context::dev_clusters::ClusterFromMetadata;
 /// Verbs of `kr migrate`: those that every migration needs, then the others.
 #[derive(Debug, Subcommand)]
 pub enum MigrateCommand {
+    /// Check whether the cluster can migrate, and what to fix first
+    ///
+    /// Reads the files of the brokers or a Compose file, and the metadata in ZooKeeper if you specify it. Converts that
+    /// metadata in memory as Kafka would, and lists the problems and upgrades that come before the migration. It changes
+    /// nothing. Use --sample to try it without a cluster.
+    #[command(alias = "dryrun")]
+    DryRun(dry_run::DryRunArgs),
     /// Store the inputs in a folder, and write the files, the scripts and the brief
     ///
     /// Reads the files of the brokers and the metadata in ZooKeeper, and writes the configuration of each node for
@@ -64,18 +71,11 @@ pub enum MigrateCommand {
     /// Looks for leftovers, such as obsolete settings in the files of the nodes and Kafka's nodes in ZooKeeper.
     /// Prints a suggested action for each one, and removes nothing.
     Post(post::PostArgs),
-    /// Find problems that would make the migration fail
+    /// Run the checks of the dry run, with a choice of checks and of the severity that fails
     ///
     /// Examines the metadata in ZooKeeper, the files of the nodes and any other inputs that you specify. Each
     /// finding has a check number, a severity and a suggested fix. Checks that lack their input are skipped.
     Check(check::CheckArgs),
-    /// Convert the metadata as Kafka would, without writing to the cluster
-    ///
-    /// Reads the metadata in ZooKeeper and converts it to KRaft records in memory. Shows whether the migration
-    /// would complete, the number of records of each type, and the problems that would stop it. Use --sample to try
-    /// it without a cluster.
-    #[command(alias = "dryrun")]
-    DryRun(dry_run::DryRunArgs),
     /// Try the migration on this machine, without data
     ///
     /// Starts a local cluster with the converted metadata, so that you can test your tools against it. This needs
@@ -143,15 +143,11 @@ impl MigrateCommand {
             Self::Check(args) if args.sample => return args.inputs.use_sample(context),
             Self::Rehearse(args) if args.sample => return args.inputs.use_sample(context),
             Self::DryRun(args) if args.sample => return args.inputs.use_sample(context),
-            Self::Check(check::CheckArgs { inputs, .. })
-            | Self::DryRun(dry_run::DryRunArgs { inputs, .. })
-                if inputs.folder.node_files().is_some() =>
+            Self::Check(check::CheckArgs { inputs, more, .. })
+            | Self::DryRun(dry_run::DryRunArgs { inputs, more, .. })
+                if !inputs.folder.node_files(more).is_empty() =>
             {
-                if let Some(file) = inputs.folder.node_files() {
-                    inputs.folder.path = None;
-                    inputs.folder.typed.push("properties", file.clone());
-                    inputs.properties.node_files.push(file);
-                }
+                inputs.use_node_files(inputs.folder.node_files(more));
                 return Ok(());
             }
             Self::Check(args) => (&mut args.inputs, None, Reach::AsPrepared),

@@ -154,9 +154,27 @@ impl FromArgMatches for FolderArg {
     }
 }
 
+/// Further files after the first one, as a shell expands a pattern.
+#[derive(Debug, Args)]
+pub struct MoreFiles {
+    /// Further files of nodes, if DIR is such a file
+    #[arg(value_name = "FILES", help_heading = None, add = Names::Paths)]
+    more_files: Vec<String>,
+}
+
 impl FolderArg {
-    /// Returns the value for `--properties`, if the argument names files with nodes in place of a prepared folder.
-    pub(super) fn node_files(&self) -> Option<String> {
+    /// Returns the values for `--properties`, if the arguments name files with nodes in place of a prepared folder.
+    pub(super) fn node_files(&self, more: &MoreFiles) -> Vec<String> {
+        let Some(path) = &self.path else { return Vec::new() };
+        let first = path.display().to_string();
+        let is_pattern = !path.exists() && first.contains(['*', '?', '[']);
+        if is_pattern || !more.more_files.is_empty() {
+            return [first].into_iter().chain(more.more_files.iter().cloned()).collect();
+        }
+        self.node_file().into_iter().collect()
+    }
+
+    fn node_file(&self) -> Option<String> {
         const COMPOSE_FILES: [&str; 4] =
             ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
         let path = self.path.as_ref().filter(|path| !path.ends_with(FILE) && !path.join(FILE).exists())?;
