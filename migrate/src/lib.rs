@@ -23,6 +23,7 @@ pub mod model;
 mod parallel;
 pub mod password;
 pub mod phase;
+pub mod prepared;
 pub mod runbook;
 pub mod secrets;
 pub mod source;

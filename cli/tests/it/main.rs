@@ -26,6 +26,7 @@ mod interrupts;
 mod late_groups;
 mod metrics;
 mod migrate;
+mod migrate_compose;
 mod migrate_files;
 mod migrate_folder;
 mod migrate_readiness;
@@ -33,6 +34,8 @@ mod migrate_sample;
 mod migrate_script;
 mod migrate_settings;
 mod migrate_status;
+#[cfg(unix)]
+mod migrate_upgrade;
 mod migrate_verdict;
 mod moving_partitions;
 mod one_diagnosis;

@@ -11,13 +11,13 @@ const VOTERS: &str = "--voters=3001@c1:9093,3002@c2:9093,3003@c3:9093";
 const BROKER: &str = "broker.id=1\nlisteners=PLAINTEXT://:9092\nzookeeper.connect=zk:2181\nlog.dirs=/data\n";
 
 /// Export of a cluster with one broker on the host `north`, and the settings of that broker.
-struct Offline {
+pub(super) struct Offline {
     directory: tempfile::TempDir,
     settings_file: &'static str,
 }
 
 impl Offline {
-    fn with(settings_file: &'static str, settings: &str) -> Self {
+    pub(super) fn with(settings_file: &'static str, settings: &str) -> Self {
         let nodes = [
             ("/cluster/id", json!({"version": "1", "id": "Wy3Nh9XHT0OqHZ0MBN1Zqw"})),
             (
@@ -47,17 +47,17 @@ impl Offline {
         )
     }
 
-    fn path(&self, name: &str) -> String {
+    pub(super) fn path(&self, name: &str) -> String {
         self.directory.path().join(name).display().to_string()
     }
 
-    fn run(&self, words: &[&str]) -> Ran {
+    pub(super) fn run(&self, words: &[&str]) -> Ran {
         let inputs = ["--zk-dump", &self.path("zk.json"), "--properties", &self.path(self.settings_file)];
         kr(&[&["migrate"], words, &inputs].concat())
     }
 
     /// Returns the item that `prepare` prints.
-    fn prepare(&self, options: &[&str]) -> Value {
+    pub(super) fn prepare(&self, options: &[&str]) -> Value {
         let ran = self.run(&[&["prepare", &self.path("m"), "-o", "json"], options].concat());
         let document: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{}", ran.page()));
         let item = document["items"][0].clone();
@@ -65,7 +65,7 @@ impl Offline {
         item
     }
 
-    fn read(&self, name: &str) -> String {
+    pub(super) fn read(&self, name: &str) -> String {
         fs::read_to_string(self.path(name)).expect("the file exists")
     }
 }
@@ -485,6 +485,20 @@ fn dry_run_with_up_to_two_findings_fits_on_a_screen_and_uses_only_stdout() {
                 kr(&["migrate", "dry-run", &file, "-v"]).stdout.contains("`kr migrate prepare migration")
             );
         }
+    }
+}
+
+#[test]
+fn dry_run_takes_several_files_and_a_pattern() {
+    let cluster = Offline::with("1.properties", BROKER);
+    fs::write(cluster.path("2.properties"), BROKER.replace("id=1", "id=2")).unwrap();
+
+    for files in
+        [vec![cluster.path("1.properties"), cluster.path("2.properties")], vec![cluster.path("*.properties")]]
+    {
+        let files = Vec::from_iter(files.iter().map(String::as_str));
+        let ran = kr(&[&["migrate", "dry-run", "--release=3.9.2"], &files[..]].concat());
+        assert!(ran.stdout.contains("2 brokers"), "{}", ran.page());
     }
 }
 

@@ -288,11 +288,11 @@ fn only_the_image_of_confluent_server_gets_its_setting_and_its_warning() {
 }
 
 #[test]
-fn tool_that_names_zookeeper_gets_an_edit_and_is_an_error_if_it_knows_no_broker() {
+fn tool_that_names_zookeeper_gets_an_edit_and_an_error_only_if_it_knows_no_broker() {
     const ZOOKEEPER: &str = "SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL: 'zk:2181'";
     const BROKERS: &str = "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: 'kafka:9092'";
     for (variables, expected) in
-        [(ZOOKEEPER, Some(Error)), (&format!("{ZOOKEEPER}, {BROKERS}"), Some(Warning)), (BROKERS, None)]
+        [(ZOOKEEPER, Some(Error)), (&format!("{ZOOKEEPER}, {BROKERS}"), None), (BROKERS, None)]
     {
         let registry =
             format!("\n  sr: {{image: confluentinc/cp-schema-registry, environment: {{{variables}}}}}");

@@ -26,6 +26,7 @@ from compose.setups import (
     OLD_BITNAMI,
     OLD_CONFLUENT,
     PASSWORD,
+    UI,
     WURSTMEISTER,
     WURSTMEISTER_ADDRESSES,
     export,
@@ -374,6 +375,7 @@ class MigrationSuite(EngineCase):
         during_dual_write()
         self.run_steps("plan.sh", "final", "clean-up")
         self.check_phase("final")
+        self.assertIn("FINISHED", self.prepare())
         after_clean_up()
 
         # This container belongs to the same project.
@@ -385,10 +387,12 @@ class MigrationSuite(EngineCase):
         self.assertNotIn("zookeeper", services)
         self.assertCountEqual([f"shop-{service}-1" for service in services], self.podman.containers())
 
-        # Even if the final file changes no service, new containers must start from it.
+        self.assertIn("FINISHED", self.prepare())
+
+        # New containers must start from the final file alone, and find their data.
         shutil.rmtree(self.folder)
-        self.compose("stop", "--timeout=300", *(f"kafka{index + 1}" for index in range(self.brokers)))
-        self.apply("--force-recreate")
+        self.compose("down", "--remove-orphans", "--timeout=20")
+        self.apply()
         self.check_controller()
         self.ledger.write()
         self.check_records()
@@ -427,8 +431,8 @@ class MigrationSuite(EngineCase):
         self.migrate_to_the_end(during_dual_write=lambda: self.repair_plain_up("dual-write", "dual-write", ["kafka2"]))
         self.assertEqual(set(), self.alarms)
 
-    def test_localhost_broker_migrates_after_its_repair_and_a_rollback(self):
-        self.start(LOCALHOST)
+    def test_localhost_broker_with_a_ui_migrates_after_its_repair_and_a_rollback(self):
+        self.start(LOCALHOST + UI)
         self.open_ledger()
 
         self.upgrade("services")

@@ -8,13 +8,14 @@ use kr_migrate::config::effective::encoder_secrets;
 use kr_migrate::folder::{is_before_migration, of_stages};
 use kr_migrate::inputs::{Inputs, ZooKeeperData};
 use kr_migrate::model::Model;
+use kr_migrate::prepared::{Input, OpenFolder, Reach};
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::KafkaNode;
 use kr_migrate::source::metadata_log::MetadataLog;
 use kr_text::causes::with_causes;
 
 use super::evidence::EvidenceArgs;
-use super::folder::{FolderArg, FolderOptions, OpenFolder, Reach};
+use super::folder::{FolderArg, FolderOptions, folder_error};
 use super::metadata::MetadataArgs;
 use super::properties::{PropertiesArgs, read_nodes};
 use super::runbook::RunbookArgs;
@@ -68,7 +69,7 @@ impl InputArgs {
             return Ok(None);
         };
         *self = inputs;
-        let files = self.open_folder.as_ref().map(|open| open.folder.absolute(context).display().to_string());
+        let files = self.open_folder.as_ref().map(|open| open.folder.absolute().display().to_string());
         Ok(files.map(|files| RunbookArgs { layout, files, machines }))
     }
 
@@ -76,7 +77,7 @@ impl InputArgs {
     pub(super) fn use_node_files(&mut self, files: Vec<String>) {
         self.folder.path = None;
         for file in files {
-            self.folder.typed.push("properties", file.clone());
+            self.folder.typed.push(Input::Properties, file.clone());
             self.properties.node_files.push(file);
         }
     }
@@ -132,7 +133,7 @@ impl InputArgs {
             return Err(source::not_specified());
         }
         if let Some(open) = &self.open_folder {
-            open.folder.require_cluster(inputs.model())?;
+            open.folder.require_cluster(inputs.model()).map_err(folder_error)?;
         }
         inputs.log = self.read_log(inputs.model(), context).await?;
         inputs.adopt_version_in_use();

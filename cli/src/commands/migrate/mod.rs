@@ -41,7 +41,8 @@ mod waivers;
 mod watch;
 mod zookeeper;
 
-use self::folder::Reach;
+use kr_migrate::prepared::Reach;
+
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::ClusterFromMetadata;
 

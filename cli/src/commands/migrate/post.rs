@@ -8,11 +8,12 @@ use kr_migrate::config::Stage;
 use kr_migrate::convert::Settings;
 use kr_migrate::folder::of_stages;
 use kr_migrate::model::Model;
+use kr_migrate::prepared::Reach;
 use kr_migrate::runbook::{CleanupStep, Route, left, without_image_settings};
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 
 use super::evidence::EvidenceArgs;
-use super::folder::{FolderArg, Reach};
+use super::folder::FolderArg;
 use super::inputs::InputArgs;
 use super::metadata::MetadataArgs;
 use super::nodes::request_nodes;

@@ -11,6 +11,7 @@ use kr_migrate::deployment::Deployment;
 use kr_migrate::folder::{fingerprints, has_begun, of_stages};
 use kr_migrate::inputs::{Inputs, Obstacle, Readiness, ZooKeeperData};
 use kr_migrate::model::Model;
+use kr_migrate::prepared::{Folder, Input, OptionValues, PLAN, ROLLBACK, Reach};
 use kr_migrate::runbook::{Route, Runbook, Upgrade, Variables, controller_services, rollback, text};
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
@@ -20,11 +21,11 @@ use kr_text::list::comma_separated;
 use super::brief::Brief;
 use super::config::{ControllerLayoutArgs, contents, create_files};
 use super::finding::Finding;
-use super::folder::{self, Folder, FolderOptions, OptionValues, PLAN, ROLLBACK, Reach, select_brokers};
+use super::folder::{self, FolderOptions, folder_error, select_brokers};
 use super::inputs::{InputArgs, note_assumptions};
 use super::machines::MachineArgs;
 use super::plan::Planner;
-use super::properties::open_node;
+use super::properties::{open_node, read_nodes};
 use super::readiness::Question;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
@@ -65,7 +66,7 @@ const FOLDER_HELP: &str = "Folder to create or update [default with --sample: sa
 const SERVICES: &str = "services";
 const BRIEF: &str = "brief.txt";
 /// Options that decide the content of the files of the nodes.
-const LAYOUT: [&str; 3] = ["voters", "controller-dir", "metadata-version"];
+const LAYOUT: [Input; 3] = [Input::Voters, Input::ControllerDir, Input::MetadataVersion];
 
 /// Arguments of `kr migrate prepare`.
 #[derive(Debug, Args)]
@@ -94,6 +95,9 @@ struct PreparedFolder {
     files: Vec<String>,
     /// True if the migration has begun, so that the files of the nodes were not generated again.
     has_begun: bool,
+    /// Reason why the files of the nodes were not generated again.
+    #[serde(skip)]
+    why_kept: Option<&'static str>,
     verdict: Readiness,
     deployment: Deployment,
     /// Findings in the cluster and in the files of all phases, from warnings upward.
@@ -120,6 +124,7 @@ impl PreparedFolder {
             voters: String::new(),
             files: folder.stored.files.keys().cloned().collect(),
             has_begun: false,
+            why_kept: None,
             verdict: Obstacle::readiness(obstacle),
             deployment: inputs.deployment(),
             findings: Finding::worst_first(verdict.at_least(Severity::Warning, Step::Later)),
@@ -138,10 +143,9 @@ impl PreparedFolder {
         }
 
         let for_deployment = if self.deployment == Deployment::Compose { FINAL_FILE } else { SERVICES };
-        let nodes = if self.has_begun {
-            "; the files of the nodes are unchanged, because the migration has begun"
-        } else {
-            " and the files of each phase"
+        let nodes = match self.why_kept {
+            Some(why) => format!("; the files of the nodes are unchanged, because {why}"),
+            None => " and the files of each phase".to_owned(),
         };
 
         let files = [PLAN, ROLLBACK, BRIEF, for_deployment].join(", ");
@@ -180,7 +184,7 @@ published!(PreparedFolder, "migrate prepare");
 /// Copies the sample into a folder, and makes the copy its input. Files of an earlier copy stay as they are.
 ///
 /// Returns an error if the folder has other content, or if it cannot be written.
-fn copy_sample(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
+fn copy_sample(folder: &mut Folder) -> Result<(), CliError> {
     let message = format!("cannot write the sample to {}", folder.path.display());
     let has_files = folder.path.read_dir().is_ok_and(|mut entries| entries.next().is_some());
     if has_files && !folder.stored.is_sample {
@@ -189,12 +193,12 @@ fn copy_sample(folder: &mut Folder, context: &Context) -> Result<(), CliError> {
         );
     }
     sample::write_missing_files(&folder.path).map_err(|error| CliError::failed(message).caused_by(error))?;
-    for (option, path) in sample::inputs_in(&folder.absolute(context)) {
+    for (option, path) in sample::inputs_in(&folder.absolute()) {
         folder.stored.options.set(option, Some(path.display().to_string().as_str()));
     }
     folder.stored.is_sample = true;
     // The next run must recognize the folder, even if the rest of this one fails.
-    folder.save(context)
+    folder.save().map_err(folder_error)
 }
 
 /// Runs `kr migrate prepare`: stores the options, writes the files of the nodes, the scripts and the brief, and shows the
@@ -220,26 +224,27 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
 
 /// Prepares the folder, whose lock the caller holds.
 async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let command_line = args.inputs.folder.typed.lasting(&context.environment)?;
+    let command_line = folder::lasting(&args.inputs.folder.typed, &context.environment)?;
     let mut folder = open_folder(path, args, context)?;
-    folder.forget_upgraded_release(context);
+    folder.forget_upgraded_release(|names| read_nodes(names, context).ok());
     let values = with_stored_options(&mut folder, command_line);
-    let options = values.parse()?;
+    let options = FolderOptions::from_values(&values)?;
     select_brokers(&options.global, context)?;
 
     let zookeeper = options.inputs.read_zookeeper_if_given(context).await?;
     let model = zookeeper.as_ref().map(|(_, model)| model);
     require_same_cluster(&mut folder, model)?;
 
-    let (mut files, has_begun) = match node_files(&mut folder, &values, &options, model, context) {
+    let (mut files, why_kept) = match node_files(&mut folder, &values, &options, model, context) {
         Ok(files) => files,
         Err(error) => return prepare_only_upgrade(folder, values, zookeeper, error, context).await,
     };
     store_options(&mut folder, values, &files, context)?;
 
     // The scripts use the options as they were just stored.
-    let FolderOptions { inputs: input_args, layout, machines, .. } = folder.stored.options.parse()?;
-    let runbook = RunbookArgs { layout, machines, files: folder.absolute(context).display().to_string() };
+    let FolderOptions { inputs: input_args, layout, machines, .. } =
+        FolderOptions::from_values(&folder.stored.options)?;
+    let runbook = RunbookArgs { layout, machines, files: folder.absolute().display().to_string() };
     runbook.adopt_written(&mut files)?;
     // During a migration, only the scripts for a Compose file need the sources.
     let sources = input_args.properties.read(context);
@@ -250,29 +255,41 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
             .hint("give the controllers their own, with --controller-file and --controller-service"));
     }
 
-    if has_begun && let Some(project) = &planner.cluster(model).access.compose {
+    if why_kept.is_some()
+        && let Some(project) = &planner.cluster(model).access.compose
+    {
         // The user may have edited the env files.
-        write_overrides(&mut folder, Some(project), context)?;
+        write_overrides(&mut folder, Some(project))?;
     }
     write_services(&mut folder, &planner, context)?;
-    write_rollback(&mut folder, &planner, model, context)?;
+    write_rollback(&mut folder, &planner, model)?;
 
     let inputs = read_stored_inputs(&folder, zookeeper, context).await?;
     let verdict = inputs.verdict();
     let route = inputs.route();
     let obstacle = Obstacle::of(&inputs, &verdict, &route, Some(&planner.files));
     let plan = planner.plan(&inputs, &verdict);
-    folder.write(PLAN, text::script(&plan).as_bytes())?;
-    if !has_begun {
-        folder.write(BRIEF, Brief::of(&inputs, &verdict, Some(plan), obstacle).text().as_bytes())?;
+    folder.write(PLAN, text::script(&plan).as_bytes()).map_err(folder_error)?;
+    if why_kept.is_none() {
+        folder
+            .write(BRIEF, Brief::of(&inputs, &verdict, Some(plan), obstacle).text().as_bytes())
+            .map_err(folder_error)?;
     }
     write_upgrade(&mut folder, &inputs, &route, context)?;
-    folder.warn_of_unmerged_files(context);
+    for file in folder.unmerged_files() {
+        context.warn(&format!(
+            "warning: {} {}; {}",
+            file.subject,
+            file.evidence,
+            file.fix.unwrap_or_default()
+        ));
+    }
 
     let voters = config::list(&planner.files.voters);
     let prepared = PreparedFolder {
         voters,
-        has_begun,
+        has_begun: why_kept.is_some() && inputs.has_begun(),
+        why_kept,
         ..PreparedFolder::new(&folder, &inputs, &verdict, route, obstacle)
     };
     show(prepared, &inputs, &verdict, context)
@@ -287,7 +304,7 @@ async fn prepare_only_upgrade(
     error: CliError,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let inputs = values.parse()?.inputs.read_rest(Vec::new(), zookeeper, context).await;
+    let inputs = FolderOptions::from_values(&values)?.inputs.read_rest(Vec::new(), zookeeper, context).await;
     let Ok(inputs) = inputs else { return Err(error) };
     let route = inputs.route();
     if route.upgrade.is_none() {
@@ -314,16 +331,16 @@ fn store_options(
     folder.stored.options = values;
     if files.is_proposed {
         context.note("note: the controllers are a proposal; use others with --voters");
-        folder.stored.options.remove("voters");
+        folder.stored.options.remove(Input::Voters);
     }
 
     // Later runs must not propose other controllers for the same brokers, nor take invented hosts for given ones.
     if files.is_proposed && !files.has_invented_hosts {
-        folder.stored.options.set("voters", Some(&config::list(&files.voters)));
+        folder.stored.options.set(Input::Voters, Some(&config::list(&files.voters)));
         folder.stored.voters_proposed_from = Some(folder.stored.sources.len());
     }
-    use_copy_of_zk_config(folder, files, context);
-    folder.save(context)
+    use_copy_of_zk_config(folder, files);
+    folder.save().map_err(folder_error)
 }
 
 /// Returns the ids of the brokers whose running settings were read.
@@ -364,40 +381,41 @@ fn show(
 /// Returns the existing folder or a new one. With `--sample`, it copies the sample into it.
 fn open_folder(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Folder, CliError> {
     context.migration_folder = Some(path.to_owned());
-    let mut folder =
-        Folder::open(path)?.unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });
+    let mut folder = Folder::open(path)
+        .map_err(folder_error)?
+        .unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });
     if args.sample || folder.stored.is_sample {
         sample::select(args.inputs.folder.typed.names(), context)?;
     }
     if args.sample {
-        copy_sample(&mut folder, context)?;
+        copy_sample(&mut folder)?;
     }
     Ok(folder)
 }
 
 /// Returns the typed options, completed by the stored ones.
 fn with_stored_options(folder: &mut Folder, mut typed: OptionValues) -> OptionValues {
-    if !typed.get("voters").is_empty() {
+    if typed.has(Input::Voters) {
         folder.stored.voters_proposed_from = None;
     }
 
     let is_migrated =
         |path: &String| open_node(Path::new(path)).is_ok_and(|node| node.is_kraft() && node.is_broker());
-    if typed.get("zk-config").iter().any(is_migrated) && !folder.stored.options.get("zk-config").is_empty() {
-        typed.remove("zk-config");
+    if typed.get(Input::ZkConfig).iter().any(is_migrated) && folder.stored.options.has(Input::ZkConfig) {
+        typed.remove(Input::ZkConfig);
     }
     folder.stored.options.overridden_by(&typed)
 }
 
 /// Replaces a broker's file in `--zk-config` by the one for its rollback, which keeps the settings for ZooKeeper.
-fn use_copy_of_zk_config(folder: &mut Folder, files: &Files, context: &Context) {
+fn use_copy_of_zk_config(folder: &mut Folder, files: &Files) {
     let given =
-        folder.stored.options.get("zk-config").first().and_then(|path| open_node(Path::new(path)).ok());
+        folder.stored.options.get(Input::ZkConfig).first().and_then(|path| open_node(Path::new(path)).ok());
     let id =
         given.filter(|node| folder.stored.sources.contains_key(&node.name)).and_then(|node| node.node_id());
     let copy = files.files.iter().find(|file| file.stage == Stage::Rollback && Some(file.id) == id);
-    let path = copy.map(|file| folder.absolute(context).join(file.path()).display().to_string());
-    folder.stored.options.set("zk-config", path.as_deref());
+    let path = copy.map(|file| folder.absolute().join(file.path()).display().to_string());
+    folder.stored.options.set(Input::ZkConfig, path.as_deref());
 }
 
 /// Writes the final Compose file or the example services, and removes those of an earlier layout.
@@ -407,9 +425,9 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Cont
         names.filter(|name| name.starts_with(SERVICES) || name.ends_with(SECRETS_ENDING)).cloned().collect();
     let cluster = planner.cluster(None);
     if let Some(project) = &cluster.access.compose {
-        let directory = folder.absolute(context);
+        let directory = folder.absolute();
         for (name, content) in project.secret_files(&directory).map_err(unreadable_env_file)? {
-            folder.write(&name, content.as_bytes())?;
+            folder.write(&name, content.as_bytes()).map_err(folder_error)?;
             context.note(&format!(
                 "note: {FINAL_FILE} needs the secrets in {name}; keep that file, but not in version control"
             ));
@@ -417,20 +435,20 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Cont
         }
 
         let file = project.final_file(&directory).map_err(unreadable_env_file)?;
-        folder.write(FINAL_FILE, file.text.as_bytes())?;
+        folder.write(FINAL_FILE, file.text.as_bytes()).map_err(folder_error)?;
         for edit in &file.manual_edits {
             context
                 .warn(&format!("warning: after the migration, {FINAL_FILE} needs an edit by hand: {edit}"));
         }
-        return unused.iter().try_for_each(|name| folder.retire(name));
+        return unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error);
     }
 
     for (name, content) in controller_services(&cluster) {
         let path = format!("{SERVICES}/{name}");
         unused.retain(|other| *other != path);
-        folder.write(&path, content.as_bytes())?;
+        folder.write(&path, content.as_bytes()).map_err(folder_error)?;
     }
-    unused.iter().try_for_each(|name| folder.retire(name))
+    unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error)
 }
 
 fn unreadable_env_file(error: std::io::Error) -> CliError {
@@ -438,21 +456,16 @@ fn unreadable_env_file(error: std::io::Error) -> CliError {
 }
 
 /// Writes the script of the rollback, and stores the addresses that it uses.
-fn write_rollback(
-    folder: &mut Folder,
-    planner: &Planner<'_>,
-    model: Option<&Model>,
-    context: &Context,
-) -> Result<(), CliError> {
+fn write_rollback(folder: &mut Folder, planner: &Planner<'_>, model: Option<&Model>) -> Result<(), CliError> {
     let cluster = planner.cluster(model);
     let back: Runbook = rollback(&cluster, Stage::Kraft).expect("there is a way back from dual write");
-    folder.write(ROLLBACK, text::script(&back).as_bytes())?;
+    folder.write(ROLLBACK, text::script(&back).as_bytes()).map_err(folder_error)?;
     folder.stored.addresses = addresses(&back.variables);
     if let Some(project) = cluster.access.compose.as_ref().filter(|project| !project.address_map.is_empty()) {
-        let rules = [folder.stored.options.get("address-map"), &[project.address_rules()]].concat();
-        folder.stored.addresses.set("address-map", Some(&rules.join(",")));
+        let rules = [folder.stored.options.get(Input::AddressMap), &[project.address_rules()]].concat();
+        folder.stored.addresses.set(Input::AddressMap, Some(&rules.join(",")));
     }
-    folder.save(context)
+    folder.save().map_err(folder_error)
 }
 
 /// Reads the inputs of the folder as other commands do, but does not read ZooKeeper again.
@@ -461,7 +474,7 @@ async fn read_stored_inputs(
     zookeeper: Option<ZooKeeperData>,
     context: &mut Context,
 ) -> Result<Inputs, CliError> {
-    let resolved = folder.resolve(&OptionValues::default(), Reach::AsPrepared, context)?;
+    let resolved = folder::resolve(folder, &OptionValues::default(), Reach::AsPrepared, context)?;
     resolved.inputs.read_besides(zookeeper, context).await
 }
 
@@ -469,29 +482,29 @@ async fn read_stored_inputs(
 fn addresses(variables: &Variables) -> OptionValues {
     let Variables { zookeeper, controllers, brokers, access, .. } = variables;
     let mut options = OptionValues::default();
-    for (name, value) in [
-        ("zookeeper", Some(zookeeper)),
-        ("controllers", Some(controllers)),
-        ("bootstrap-server", Some(brokers)),
-        ("context", access.brokers.context.as_ref()),
-        ("controller-config", access.controller_config.as_ref()),
-        ("zk-config", access.zookeeper.config.as_ref()),
-        ("password-encoder-secret", access.encoder_secret.as_ref()),
+    for (input, value) in [
+        (Input::ZooKeeper, Some(zookeeper)),
+        (Input::Controllers, Some(controllers)),
+        (Input::BootstrapServer, Some(brokers)),
+        (Input::Context, access.brokers.context.as_ref()),
+        (Input::ControllerConfig, access.controller_config.as_ref()),
+        (Input::ZkConfig, access.zookeeper.config.as_ref()),
+        (Input::PasswordEncoderSecret, access.encoder_secret.as_ref()),
     ] {
-        options.set(name, value.map(String::as_str).filter(|value| !value.is_empty()));
+        options.set(input, value.map(String::as_str).filter(|value| !value.is_empty()));
     }
     options
 }
 
-/// Returns the files of the nodes, and true if the migration has begun. Until then, creates them from the given properties
-/// and writes them to the folder. Afterwards, creates them from the folder's originals, and refuses another layout.
+/// Returns the files of the nodes, and the reason if those in the folder are kept. Until the migration begins, creates them from
+/// the given properties and writes them. Afterwards, creates them from the folder's originals, and refuses another layout.
 fn node_files(
     folder: &mut Folder,
     values: &OptionValues,
     options: &FolderOptions,
     model: Option<&Model>,
     context: &mut Context,
-) -> Result<(Files, bool), CliError> {
+) -> Result<(Files, Option<&'static str>), CliError> {
     let InputArgs { source, target, properties, .. } = &options.inputs;
     let settings = target.settings(source, context)?;
     let jaas = properties.jaas_files(source.zookeeper.zk_jaas.as_deref())?;
@@ -500,18 +513,27 @@ fn node_files(
     let sources = properties.read(context);
 
     let is_prepared = folder.node_files().next().is_some();
-    // After the clean-up, only the absence of brokers shows that ZooKeeper is no longer used.
-    let is_zookeeper_unused = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());
-    let has_migration_begun =
-        is_prepared && (is_zookeeper_unused || has_begun(sources.as_deref().unwrap_or_default(), model));
-    if has_migration_begun {
-        if let Some(name) = LAYOUT.iter().find(|name| values.get(name) != folder.stored.options.get(name)) {
-            let error =
-                CliError::new(Kind::Condition, format!("cannot change --{name}: the migration has begun"));
-            return Err(error.hint("roll back first, or leave the option out"));
+    let why_kept = if has_begun(sources.as_deref().unwrap_or_default(), model) {
+        Some("the migration has begun")
+    } else {
+        // After the clean-up, ZooKeeper looks as if all brokers were stopped.
+        let has_no_brokers = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());
+        has_no_brokers.then_some("no broker is registered in ZooKeeper")
+    };
+    if let Some(why) = why_kept.filter(|_| is_prepared) {
+        if let Some(name) = LAYOUT
+            .into_iter()
+            .find(|input| values.get(*input) != folder.stored.options.get(*input))
+            .map(Input::name)
+        {
+            let error = CliError::new(Kind::Condition, format!("cannot change --{name}: {why}"));
+            return Err(error.hint("leave the option out, or first run all brokers in ZooKeeper mode again"));
         }
-        let originals = of_stages(&folder.phase_files()?, &[Stage::Rollback, Stage::Controllers]);
-        return Ok((create_files(&originals, &config, &Mask::default())?, true));
+        let originals = of_stages(
+            &folder.phase_files(open_node).map_err(folder_error)?,
+            &[Stage::Rollback, Stage::Controllers],
+        );
+        return Ok((create_files(&originals, &config, &Mask::default())?, Some(why)));
     }
 
     let sources = sources?;
@@ -521,48 +543,42 @@ fn node_files(
     let files = create_files(&sources, &config, &Mask::default())?;
     write_node_files(folder, &files)?;
     let is_compose = Deployment::from_nodes(&sources) == Deployment::Compose;
-    write_overrides(
-        folder,
-        ComposeProject::new(&sources, &files, model).as_ref().filter(|_| is_compose),
-        context,
-    )?;
+    write_overrides(folder, ComposeProject::new(&sources, &files, model).as_ref().filter(|_| is_compose))?;
     folder.stored.sources = fingerprints(&sources);
-    Ok((files, false))
+    Ok((files, None))
 }
 
 fn write_node_files(folder: &mut Folder, files: &Files) -> Result<(), CliError> {
     let mut unused: Vec<String> = folder.node_files().map(|(_, name)| name.clone()).collect();
     for (path, content) in contents(files) {
         unused.retain(|name| Path::new(name) != path);
-        folder.write(&path.display().to_string(), &content)?;
+        folder.write(&path.display().to_string(), &content).map_err(folder_error)?;
     }
-    unused.iter().try_for_each(|name| folder.retire(name))
+    unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error)
 }
 
 /// Writes the override of each phase. Without a project, removes the Compose files of an earlier run.
-fn write_overrides(
-    folder: &mut Folder,
-    project: Option<&ComposeProject>,
-    context: &Context,
-) -> Result<(), CliError> {
+fn write_overrides(folder: &mut Folder, project: Option<&ComposeProject>) -> Result<(), CliError> {
     folder.stored.applied.clear();
     if let Some(project) = project {
         for stage in Stage::ALL {
-            let text =
-                project.override_file(stage, &folder.absolute(context)).map_err(unreadable_env_file)?;
-            folder.write(&override_path(stage), text.as_bytes())?;
+            let text = project.override_file(stage, &folder.absolute()).map_err(unreadable_env_file)?;
+            folder.write(&override_path(stage), text.as_bytes()).map_err(folder_error)?;
         }
-        folder.record_applied_files()?;
+        folder.record_applied_files().map_err(folder_error)?;
     } else if folder.has_overrides() {
-        Stage::ALL.into_iter().try_for_each(|stage| folder.retire(&override_path(stage)))?;
-        folder.retire(FINAL_FILE)?;
+        Stage::ALL
+            .into_iter()
+            .try_for_each(|stage| folder.retire(&override_path(stage)))
+            .map_err(folder_error)?;
+        folder.retire(FINAL_FILE).map_err(folder_error)?;
     }
     Ok(())
 }
 
 /// Records the id of the cluster. Returns an error if the folder belongs to another one.
 fn require_same_cluster(folder: &mut Folder, model: Option<&Model>) -> Result<(), CliError> {
-    folder.require_cluster(model)?;
+    folder.require_cluster(model).map_err(folder_error)?;
     let id = model.and_then(|model| model.cluster_id.clone()?.ok());
     folder.stored.cluster_id = id.or(folder.stored.cluster_id.take());
     Ok(())

@@ -7,6 +7,7 @@ use kr_client::options::Secret;
 use kr_kafka::properties::Properties;
 use kr_maps::CollectMap;
 use kr_migrate::config::JaasFiles;
+use kr_migrate::prepared::split_node_id;
 use kr_text::env_file::Variables;
 use kr_text::file::ReadError;
 use kr_text::settings_file::SettingsFile;
@@ -65,12 +66,6 @@ impl PropertiesArgs {
     pub(super) fn jaas_words(&self) -> impl Iterator<Item = String> {
         self.jaas.iter().map(|value| format!("--jaas={value}"))
     }
-}
-
-/// Splits `ID=FILE`, in which the id is optional.
-pub(super) fn split_node_id(value: &str) -> (Option<i32>, &str) {
-    let split = value.split_once('=').and_then(|(id, path)| Some((Some(id.parse().ok()?), path)));
-    split.unwrap_or((None, value))
 }
 
 /// Like [`PropertiesArgs::read`], for these names and patterns.

@@ -3,12 +3,13 @@
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{Description, ReleaseEvidence, SOLVED_BY_ROUTE, Verdict, describe};
 use kr_migrate::inputs::{Inputs, Obstacle, Progress};
+use kr_migrate::prepared::{Input, OptionValues};
 use kr_migrate::runbook::{Route, RoutePosition, UpgradeStep, is_zookeeper_unpublished, zookeeper_on_host};
 use kr_migrate::timeline::Step;
 use kr_text::shell::operand;
 
 use super::answer::{block_without_fix, not_checked, route_blocks, step_blocks};
-use super::folder::OptionValues;
+use super::folder::without_secrets;
 use super::sample;
 use super::upgrade::prepared_upgrade_step;
 use crate::commands::prelude::*;
@@ -53,7 +54,7 @@ impl<'a> Question<'a> {
             route,
             progress,
             problems: describe(verdict.open()),
-            options: typed.without_secrets(&context.environment),
+            options: without_secrets(typed, &context.environment),
             is_detailed: context.wants_details(),
             obstacle,
             shown_from: Severity::Warning,
@@ -68,7 +69,7 @@ impl<'a> Question<'a> {
         answer.blocks.splice(after_problems..after_problems, route_blocks(&self.route));
         answer.facts.push(("Cluster", self.inputs.describe_cluster()));
         answer.remarks.extend(self.assumption());
-        if self.is_blocked() && !self.options.get("zk-dump").is_empty() {
+        if self.is_blocked() && !self.options.get(Input::ZkDump).is_empty() {
             answer
                 .remarks
                 .push("An export shows no later change, so make a new one after a repair.".to_owned());
@@ -174,7 +175,7 @@ impl<'a> Question<'a> {
 
     /// Names the object of the question.
     fn subject(&self) -> &str {
-        match self.options.get("properties") {
+        match self.options.get(Input::Properties) {
             _ if self.inputs.is_sample => "the sample cluster",
             [file] if self.inputs.zookeeper.is_none() => file,
             [_, ..] if self.inputs.zookeeper.is_none() => "this set of files",
@@ -281,7 +282,7 @@ impl<'a> Question<'a> {
         let mut options =
             if inputs.folder.is_some() { OptionValues::default() } else { self.options.clone() };
         if self.lacks_files() {
-            options.set("properties", Some("brokers/*"));
+            options.set(Input::Properties, Some("brokers/*"));
         }
         // The script comes first, and names these options at its end.
         let has_script = self.route.steps.iter().any(|step| step.script_step.is_some());
@@ -289,17 +290,17 @@ impl<'a> Question<'a> {
         if inputs.zookeeper.is_none() && !is_unreachable {
             let configured = inputs.given_files().iter().find_map(|node| node.get("zookeeper.connect"));
             let on_host = zookeeper_on_host(inputs.given_files());
-            options.set("zookeeper", on_host.as_deref().or(configured).or(Some("HOST:PORT")));
+            options.set(Input::ZooKeeper, on_host.as_deref().or(configured).or(Some("HOST:PORT")));
         }
 
         let facts = inputs.facts();
         let is_release_outdated =
             facts.release.is_some() && self.obstacle == Some(Obstacle::Upgrade) && !has_script;
         if is_release_outdated || facts.release_evidence() == ReleaseEvidence::None {
-            options.set("release", Some("VERSION"));
+            options.set(Input::Release, Some("VERSION"));
         }
         if self.obstacle == Some(Obstacle::UnknownHosts) {
-            options.set("voters", Some("ID@HOST:PORT"));
+            options.set(Input::Voters, Some("ID@HOST:PORT"));
         }
         options
     }

@@ -3,6 +3,7 @@
 use kr_migrate::config::Stage;
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
+use kr_migrate::prepared::Reach;
 use kr_migrate::runbook::{Cluster, Lost, Runbook, needed_epoch, only_in_kraft, reached, rollback};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
@@ -11,7 +12,7 @@ use kr_migrate::source::metadata_log::MetadataLog;
 use super::access::AccessArgs;
 use super::config::create_files;
 use super::evidence::logs;
-use super::folder::{FolderArg, FolderOptions, Reach, without_folder};
+use super::folder::{FolderArg, FolderOptions, without_folder};
 use super::metadata::MetadataArgs;
 use super::plan::Planner;
 use super::properties::PropertiesArgs;
@@ -181,8 +182,7 @@ async fn runbook_from_folder(
     let inputs = input_args.read(context).await?;
     let from = starting_stage(args, inputs.model(), inputs.log.as_ref())?;
 
-    let files =
-        input_args.open_folder.as_ref().map(|open| open.folder.absolute(context).display().to_string());
+    let files = input_args.open_folder.as_ref().map(|open| open.folder.absolute().display().to_string());
     let runbook_args = RunbookArgs { layout, machines, files: files.unwrap_or_default() };
     let planner = Planner::derive(&input_args, &runbook_args, &inputs, context).await?;
     let restart_seconds = inputs.facts().logs.and_then(Logs::restart_seconds);

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use kr_kafka::properties::Properties;
 use kr_migrate::config::{Files, Stage, Voter};
 use kr_migrate::phase::Goal;
+use kr_migrate::prepared::{PLAN, ROLLBACK};
 use kr_migrate::runbook::{GuideLine, Runbook, Step, has_only_old_folders, playbook, text};
 use kr_migrate::state::NODE_WAIT;
 use kr_text::settings_file::SettingsFile;
 use kr_text::shell::operand;
 
 use super::config::ControllerLayoutArgs;
-use super::folder::{PLAN, ROLLBACK};
 use super::machines::MachineArgs;
 use super::metadata::MetadataArgs;
 use super::properties::open_node;

@@ -8,6 +8,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use kr_kafka::properties::Properties;
+use kr_migrate::prepared::Input;
 use kr_migrate::source::dump::Dump;
 use kr_text::shell::operand;
 
@@ -84,9 +85,9 @@ pub(super) fn write_missing_files(folder: &Path) -> io::Result<()> {
 }
 
 /// Returns the options that select the copy in a folder.
-pub(super) fn inputs_in(folder: &Path) -> [(&'static str, PathBuf); 2] {
+pub(super) fn inputs_in(folder: &Path) -> [(Input, PathBuf); 2] {
     let directory = folder.join(DIRECTORY);
-    [("zk-dump", directory.join(ZOOKEEPER.name)), ("properties", directory)]
+    [(Input::ZkDump, directory.join(ZOOKEEPER.name)), (Input::Properties, directory)]
 }
 
 /// Returns the next step in the repair of the sample: of its copy in a folder, or else of the embedded one.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use clap::ArgMatches;
 use kr_client::Options;
 use kr_migrate::phase::{Assessment, Facts, Trouble, assess};
+use kr_migrate::prepared::{Folder, Input, Reach};
 use kr_migrate::timeline::Phase;
 use kr_monitor::poller::REQUEST_WAIT;
 use kr_monitor::snapshot::external::MigrationOutage;
@@ -18,7 +19,8 @@ use kr_tui::app::command_runner::MigrationFeed;
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use tokio::sync::watch;
 
-use super::folder::{Folder, FolderArg, OptionValues, Reach};
+use super::folder::folder_error;
+use super::folder::{FolderArg, typed_options};
 use super::inputs::InputArgs;
 use super::state::StatePoller;
 use crate::context::Context;
@@ -66,12 +68,12 @@ pub fn follow_folder(
 
 /// Returns the inputs of a folder, with the running ensemble in place of an export, which would never change.
 fn live_inputs(path: &Path, command_line: &ArgMatches, context: &mut Context) -> Result<InputArgs, CliError> {
-    let mut typed = OptionValues::typed(command_line);
-    if let Some(Folder { stored, .. }) = Folder::open(path)?
+    let mut typed = typed_options(command_line);
+    if let Some(Folder { stored, .. }) = Folder::open(path).map_err(folder_error)?
         && !stored.options.has_ensemble()
     {
-        for name in ["zookeeper", "zk-config"] {
-            typed.set(name, stored.addresses.get(name).first().map(String::as_str));
+        for input in [Input::ZooKeeper, Input::ZkConfig] {
+            typed.set(input, stored.addresses.first(input));
         }
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use kr_health::FaultTolerance;
 use kr_migrate::inputs::Inputs;
 use kr_migrate::phase::{Facts, assess, is_silence_undecided};
+use kr_migrate::prepared::OpenFolder;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::zookeeper::PhaseNodes;
 use kr_migrate::state::{Depth, MigrationState, StateError, StateReader, StateSources};
@@ -12,7 +13,7 @@ use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use tokio::time::Instant;
 
-use super::folder::OpenFolder;
+use super::folder::folder_error;
 use super::inputs::InputArgs;
 use super::metadata::{MetadataArgs, log_error};
 use super::nodes::print_warnings;
@@ -78,7 +79,7 @@ impl<'a> StatePoller<'a> {
         }
 
         if let Some(open) = self.folder {
-            open.folder.require_cluster(state.model())?;
+            open.folder.require_cluster(state.model()).map_err(folder_error)?;
         }
         Ok(state.with_verdict(inputs))
     }

@@ -5,11 +5,12 @@ use std::path::Path;
 use kr_migrate::compose::READ_FILE;
 use kr_migrate::folder::fingerprints;
 use kr_migrate::inputs::Inputs;
+use kr_migrate::prepared::{Folder, Input};
 use kr_migrate::runbook::{Route, Upgrade};
 use kr_text::shell::operand;
 
 use super::access::broker_access;
-use super::folder::Folder;
+use super::folder::folder_error;
 use crate::commands::prelude::*;
 
 /// Writes the copy of a Compose file and the files of its upgrade, removes those of an earlier one, and saves the folder.
@@ -23,20 +24,20 @@ pub(super) fn write_upgrade(
     if let Some(service) = nodes.first().and_then(|node| node.service()) {
         let path = &service.document.path;
         let failed = |error| CliError::failed(format!("cannot read {}", path.display())).caused_by(error);
-        folder.write(READ_FILE, &kr_text::file::read_bytes(path).map_err(failed)?)?;
+        folder.write(READ_FILE, &kr_text::file::read_bytes(path).map_err(failed)?).map_err(folder_error)?;
     }
 
     let mut unused: Vec<String> = folder.stored.files.keys().cloned().collect();
     unused.retain(|name| name == Upgrade::SCRIPT || name.starts_with(Upgrade::VERSIONS));
     if let Some(upgrade) = &route.upgrade {
-        let directory = folder.absolute(context).display().to_string();
+        let directory = folder.absolute().display().to_string();
         for (name, text) in upgrade.files(&directory, &broker_access(nodes.iter(), context)) {
             unused.retain(|other| *other != name);
-            folder.write(&name, text.as_bytes())?;
+            folder.write(&name, text.as_bytes()).map_err(folder_error)?;
         }
     }
-    unused.iter().try_for_each(|name| folder.retire(name))?;
-    folder.save(context)
+    unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error)?;
+    folder.save().map_err(folder_error)
 }
 
 /// Stores what later commands need to recognise the project of a folder that has only its upgrade.
@@ -51,7 +52,7 @@ pub(super) fn store_sources_and_brokers(
 
     let access = broker_access(sources.iter(), context);
     let brokers = route.upgrade.as_ref().map(|upgrade| upgrade.bootstrap(&access));
-    folder.stored.addresses.set("bootstrap-server", brokers.as_deref().filter(|list| !list.is_empty()));
+    folder.stored.addresses.set(Input::BootstrapServer, brokers.as_deref().filter(|list| !list.is_empty()));
 }
 
 /// Returns the advice to run the script that comes before the migration.

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_migrate::model::Model;
+use kr_migrate::prepared::Reach;
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::log_facts::{LogFacts, Migration};
 use kr_migrate::verify::{self, Comparison, Cut, VerifyError};
 use kr_text::list::first_lines;
 use kr_text::shell::operand;
 
-use super::folder::{FolderArg, Reach};
+use super::folder::FolderArg;
 use super::inputs::InputArgs;
 use super::metadata::MetadataArgs;
 use super::nodes;

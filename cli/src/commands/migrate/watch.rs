@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_migrate::phase::{Assessment, Facts, MigrationEvent, assess, events};
+use kr_migrate::prepared::Reach;
 use kr_migrate::timeline::Phase;
 use kr_text::duration::parse_duration;
 use kr_text::local_time::show_rfc3339;
 use tokio::time::Instant;
 
-use super::folder::{FolderArg, Reach};
+use super::folder::FolderArg;
 use super::metadata::MetadataArgs;
 use super::source::SourceArgs;
 use super::state::StatePoller;

@@ -25,6 +25,11 @@ fn project(zookeeper: &str, kafka: &str, variables: &str) -> Value {
     }})
 }
 
+fn with_volume(mut project: Value) -> Value {
+    project["services"]["kafka"]["volumes"] = json!(["./kafka:/var/lib/kafka/data"]);
+    project
+}
+
 fn with_facts<T>(project: &Value, release: &str, look: impl Fn(&Facts<'_>) -> T) -> T {
     let settings = Settings::default();
     let properties =
@@ -168,11 +173,12 @@ fn upgraded_zookeeper_keeps_its_client_port() {
 }
 
 #[test]
-fn data_is_copied_only_if_the_next_container_would_not_have_it() {
+fn data_is_copied_only_if_it_is_in_no_lasting_volume() {
     for (image, volume, is_copied, has_new_owner) in [
         ("bitnami/kafka:3.9", "", true, true),
         ("bitnami/kafka:3.4", "./kafka:/bitnami", false, false),
-        ("confluentinc/cp-kafka:7.5.0", "", false, false),
+        ("confluentinc/cp-kafka:7.5.0", "", true, true),
+        ("confluentinc/cp-kafka:7.5.0", "./kafka:/var/lib/kafka/data", false, false),
         ("confluentinc/cp-kafka:5.5.0", "", true, true),
         ("confluentinc/cp-kafka:5.5.0", "./kafka:/var/lib/kafka/data", false, true),
     ] {
@@ -193,7 +199,7 @@ fn data_is_copied_only_if_the_next_container_would_not_have_it() {
 
 #[test]
 fn zookeeper_gets_a_free_port_only_if_it_has_none() {
-    let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.9.2", INNER);
+    let mut project = with_volume(project("zookeeper:3.8", "confluentinc/cp-kafka:7.9.2", INNER));
     assert_eq!(text(&project), "");
 
     project["services"]["zk"]["ports"] = json!([]);
@@ -271,7 +277,11 @@ fn old_protocol_in_the_file_is_raised_although_the_running_brokers_have_the_new_
 
     for (version, is_raised) in [("3.5", true), ("3.9", false)] {
         let variables = format!("{INNER} KAFKA_INTER_BROKER_PROTOCOL_VERSION={version}");
-        let project = project("confluentinc/cp-zookeeper:7.9.2", "confluentinc/cp-kafka:7.9.2", &variables);
+        let project = with_volume(project(
+            "confluentinc/cp-zookeeper:7.9.2",
+            "confluentinc/cp-kafka:7.9.2",
+            &variables,
+        ));
         let route = with_facts(&project, "", |facts| Route::of(&Facts { nodes: &nodes, ..*facts }));
         assert_eq!(route.upgrade.is_some(), is_raised, "{route:?}");
     }

@@ -14,6 +14,8 @@ from waiting import run
 KAFKA_IMAGE = "localhost/confluentinc/cp-kafka:7.9.2"
 OLD_KAFKA_IMAGE = "localhost/confluentinc/cp-kafka:7.5.2"
 ZOOKEEPER_IMAGE = "localhost/confluentinc/cp-zookeeper:7.9.2"
+# Only the name is that of a UI.
+UI_IMAGE = "localhost/provectuslabs/kafka-ui:v0.7.2"
 
 _INTEROP = pathlib.Path(__file__).parents[2]
 _PROGRAMS = ("bash", "cat", "chown", "cp", "date", "grep", "mkdir", "mv", "rm", "sed", "sh", "sleep", "timeout")
@@ -78,4 +80,5 @@ def load_images(podman: Podman) -> None:
         options = [f"--change={change}" for change in (*changes, f"USER {user}", f"ENV RELEASE={release}", "ENV PATH=/bin")]
         podman("import", *options, archive, image, seconds=600)
     podman("tag", KAFKA_IMAGE, KAFKA_IMAGE.replace("localhost", "docker.io"))
+    podman("tag", KAFKA_IMAGE, UI_IMAGE)
     archive.unlink()

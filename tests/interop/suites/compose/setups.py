@@ -3,7 +3,7 @@
 import dataclasses
 import json
 
-from compose.local_image import KAFKA_IMAGE, OLD_KAFKA_IMAGE, ZOOKEEPER_IMAGE
+from compose.local_image import KAFKA_IMAGE, OLD_KAFKA_IMAGE, UI_IMAGE, ZOOKEEPER_IMAGE
 
 CLUSTER_ID = "Wy3Nh9XHT0OqHZ0MBN1Zqw"
 
@@ -76,6 +76,17 @@ LOCALHOST = f"""{_ZOOKEEPER.format(image=ZOOKEEPER_IMAGE)}  kafka1:
       KAFKA_ZOOKEEPER_CONNECT: zookeeper:2181
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
       KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092
+"""
+
+# Like the real UI, the mock names both ZooKeeper and the broker, and stays connected to ZooKeeper if it is named.
+UI = f"""  ui:
+    image: {UI_IMAGE}
+    depends_on: [zookeeper, kafka1]
+    command: [sh, -c, 'sleep infinity | if [ -n "$$KAFKA_CLUSTERS_0_ZOOKEEPER" ]; then zookeeper-shell $$KAFKA_CLUSTERS_0_ZOOKEEPER; fi']
+    stop_signal: SIGKILL
+    environment:
+      KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS: kafka1:9092
+      KAFKA_CLUSTERS_0_ZOOKEEPER: zookeeper:2181
 """
 
 _WURSTMEISTER_BROKER = """  kafka{id}:

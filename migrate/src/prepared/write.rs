@@ -4,17 +4,16 @@
 //! version is written beside it.
 
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use kr_kafka::finding::Symptom;
-use kr_migrate::config::Stage;
-use kr_migrate::folder::{Fingerprints, fingerprint};
+use kr_os::private_file::write_private;
 use kr_os::refusals;
 
-use super::{FILE, Folder, VERSION};
-use crate::commands::prelude::*;
-use crate::config::secrets::write_private;
+use super::{FILE, Folder, FolderError, VERSION};
+use crate::config::Stage;
+use crate::folder::{Fingerprints, fingerprint};
 
 /// Ending of the new version of a file that the user has edited.
 const NEW: &str = "new";
@@ -25,8 +24,9 @@ const HEADER: &str =
 impl Folder {
     /// Writes a generated file, which only its owner can read.
     ///
-    /// Returns an error if the file cannot be read or written.
-    pub fn write(&mut self, name: &str, content: &[u8]) -> Result<(), CliError> {
+    /// # Errors
+    /// Fails if the file cannot be read or written.
+    pub fn write(&mut self, name: &str, content: &[u8]) -> Result<(), FolderError> {
         let path = self.path.join(name);
         let new = fingerprint(content);
         let existing = fingerprint_of(&path)?;
@@ -48,31 +48,35 @@ impl Folder {
 
     /// Takes a file that is no longer generated out of use. One that the user has edited is renamed.
     ///
-    /// Returns an error if the file cannot be removed.
-    pub fn retire(&mut self, name: &str) -> Result<(), CliError> {
+    /// # Errors
+    /// Fails if the file cannot be removed.
+    pub fn retire(&mut self, name: &str) -> Result<(), FolderError> {
         let path = self.path.join(name);
         let done = match (fingerprint_of(&path)?, self.stored.files.remove(name)) {
             (None, _) => Ok(()),
             (existing, recorded) if existing == recorded => fs::remove_file(&path),
             _ => refusals::rename(&path, with_ending(&path, "old")),
         };
-        done.map_err(|error| CliError::failed(format!("cannot remove {}", path.display())).caused_by(error))
+        done.map_err(failed("remove", &path))
     }
 
     /// Writes the file with the inputs.
     ///
-    /// Returns an error if it cannot be written.
-    pub fn save(&mut self, context: &Context) -> Result<(), CliError> {
-        (self.stored.version, self.stored.directory) = (VERSION, self.absolute(context));
-        let text = toml_edit::ser::to_string_pretty(&self.stored)
-            .map_err(|error| CliError::failed("cannot store the inputs").caused_by(error))?;
-        write(&self.path.join(FILE), format!("{HEADER}{text}").as_bytes())
+    /// # Errors
+    /// Fails if it cannot be written.
+    pub fn save(&mut self) -> Result<(), FolderError> {
+        self.stored.version = VERSION;
+        self.stored.directory = self.absolute();
+        let file = self.path.join(FILE);
+        let text = toml_edit::ser::to_string_pretty(&self.stored).map_err(io::Error::other);
+        write(&file, format!("{HEADER}{}", text.map_err(failed("write", &file))?).as_bytes())
     }
 
     /// Records the env files from which the overrides were just made. The override for a rollback uses none.
     ///
-    /// Returns an error if one cannot be read.
-    pub fn record_applied_files(&mut self) -> Result<(), CliError> {
+    /// # Errors
+    /// Fails if one cannot be read.
+    pub fn record_applied_files(&mut self) -> Result<(), FolderError> {
         let mut applied = Fingerprints::new();
         for (_, name) in
             self.node_files().filter(|(stage, name)| *stage != Stage::Rollback && name.ends_with(".env"))
@@ -94,21 +98,19 @@ impl Folder {
         })
     }
 
-    /// Warns about each file that has a new version beside it.
-    pub fn warn_of_unmerged_files(&self, context: &mut Context) {
-        for file in self.unmerged_files() {
-            context.warn(&format!("warning: {} {}; {MERGE}", file.subject, file.evidence));
-        }
-    }
-
     /// Returns the files that have a new version beside them.
-    pub(super) fn unmerged_files(&self) -> impl Iterator<Item = Symptom> {
+    pub fn unmerged_files(&self) -> impl Iterator<Item = Symptom> {
         let names = self.stored.files.keys();
         names.filter(|name| with_ending(&self.path.join(name), NEW).exists()).map(|name| {
             Symptom::of(name, format!("has your changes, so its new version is in {name}.{NEW}"))
                 .with_fix(MERGE)
         })
     }
+}
+
+fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> FolderError {
+    let path = path.to_owned();
+    move |source| FolderError::File { action, path, source }
 }
 
 fn with_ending(path: &Path, ending: &str) -> PathBuf {
@@ -118,16 +120,16 @@ fn with_ending(path: &Path, ending: &str) -> PathBuf {
 }
 
 /// Returns the fingerprint of a file, or `None` if it does not exist.
-fn fingerprint_of(path: &Path) -> Result<Option<String>, CliError> {
+fn fingerprint_of(path: &Path) -> Result<Option<String>, FolderError> {
     match fs::read(path) {
         Ok(content) => Ok(Some(fingerprint(&content))),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(CliError::failed(format!("cannot read {}", path.display())).caused_by(error)),
+        Err(error) => Err(failed("read", path)(error)),
     }
 }
 
-fn write(path: &Path, content: &[u8]) -> Result<(), CliError> {
+fn write(path: &Path, content: &[u8]) -> Result<(), FolderError> {
     let parent = path.parent().expect("every file is in the folder");
     let written = fs::create_dir_all(parent).and_then(|()| write_private(path, content));
-    written.map_err(|error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error))
+    written.map_err(failed("write", path))
 }
