@@ -74,8 +74,10 @@ pub fn foreign_files_in_copy(dir: &Path) -> io::Result<Vec<PathBuf>> {
         owner => owner,
     };
     let mut foreign = owner.examine(dir, &[])?.foreign;
-    // The copy has all files of `security`, because broker properties may name the user's own.
-    foreign.retain(|path| !is_inside_security(dir, path));
+    // `kr` copies all files of `security`, because broker properties may name the user's own. It writes the state file last.
+    let modified = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();
+    let copied = modified(&dir.join(FILE_NAME));
+    foreign.retain(|path| !is_inside_security(dir, path) || modified(path) > copied);
     Ok(foreign)
 }
 

@@ -115,6 +115,10 @@ fn files_beside_those_of_the_users_stay_and_block_nothing() {
 
     user.done(&words("dev snapshot restore base --name dev --yes"));
     user.done(&words("topic list"));
+    let added = dir.parent().unwrap().with_file_name("snapshots").join("base/security/README.md");
+    fs::write(&added, "mine").unwrap();
+    assert!(user.fails(&words("dev snapshot delete base --yes")).1.contains("README.md"));
+    fs::remove_file(added).unwrap();
     user.done(&words("dev snapshot delete base --yes"));
     user.done(&words("dev down --delete --yes"));
 
