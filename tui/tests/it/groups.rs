@@ -481,5 +481,5 @@ fn reset_of_a_group_can_name_a_topic() {
     watch.robot.press("!").expect("reset the offsets of billing");
     watch.robot.press("down enter").write("latest").press("tab").write("orders:17").press("enter");
 
-    assert_eq!(last_command(&mut watch.robot), "group reset --to=latest --topic=orders:17 --dry-run billing");
+    assert_eq!(last_command(&watch.robot), "group reset --to=latest --topic=orders:17 --dry-run billing");
 }

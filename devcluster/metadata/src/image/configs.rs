@@ -55,10 +55,13 @@ fn has_tls_configs(values: &Values) -> bool {
     values.keys().any(|key| key.starts_with("listener.name.") && key.contains(".ssl."))
 }
 
+/// Configs of the resources of one type.
+type ValuesByName = SharedMap<Arc<str>, Arc<Values>>;
+
 /// All dynamic configs. Unknown resource types are kept, so that snapshots are complete.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Configs {
-    resources: Arc<BTreeMap<i8, SharedMap<Arc<str>, Arc<Values>>>>,
+    resources: Arc<BTreeMap<i8, ValuesByName>>,
 }
 
 impl Configs {
