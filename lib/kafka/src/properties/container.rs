@@ -22,6 +22,9 @@ const JMX_PORTS: [&str; 3] = ["JMX_PORT", "JMXPORT", "KAFKA_JMX_PORT"];
 /// Variables with options of the JVM.
 const JVM_OPTIONS: [&str; 4] = ["EXTRA_ARGS", "JAVA_TOOL_OPTIONS", "KAFKA_JMX_OPTS", "KAFKA_OPTS"];
 
+/// Endings of the variables in which a client finds the brokers.
+const BROKER_LISTS: [&str; 4] = ["BROKERCONNECT", "BOOTSTRAP_SERVERS", "BOOTSTRAPSERVERS", "KAFKA_BROKERS"];
+
 /// Origin of the settings of a node in a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Container {
@@ -63,8 +66,11 @@ impl Container {
         let has_mode = ["zookeeper.connect", "process.roles"]
             .iter()
             .any(|key| node.get(key).is_some_and(|value| value != "ignored"));
-        let is_tool =
-            vendor == Some(Vendor::Debezium) && service.fields["command"].to_string().contains("-topic");
+        // UIs such as Kafdrop name ZooKeeper as Debezium's image does, but they also name the brokers.
+        let is_ui = Image::named(reference).is_none()
+            && service.variables.keys().any(|name| BROKER_LISTS.iter().any(|ending| name.ends_with(ending)));
+        let is_tool = vendor == Some(Vendor::Debezium)
+            && (is_ui || service.fields["command"].to_string().contains("-topic"));
         node.container.as_mut()?.service = Some(Arc::new(service));
         (has_mode && !is_tool).then_some(node)
     }
