@@ -120,4 +120,28 @@ fn finished_migration_has_no_findings_about_zookeeper() {
     fs::copy(cluster.path("m/compose.final.yml"), cluster.path("compose.yml")).unwrap();
     let finished = kr(&["migrate", "prepare", &cluster.path("m")]);
     assert!(finished.code == 0 && finished.stdout.starts_with("FINISHED"), "{}", finished.page());
+
+    fs::remove_file(cluster.path("zk.json")).unwrap();
+    let removed = kr(&["migrate", "prepare", &cluster.path("m")]);
+    assert!(removed.code == 0 && removed.stdout.starts_with("FINISHED"), "{}", removed.page());
+}
+
+#[test]
+fn ui_that_names_zookeeper_like_a_broker_is_no_broker() {
+    let ui = "  ui:\n    image: obsidiandynamics/kafdrop\n    \
+        environment: {KAFKA_BROKERCONNECT: 'north:9092', ZOOKEEPER_CONNECT: 'zk:2181'}\nvolumes: {";
+    let cluster = project(&PROJECT.replace("volumes: {", ui));
+
+    assert_eq!(cluster.prepare(&[])["verdict"], "ready");
+    assert!(!cluster.read("m/compose.final.yml").contains("zk:2181"));
+}
+
+#[test]
+fn tool_without_the_address_of_a_broker_is_reported_once() {
+    let tool = "  manager: {image: kafka-manager, environment: {ZK_HOSTS: 'zk:2181'}}\nvolumes: {";
+    let cluster = project(&PROJECT.replace("volumes: {", tool));
+
+    let ran = cluster.run(&["prepare", &cluster.path("m"), "-v"]);
+
+    assert_eq!(ran.page().matches("manager").count(), 1, "{}", ran.page());
 }

@@ -138,7 +138,7 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
         (Storage::Anonymous, None) => Some(
             symptom("is in an anonymous volume: the script keeps it, `docker compose down` does not")
                 .at(Severity::Warning)
-                .with_fix("move it into a named volume with the route of `kr migrate dry-run`; until then, stop the project only with `docker compose stop`"),
+                .with_fix("until upgrade.sh has moved it into a named volume, stop the project only with `docker compose stop`"),
         ),
     }
 }

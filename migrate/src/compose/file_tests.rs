@@ -62,7 +62,7 @@ impl Prepared {
 
     /// Returns a service of the final file, which must need no edit by hand.
     fn final_service(&self, name: &str) -> Service {
-        let FinalFile { text, manual_edits } = self.final_file();
+        let FinalFile { text, manual_edits, .. } = self.final_file();
         assert!(manual_edits.is_empty(), "{text}");
         let services = self.project.document.services_with_text(&text).unwrap();
         services.into_iter().find(|service| service.name == name).unwrap()
@@ -283,7 +283,7 @@ fn tool_loses_its_variable_for_zookeeper_only_if_it_names_the_brokers() {
         "environment: {BROKERS: 'kafka:9092', OPTIONS: '-Xmx1g -Dzk=zk:2181'}",
         "environment: {BROKERS: 'kafka:9092', ZK: 'zk:2181'}\n    command: wait-for zk:2181",
     ] {
-        let FinalFile { text, manual_edits } = prepared(fields).final_file();
+        let FinalFile { text, manual_edits, .. } = prepared(fields).final_file();
         assert!(manual_edits.len() == 1 && text.contains("zk:2181"), "{text}");
     }
 }

@@ -40,6 +40,8 @@ pub struct FinalFile {
     pub text: String,
     /// Edits that the operator must make before using it. The text starts with them.
     pub manual_edits: Vec<String>,
+    /// Those edits that no check reports.
+    pub unreported_edits: Vec<String>,
 }
 
 /// Node with its variables after the migration.
@@ -87,7 +89,12 @@ impl ComposeProject {
         change_variables(&mut editor, &nodes);
         manual_edits.extend(self.remove_zookeeper(&mut editor));
         let tools = self.zookeeper_users().kafka_tools;
-        manual_edits.extend(tools.iter().filter_map(|tool| detach_tool(&mut editor, tool)));
+        let mut reported_edits = Vec::new();
+        for tool in &tools {
+            let edit = detach_tool(&mut editor, tool);
+            reported_edits.extend(edit.clone().filter(|_| tool.unused_variables().is_empty()));
+            manual_edits.extend(edit);
+        }
 
         for node in &nodes {
             manual_edits.extend(
@@ -106,7 +113,9 @@ impl ComposeProject {
             let list: String = manual_edits.iter().map(|edit| format!("# - {edit}\n")).collect();
             text.insert_str(0, &format!("# Make these edits before you use this file:\n{list}"));
         }
-        Ok(FinalFile { text: self.document.with_own_line_ends(&text), manual_edits })
+        let unreported_edits =
+            manual_edits.iter().filter(|edit| !reported_edits.contains(edit)).cloned().collect();
+        Ok(FinalFile { text: self.document.with_own_line_ends(&text), manual_edits, unreported_edits })
     }
 
     fn final_nodes(&self, folder: &Path) -> io::Result<Vec<FinalNode<'_>>> {
@@ -296,11 +305,11 @@ fn detach_tool(editor: &mut FileEditor<'_>, tool: &KafkaTool<'_>) -> Option<Stri
     if !unused.is_empty() && unused.iter().all(is_gone) {
         return None;
     }
-    Some(format!(
-        "remove {} from service {}; if it cannot work without ZooKeeper, remove the service",
-        tool.zookeeper_settings(),
-        tool.name
-    ))
+    let advice = match tool.missing_variable {
+        Some(variable) => format!("name the brokers in {variable} instead"),
+        None => "if it cannot work without ZooKeeper, remove the service".to_owned(),
+    };
+    Some(format!("remove {} from service {}; {advice}", tool.zookeeper_settings(), tool.name))
 }
 
 /// Gives the existing nodes their final variables.

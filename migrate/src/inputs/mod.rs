@@ -82,6 +82,13 @@ pub enum Progress {
     Finished,
 }
 
+/// Returns true if these are the files of brokers and controllers after a migration.
+pub fn are_final(files: &[Properties]) -> bool {
+    let has_both_roles =
+        files.iter().any(Properties::is_controller) && files.iter().any(Properties::is_broker);
+    has_both_roles && files.iter().all(knows_no_zookeeper)
+}
+
 fn knows_no_zookeeper(node: &Properties) -> bool {
     node.is_kraft() && node.get("zookeeper.connect").is_none()
 }
@@ -176,14 +183,8 @@ impl Inputs {
         if self.log.is_some() {
             return self.facts().is_migration_over();
         }
-        let files = self.given_files();
-        let has_both_roles =
-            files.iter().any(Properties::is_controller) && files.iter().any(Properties::is_broker);
         let is_zookeeper_in_use = self.model().is_some_and(|model| !model.brokers.is_empty());
-        self.folder.is_some()
-            && has_both_roles
-            && files.iter().all(knows_no_zookeeper)
-            && !is_zookeeper_in_use
+        self.folder.is_some() && are_final(self.given_files()) && !is_zookeeper_in_use
     }
 
     /// Returns the state of a Compose project's upgrade, or `None` if no script is involved.

@@ -6,7 +6,7 @@ use kr_migrate::checks::ReleaseEvidence;
 use kr_migrate::config::Stage;
 use kr_migrate::config::effective::encoder_secrets;
 use kr_migrate::folder::{is_before_migration, of_stages};
-use kr_migrate::inputs::{Inputs, ZooKeeperData};
+use kr_migrate::inputs::{Inputs, ZooKeeperData, are_final};
 use kr_migrate::model::Model;
 use kr_migrate::prepared::{Input, OpenFolder, Reach};
 use kr_migrate::source::dump::Dump;
@@ -150,14 +150,25 @@ impl InputArgs {
         let dump = if self.uses_embedded_sample {
             sample::dump()
         } else if self.source.has_tree() {
-            let tree = self.source.tree(context).await;
-            // Files that cannot be read give no hint, and the first error stays.
-            tree.map_err(|error| with_port_hint(error, &self.properties.read(context).unwrap_or_default()))?
+            match self.source.tree(context).await {
+                Ok(dump) => dump,
+                Err(error) => return self.without_zookeeper(error, context).map(|()| None),
+            }
         } else {
             return Ok(None);
         };
         let model = Model::read(&dump.tree);
         Ok(Some((dump, model)))
+    }
+
+    /// Succeeds if ZooKeeper is no longer needed, because the folder's migration has ended. Otherwise returns its `error`.
+    fn without_zookeeper(&self, error: CliError, context: &Context) -> Result<(), CliError> {
+        // Files that cannot be read give no hint, and the first error stays.
+        let files = self.properties.read(context).unwrap_or_default();
+        if context.migration_folder.is_some() && are_final(&files) {
+            return Ok(());
+        }
+        Err(with_port_hint(error, &files))
     }
 
     /// Reads the metadata log. The controllers of a folder are asked only during a migration, and may be down.

@@ -436,7 +436,7 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Cont
 
         let file = project.final_file(&directory).map_err(unreadable_env_file)?;
         folder.write(FINAL_FILE, file.text.as_bytes()).map_err(folder_error)?;
-        for edit in &file.manual_edits {
+        for edit in &file.unreported_edits {
             context
                 .warn(&format!("warning: after the migration, {FINAL_FILE} needs an edit by hand: {edit}"));
         }

@@ -173,6 +173,14 @@ fn upgraded_zookeeper_keeps_its_client_port() {
 }
 
 #[test]
+fn standalone_zookeeper_keeps_its_client_port_in_the_newer_image() {
+    let mut project = project("zookeeper:3.4", "confluentinc/cp-kafka:7.5.0", INNER);
+    project["services"]["zk"]["environment"] = json!({"ZOO_PORT": "22181"});
+    follow(&mut project, "");
+    assert_eq!(project["services"]["zk"]["environment"]["ZOO_SERVERS"], "server.1=localhost:2888:3888;22181");
+}
+
+#[test]
 fn data_is_copied_only_if_it_is_in_no_lasting_volume() {
     for (image, volume, is_copied, has_new_owner) in [
         ("bitnami/kafka:3.9", "", true, true),

@@ -8,6 +8,7 @@ use kr_kafka::image::{CONFLUENT, Image, Vendor};
 use kr_kafka::image_release::image_release;
 use kr_kafka::properties::Properties;
 use kr_text::settings_file::Service;
+use serde_json::Value;
 
 use super::{Broker, ComposeRoute};
 use crate::checks::{ReleaseEvidence, has_old_protocol};
@@ -239,13 +240,9 @@ impl ComposeRoute<'_> {
                 None => change.manual_work.push(check_volume(server.name)),
             }
             if change.image.as_deref() == Some(ZOOKEEPER_IMAGE)
-                && let Some(list) = variable(fields, "ZOO_SERVERS").filter(|list| !list.contains(';'))
+                && let Some(list) = servers_with_client_port(fields)
             {
-                // This image opens only the client ports that the list names.
-                let port = variable(fields, "ZOO_PORT").unwrap_or("2181");
-                let with_port: Vec<_> =
-                    list.split_whitespace().map(|entry| format!("{entry};{port}")).collect();
-                change.set("ZOO_SERVERS", with_port.join(" "));
+                change.set("ZOO_SERVERS", list);
             }
             changes.push(change);
         }
@@ -380,4 +377,14 @@ fn leave_wurstmeister(node: &Properties, service: &Service, change: &mut Service
 
 fn has_docker_socket(service: &Service) -> bool {
     mounts(&service.fields).iter().any(|mount| mount.target == Path::new(DOCKER_SOCKET))
+}
+
+/// Returns the new `ZOO_SERVERS` of an old ZooKeeper, if it needs one. The newer image opens only the client ports in that list.
+fn servers_with_client_port(service: &Value) -> Option<String> {
+    const STANDALONE: &str = "server.1=localhost:2888:3888";
+    let port = variable(service, "ZOO_PORT");
+    let list =
+        variable(service, "ZOO_SERVERS").or(port.map(|_| STANDALONE)).filter(|list| !list.contains(';'))?;
+    let entries = list.split_whitespace().map(|entry| format!("{entry};{}", port.unwrap_or("2181")));
+    Some(Vec::from_iter(entries).join(" "))
 }
