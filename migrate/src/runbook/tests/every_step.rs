@@ -47,8 +47,13 @@ struct Run {
 
 impl Run {
     fn of(script: &str, step: &str, cluster: SimulatedCluster) -> Self {
+        let directory = tempfile::tempdir().expect("a temporary directory");
         let mut shell = Command::new("sh");
-        shell.args(["-c", script, "sh", step]).env_clear().env("PATH", "/usr/bin:/bin");
+        shell
+            .args(["-c", script, "sh", step])
+            .current_dir(&directory)
+            .env_clear()
+            .env("PATH", "/usr/bin:/bin");
         let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("there is a shell");
         let mut answers = shell.stdin.take().expect("it is piped");
         let (installed, allowed) = Default::default();
