@@ -88,12 +88,12 @@ module completions {
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and logins; may be repeated
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
     --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
     --topic: string           # Create this topic if it does not exist; may be repeated
     --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
     --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
-    --secure: string@"nu-complete kr dev up secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --secure: string@"nu-complete kr dev up secure" # Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev up wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
@@ -209,12 +209,12 @@ module completions {
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and logins; may be repeated
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
     --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
     --topic: string           # Create this topic if it does not exist; may be repeated
     --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
     --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
-    --secure: string@"nu-complete kr dev run secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --secure: string@"nu-complete kr dev run secure" # Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev run wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
@@ -305,12 +305,12 @@ module completions {
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev fixture start profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and logins; may be repeated
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
     --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
     --topic: string           # Create this topic if it does not exist; may be repeated
     --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
     --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
-    --secure: string@"nu-complete kr dev fixture start secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --secure: string@"nu-complete kr dev fixture start secure" # Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev fixture start wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
@@ -823,7 +823,7 @@ module completions {
     --group: string           # Group in the request; Fetch requests name none
     --transactional-id: string # Transactional id in the request
     --client-id: string       # Client id of the sender
-    --user: string            # User that has logged in; ANONYMOUS on a cluster without logins
+    --user: string            # Authenticated user; ANONYMOUS on a cluster without authentication
     --node: string            # Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
     --from: string@"nu-complete kr dev trace from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
     --schema-registry: string # Requests to the schema registry instead of the nodes: all, or by method and path, such as --schema-registry='GET /schemas/*'
@@ -932,7 +932,7 @@ module completions {
     --group: string           # Group in the request; Fetch requests name none
     --transactional-id: string # Transactional id in the request
     --client-id: string       # Client id of the sender
-    --user: string            # User that has logged in; ANONYMOUS on a cluster without logins
+    --user: string            # Authenticated user; ANONYMOUS on a cluster without authentication
     --node: string            # Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
     --from: string@"nu-complete kr dev fault add from" # Senders: applications, commands of kr, or the cluster's own nodes [default: client]
     --schema-registry: string # Requests to the schema registry instead of the nodes: all, or by method and path, such as --schema-registry='GET /schemas/*'
@@ -1700,7 +1700,7 @@ module completions {
     --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
     --profile: string@"nu-complete kr dev import profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, as in the server.properties of the original; may be repeated
-    --secure: string@"nu-complete kr dev import secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --secure: string@"nu-complete kr dev import secure" # Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev import wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
@@ -5968,7 +5968,7 @@ module completions {
     --read-only               # Refuse all changes, even if the context allows them
     --no-record               # Do not record this session
     --migration: path         # Show the cluster and the progress of a migration, from the folder of `kr migrate prepare`
-    --replay: path            # Replay a recording (.krs); press w on the screen to see where they are stored
+    --replay: path            # Replay a recording (.krs); press w in the TUI to see where they are stored
     --at: string              # Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)
     --speed: string           # Replay speed, as a multiple of the original
     --export: path            # Export the page at that moment to a .svg, .html, .txt, .csv or .json file
@@ -8691,6 +8691,69 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr migrate dry-run output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Check whether the cluster can migrate, and what to fix first
+  export extern "kr migrate dry-run" [
+    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
+    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
+    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
+    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
+    --zk-tls-cert: path       # Client certificate, if it is not in the key file
+    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
+    --zk-in-flight: string    # Maximum number of concurrent requests
+    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
+    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
+    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --sample                  # Use a built-in sample cluster in place of your own
+    --out: path               # Write the records to a file that kafka-metadata-shell can read
+    --report: string          # Also write the report of `kr migrate check`: FILE.md as Markdown, FILE.xml for JUnit
+    --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    ...more_files: string     # Further files of nodes, if DIR is such a file
+  ]
+
   def "nu-complete kr migrate prepare output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8725,9 +8788,9 @@ module completions {
     --sample                  # Copy a built-in sample cluster to DIR/sample, and use it in place of your own
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
-    --ssh-user: string        # User of the login with ssh [default: as in your ssh configuration]
+    --ssh-user: string        # User for ssh [default: as in your ssh configuration]
     --service-user: string    # User that runs Kafka [default: that of each service; kafka in the example services]
-    --kafka-home: string      # Installation of Kafka, with its programs in bin [default: /opt/kafka]
+    --kafka-home: string      # Installation of Kafka, with its scripts in bin [default: /opt/kafka]
     --broker-file: string     # Settings file of a broker, needed if its service names none; {id} is replaced by the node id [default: /etc/kafka/server.properties]
     --controller-file: string # Settings file of a controller [default: controller.properties in /etc/kafka, or beside --broker-file]
     --broker-service: string  # Systemd service of a broker; {id} is replaced by the node id [default: kafka]
@@ -8888,7 +8951,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Find problems that would make the migration fail
+  # Run the checks of the dry run, with a choice of checks and of the severity that fails
   export extern "kr migrate check" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
@@ -8948,68 +9011,7 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
-  ]
-
-  def "nu-complete kr migrate dry-run output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Convert the metadata as Kafka would, without writing to the cluster
-  export extern "kr migrate dry-run" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --sample                  # Use a built-in sample cluster in place of your own
-    --out: path               # Write the records to a file that kafka-metadata-shell can read
-    --report: string          # Also write the report of `kr migrate check`: FILE.md as Markdown, FILE.xml for JUnit
-    --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    ...more_files: string     # Further files of nodes, if DIR is such a file
   ]
 
   def "nu-complete kr migrate rehearse output" [] {

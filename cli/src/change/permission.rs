@@ -60,7 +60,7 @@ async fn permit(
         let identities = Box::pin(reviewed.identities().completed(&servers, changes)).await;
         if let Some(unread) = identities.unread(changes).first() {
             context.note(&format!(
-                "note: cannot read {unread}, so a change of it before your answer goes unnoticed"
+                "note: cannot read {unread}, so kr cannot notice if that changes before you answer"
             ));
         }
         shown.get_or_init(|| identities);

@@ -299,8 +299,8 @@ pub enum Command {
     Acl(acl::AclCommand),
     /// Manage users with SCRAM credentials
     ///
-    /// Users who log in with certificates, PLAIN or OAuth are not managed here. Credentials only let a user
-    /// log in; grant access with `kr acl add`.
+    /// Users who authenticate with certificates, PLAIN or OAuth are not managed here. Credentials only let a user
+    /// authenticate; grant access with `kr acl add`.
     #[command(subcommand, aliases = ["users", "u"])]
     User(user::UserCommand),
     /// Create, list, renew and expire delegation tokens

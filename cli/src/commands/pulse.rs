@@ -86,7 +86,7 @@ struct Pulse {
     controller: Option<i32>,
     /// Epoch of the controller; null with ZooKeeper, where clients cannot query it.
     controller_epoch: Option<i32>,
-    /// Number of additional voters that may fail; null without a majority or quorum.
+    /// Number of further voter failures that the quorum tolerates; null without a majority or quorum.
     voters_may_fail: Option<usize>,
     partitions: usize,
     under_replicated: usize,

@@ -94,7 +94,7 @@ impl ResendArgs {
     fn request(&self, now: Timestamp) -> Result<ResendRequest, CliError> {
         if self.record.is_none() && self.to.as_ref() == Some(&self.topic) {
             return Err(CliError::usage(
-                "--to names the topic that is read, so each run would send the copies again",
+                "--to names the source topic, so each run would resend the records of the run before",
             )
             .hint("select one record with --record"));
         }

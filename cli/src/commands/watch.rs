@@ -290,7 +290,7 @@ impl Watch<'_> {
                 if failure.is_total && self.last_problem.as_ref() != Some(&self.advice) =>
             {
                 let problem =
-                    if self.advice.is_login { "cannot log in" } else { "no answer from the cluster" };
+                    if self.advice.is_login { "cannot authenticate" } else { "no answer from the cluster" };
                 context.note(&format!("{problem}: {}", escape(&failure.error)));
                 self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
                 self.last_problem = Some(self.advice.clone());

@@ -102,7 +102,7 @@ impl<'a> ControllerListener<'a> {
             // A Kerberos ticket is valid for every listener.
             None if mechanism == kerberos::MECHANISM && brokers_use_kerberos => {}
             None => config.warnings.push(format!(
-                "{} has no login that this machine can read, so the controllers get the credentials for the \
+                "{} has no credentials that this machine can read, so the controllers get the credentials for the \
                  brokers; specify client properties with --controller-config to use others",
                 file.display()
             )),

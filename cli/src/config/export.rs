@@ -64,7 +64,7 @@ fn note_unexported_oauth(page: &mut Page, oauth: &OauthOptions, format: ExportFo
         (oauth.command.is_some(), "sasl.oauthbearer.token.command"),
         (oauth.assertion.file.is_some() || oauth.assertion.key.is_some(), "sasl.oauthbearer.assertion.*"),
         (oauth.unsecured_subject.is_some(), "the subject of unsecured tokens"),
-        (oauth.uses_strimzi() && format != ExportFormat::Java, "the login with Strimzi's options"),
+        (oauth.uses_strimzi() && format != ExportFormat::Java, "authentication with Strimzi's options"),
         (oauth.endpoint_tls.key.is_some(), "the client key for the token endpoint"),
     ] {
         if is_set {

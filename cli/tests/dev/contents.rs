@@ -48,7 +48,7 @@ fn only_topics_without_any_sign_of_use_are_unused() {
         "offsets of a group: read",
         "at their start: table",
         "deleted by now: emptied",
-        "no readers without a group",
+        "does not track consumers without a group",
     ] {
         assert!(text(&output.stderr).contains(note), "{output:?}");
     }

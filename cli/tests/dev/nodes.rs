@@ -154,6 +154,6 @@ fn settings_come_from_files_and_variables_only_on_request() {
     for expected in ["num.partitions,4,", "log.retention.hours,2,", "message.max.bytes,7000,"] {
         assert!(configs.contains(expected), "{expected}: {configs}");
     }
-    assert!(notes.contains("logins: node.id") && notes.contains("know them: no.such"), "{notes}");
+    assert!(notes.contains("credentials: node.id") && notes.contains("know them: no.such"), "{notes}");
     assert!(run("--from-env").0.contains("log.retention.hours,3,"));
 }

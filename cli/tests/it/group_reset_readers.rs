@@ -131,7 +131,7 @@ fn topic_without_a_reader_causes_a_warning_and_a_missing_topic_an_error() {
     [exit 0]
     nothing to set
     [stderr]
-    warning: found no reader of topic "audit" among the selected groups
+    warning: none of the selected groups consumes topic "audit"
     hint: to give a group its first offsets, name it: `kr group reset GROUP --topic audit --to earliest`
     skipping 2 groups without offsets or subscriptions in the selected topics: billing, web
     "#);

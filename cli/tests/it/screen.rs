@@ -243,7 +243,7 @@ async fn lost_controller_is_shown_with_the_epoch_of_its_successor() {
         screen.until("the next controller", is_next).await;
         let next = screen.cluster_state().controller().expect("there is an active controller");
         screen.shows(&format!("Active controller {lost}->{next}")).await;
-        screen.until("its loss counts", |screen| screen.text().contains("no more may fail")).await;
+        screen.until("its loss counts", |screen| screen.text().contains("one more failure stops")).await;
         act(&cluster, heal, lost).await;
     }
     cluster.down().await;

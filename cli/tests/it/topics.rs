@@ -189,7 +189,7 @@ fn create_reports_each_topic() {
     new             6                   3  created
     [stderr]
     error: cannot create topic "orders": a topic with this name already exists (TOPIC_ALREADY_EXISTS)
-    hint: to accept this, use --if-not-exists
+    hint: to succeed if it already exists, use --if-not-exists
     "#);
     assert_eq!(cluster.state().topics["new"].configs["retention.ms"], "1");
     let ran = kr_on(&cluster, &["topic", "create", "orders", "--if-not-exists"]);

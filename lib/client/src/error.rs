@@ -469,7 +469,7 @@ fn is_denial(code: ErrorCode) -> bool {
 
 fn hint_of(code: ErrorCode) -> Option<&'static str> {
     Some(match code {
-        ErrorCode::TOPIC_ALREADY_EXISTS => "to accept this, use --if-not-exists",
+        ErrorCode::TOPIC_ALREADY_EXISTS => "to succeed if it already exists, use --if-not-exists",
         ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => "list the topics with `kr topic list`",
         ErrorCode::LEADER_NOT_AVAILABLE => {
             "no broker with an in-sync replica is running; see `kr topic describe` and `kr broker list`"

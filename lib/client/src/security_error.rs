@@ -245,7 +245,9 @@ pub enum KerberosFailure {
 impl KerberosFailure {
     fn hint(self) -> &'static str {
         match self {
-            Self::NoLibrary if cfg!(windows) => "kr.exe has no Kerberos: use kr in WSL, or another login",
+            Self::NoLibrary if cfg!(windows) => {
+                "kr.exe has no Kerberos: use kr in WSL, or another SASL mechanism"
+            }
             Self::NoLibrary if cfg!(target_feature = "crt-static") => {
                 "this static build of kr has no Kerberos: use the build for glibc, which is the .deb, the manylinux wheel, \
                  or the tarball without \"musl\" in its name"

@@ -135,7 +135,7 @@ impl FaultTolerance {
         match self.can_fail() {
             None => "no majority".to_owned(),
             Some(0) if self.voters == 1 => "no other controller can take over".to_owned(),
-            Some(0) => "one more controller down stops the quorum".to_owned(),
+            Some(0) => "one more failure stops the quorum".to_owned(),
             Some(1) => "tolerates one more failure".to_owned(),
             Some(count) => format!("tolerates {count} more failures"),
         }
@@ -176,7 +176,7 @@ mod tests {
         };
         assert_eq!(margin(5, &[]), (Some(2), "tolerates 2 more failures".to_owned()));
         assert_eq!(margin(3, &[]), (Some(1), "tolerates one more failure".to_owned()));
-        assert_eq!(margin(3, &[2]), (Some(0), "one more controller down stops the quorum".to_owned()));
+        assert_eq!(margin(3, &[2]), (Some(0), "one more failure stops the quorum".to_owned()));
         assert_eq!(margin(3, &[2, 3]), (None, "no majority".to_owned()));
         assert_eq!(margin(1, &[]), (Some(0), "no other controller can take over".to_owned()));
     }

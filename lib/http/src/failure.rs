@@ -141,9 +141,10 @@ pub(crate) fn rejection(api: &Api, url: &ServiceUrl, login: &Login, response: &R
             answered(ErrorKind::NotAuthenticated).with_hint(login.advice(service))
         }
         (StatusCode::FORBIDDEN, _) => answered(ErrorKind::Forbidden)
-            .with_hint(format!("check the rights of this user in the {}", service.noun())),
-        (StatusCode::PROXY_AUTHENTICATION_REQUIRED, _) => answered(ErrorKind::NotAuthenticated)
-            .with_hint("the HTTP proxy requires a login, which is not supported; use proxy.command instead"),
+            .with_hint(format!("check the permissions of this user in the {}", service.noun())),
+        (StatusCode::PROXY_AUTHENTICATION_REQUIRED, _) => answered(ErrorKind::NotAuthenticated).with_hint(
+            "the HTTP proxy requires authentication, which is not supported; use proxy.command instead",
+        ),
         // Unlike after other temporary failures, the server has not carried out the request.
         (StatusCode::TOO_MANY_REQUESTS, _) => answered(ErrorKind::Failing),
         _ if http::is_temporary(status) => answered(ErrorKind::Failing).with_unknown_outcome(),

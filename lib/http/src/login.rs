@@ -80,12 +80,12 @@ impl Login {
         let own = format!("set {user_info} to USER:PASSWORD, or set {token}");
         match self {
             Self::None => own,
-            Self::Own(_, property) => format!("check the login of {property}"),
+            Self::Own(_, property) => format!("check the credentials in {property}"),
             Self::OfBrokers(_) => {
-                format!("the {} did not accept the login of the brokers; {own}", service.noun())
+                format!("the {} did not accept the credentials for Kafka; {own}", service.noun())
             }
             Self::Withheld(reason) => format!(
-                "{own}; the login of the brokers was not sent because {reason}, which \
+                "{own}; the credentials for Kafka were not sent because {reason}, which \
                 {basic_source}=SASL_INHERIT or {bearer_source}=SASL_OAUTHBEARER_INHERIT overrides"
             ),
         }
@@ -109,7 +109,7 @@ fn own_bearer(service: Service, options: &Options) -> Result<Option<Login>, Erro
         if is_set {
             Ok(())
         } else {
-            Err(missing(&service.property(wanted), &format!("the login to the {}", service.name())))
+            Err(missing(&service.property(wanted), &format!("authentication to the {}", service.name())))
         }
     };
 

@@ -169,11 +169,11 @@ impl Transport {
     fn describe_login(&self, index: usize) -> String {
         let server = &self.servers[index];
         match &server.login {
-            Login::Own(_, property) => format!("with the login of {property}"),
+            Login::Own(_, property) => format!("with the credentials in {property}"),
             Login::OfBrokers(_) if server.has_demanded_login.load(Ordering::Relaxed) => {
-                "with the login of the brokers".to_owned()
+                "with the credentials for Kafka".to_owned()
             }
-            _ => "without a login".to_owned(),
+            _ => "without credentials".to_owned(),
         }
     }
 

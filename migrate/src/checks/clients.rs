@@ -8,14 +8,14 @@ use crate::timeline::Step;
 pub(super) const CHECKS: &[Check] = &[Check {
     id: "V13",
     severity: Severity::Information,
-    title: "Kafka 4 rejects logins that work with Kafka 3",
+    title: "Kafka 4 rejects clients that can authenticate to Kafka 3",
     fix: "solve this before you upgrade to Kafka 4; the migration is not affected",
     rule: Rule {
         step: Step::Later,
         needs: &[Input::ZooKeeperOrProperties],
         reference: "confluentinc/librdkafka#4895, KAFKA-19444, Kafka's upgrade notes",
         judge: locked_out_clients,
-        problem: "Some logins would fail after a later upgrade to Kafka 4.",
+        problem: "Some clients would fail to authenticate after a later upgrade to Kafka 4.",
         sentence: "With {subject}, {evidence}",
     },
 }];
@@ -24,10 +24,14 @@ pub(super) const CHECKS: &[Check] = &[Check {
 const LOGINS: [(&str, &str, &str); 3] = [
     (
         "SCRAM",
-        "librdkafka before 2.6.1 cannot log in to Kafka 4; kcat and Confluent's clients for Python, Go and .NET use it",
+        "librdkafka before 2.6.1 cannot authenticate to Kafka 4; kcat and Confluent's clients for Python, Go and .NET use it",
         "upgrade these clients before the brokers",
     ),
-    ("GSSAPI", "librdkafka cannot log in to Kafka 4.0.0", "skip that release, and install 4.0.1 or newer"),
+    (
+        "GSSAPI",
+        "librdkafka cannot authenticate to Kafka 4.0.0",
+        "skip that release, and install 4.0.1 or newer",
+    ),
     (
         "OAUTHBEARER",
         "Kafka 4 reads tokens and keys only from allowed URLs, and lacks the handlers of the package oauthbearer.secured",

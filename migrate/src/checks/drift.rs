@@ -314,7 +314,7 @@ fn unverified_login(file: &Properties) -> Option<Symptom> {
     if file.image_login(file.inter_broker_listener(), mechanism).is_some() {
         return None;
     }
-    let symptom = Symptom::of(&file.name, format!("the {mechanism} login in the JAAS file"));
+    let symptom = Symptom::of(&file.name, format!("the {mechanism} entry in the JAAS file"));
     Some(symptom.with_fix("make sure that your copy of the JAAS file is current"))
 }
 

@@ -31,7 +31,7 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ControllerProperties],
             reference: "confluentinc/confluent-kubernetes-examples#386",
             judge: no_credentials,
-            problem: "The controllers could not log in to the brokers, which would get no updates.",
+            problem: "The controllers could not authenticate to the brokers, which would get no updates.",
             sentence: "{subject} has {evidence}",
         },
     },
@@ -80,7 +80,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "S11",
         severity: Error,
-        title: "the Kerberos principal of a controller is for another host: other nodes cannot log in to it",
+        title: "the Kerberos principal of a controller is for another host: other nodes cannot authenticate to it",
         fix: "give the controller a principal and a keytab for its host in controller.quorum.voters; if each \
             broker has its own JAAS file, use --jaas ID=FILE",
         rule: Rule {
@@ -88,7 +88,7 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::ControllerProperties],
             reference: "sasl.kerberos.service.name",
             judge: principals_of_other_hosts,
-            problem: "Nodes could not log in to a controller whose Kerberos principal is for another host.",
+            problem: "Nodes could not authenticate to a controller whose Kerberos principal is for another host.",
             sentence: "In {subject}, {evidence}",
         },
     },

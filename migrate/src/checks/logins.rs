@@ -27,15 +27,15 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         id: MISSING_LOGIN,
         severity: Severity::Blocker,
-        title: "no login for the controller listener: no leader is elected, or brokers cannot register",
-        fix: "specify the JAAS file of the brokers with --jaas, and generate the files again; if the login is not \
+        title: "no credentials for the controller listener: no leader is elected, or brokers cannot register",
+        fix: "specify the JAAS file of the brokers with --jaas, and generate the files again; if the credentials are not \
             readable here, add the setting to the generated files",
         rule: Rule {
             step: Step::Controllers,
             needs: &[Input::Properties],
             reference: "JaasContext",
             judge: |facts| facts.with_logins(missing_logins),
-            problem: "Nodes need a proper login for the controller listener to elect a leader and register.",
+            problem: "Nodes need credentials for the controller listener to elect a leader and register.",
             sentence: "For {subject}, {evidence}",
         },
     },
@@ -60,7 +60,7 @@ fn missing_logins(facts: &Facts<'_>) -> Vec<Symptom> {
     let symptom = |node: &Properties| {
         let key = missing_login(node, NodeListener::Controller)?;
         let symptom =
-            Symptom::of(&node.name, format!("neither {key} nor such a login in a JAAS file was found"));
+            Symptom::of(&node.name, format!("neither {key} nor such an entry in a JAAS file was found"));
         // A JAAS file that was not read probably has a mechanism that the brokers use. Controllers with a log have a login.
         let is_new = NodeListener::Controller.on(node).1 != node.inter_broker_mechanism();
         Some(if is_new && facts.metadata_log.is_none() { symptom } else { symptom.at(Severity::Error) })
@@ -79,10 +79,13 @@ fn doubtful_image_logins<'a>(nodes: impl Iterator<Item = &'a Properties>) -> Vec
         let Some(login) = used_image_login(node, listener, mechanism) else { continue };
 
         let symptom = if *first_login.get_or_insert(login) != login {
-            Symptom::of(&node.name, "its image builds another login than on the other nodes")
+            Symptom::of(&node.name, "its image generates other credentials than on the other nodes")
         } else if jaas::parse(login).is_ok_and(|entry| entry.option("password") == Some(BITNAMI_PASSWORD)) {
-            Symptom::of(&node.name, "has no login of its own, so its image builds one with a public password")
-                .with_sentence("{subject} {evidence}")
+            Symptom::of(
+                &node.name,
+                "has no credentials of its own, so its image generates them with a public password",
+            )
+            .with_sentence("{subject} {evidence}")
         } else {
             continue;
         };
@@ -110,7 +113,7 @@ fn wrong_passwords(facts: &Facts<'_>) -> Vec<Symptom> {
             .or_insert_with(|| rejected_user(facts.model(), mechanism, login));
         let Some(user) = user else { continue };
 
-        let symptom = Symptom::of(&node.name, format!("{mechanism} login of {user}"));
+        let symptom = Symptom::of(&node.name, format!("{mechanism} credentials of {user}"));
         // A mounted JAAS file may replace the login of the image.
         let is_guess = used_image_login(node, node.inter_broker_listener(), mechanism).is_some();
         found.push(if is_guess { symptom.at(Severity::Warning) } else { symptom });

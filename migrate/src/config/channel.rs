@@ -110,7 +110,7 @@ impl Channel {
         } else if (replaces_scram || !has_copied_login) && !has_image_login {
             draft.require(
                 None,
-                format!("{key}, unless the node's JAAS file has a {mechanism} login in KafkaServer"),
+                format!("{key}, unless the node's JAAS file has a {mechanism} entry in KafkaServer"),
             );
         }
     }

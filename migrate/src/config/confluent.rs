@@ -58,7 +58,7 @@ pub(super) fn enable_migration(draft: &mut Draft) {
     {
         draft.require(
             Some(METADATA_SERVICE),
-            format!("{METADATA_SERVICE} and its login, to read the role bindings"),
+            format!("{METADATA_SERVICE} and its credentials, to read the role bindings"),
         );
     }
 }

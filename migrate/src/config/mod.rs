@@ -61,7 +61,7 @@ pub(crate) const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authoriz
 pub(crate) const AUTHORIZER: &str = "authorizer.class.name";
 /// Setting with the protocol version of a broker in ZooKeeper mode.
 pub const PROTOCOL_VERSION: &str = "inter.broker.protocol.version";
-const FROM_JAAS_FILE: &str = "login from the broker's JAAS file";
+const FROM_JAAS_FILE: &str = "credentials from the broker's JAAS file";
 /// Lines around a change in a diff.
 const CONTEXT_LINES: usize = 2;
 

@@ -13,7 +13,7 @@ use super::kerberos_rules::KerberosName;
 use crate::source::certificates::Certificate;
 
 /// Reason for an unknown principal that the check of the logins reports too.
-pub(crate) const NO_LOGIN: &str = "none of the JAAS files has that login";
+pub(crate) const NO_LOGIN: &str = "none of the JAAS files has those credentials";
 
 /// Setting with which the operator states the principal of a node. Kafka ignores it.
 pub const DECLARED_PRINCIPAL: &str = "kr.node.principal";

@@ -91,7 +91,7 @@ impl Obstacle {
                 "UNKNOWN: the steps need Describe on all topics; grant it to this user, or specify another with -c"
             }
             Self::UnknownHosts => {
-                "UNKNOWN: the hosts of the controllers are invented; specify them with --voters ID@HOST:PORT,..."
+                "UNKNOWN: the hosts of the controllers are placeholders; specify them with --voters ID@HOST:PORT,..."
             }
         }
     }

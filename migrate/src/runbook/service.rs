@@ -37,7 +37,7 @@ After=network-online.target
 [Service]
 User={user}
 Environment=LOG_DIR={logs}
-# The JAAS file of the brokers, which has the login for ZooKeeper.
+# The JAAS file of the brokers, which has the credentials for ZooKeeper.
 {comment}Environment=KAFKA_OPTS=-Djava.security.auth.login.config={directory}/jaas.conf
 ExecStart={program} {settings}
 SuccessExitStatus=143

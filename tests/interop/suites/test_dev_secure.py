@@ -76,7 +76,7 @@ class SecuredClusters(unittest.TestCase):
 
         done = run(command(library), env=self.cluster.env | right)
         self.assertEqual(b"hello\n", done.stdout)
-        self.assertNotRegex(self.log(), "login failed")
+        self.assertNotRegex(self.log(), "authentication failed")
 
         # Some clients retry a failed login for a long time.
         wrong = self.cluster.env | self.with_wrong_credentials(mode, right)

@@ -152,7 +152,7 @@ class KerberosSuite(unittest.TestCase):
         self.kdc.add("late")
         self.kdc.admin("rename_principal", "late", "parked")
         watch = self.start("late", "watch")
-        until("the login has failed", lambda: "cannot log in" in watch.err.read_text())
+        until("the login has failed", lambda: "cannot authenticate" in watch.err.read_text())
         self.kdc.admin("rename_principal", "parked", "late")
         until("the login succeeds", lambda: "answers again" in watch.err.read_text(), state=watch.err.read_text)
 
@@ -190,7 +190,7 @@ class KerberosSuite(unittest.TestCase):
         for settings, cause in [
             (self.keytab("alice", "missing"), "cannot read the keytab .*missing.keytab"),
             (self.keytab("alice", "admin"), "admin.keytab has no key for"),
-            (self.keytab("changed"), "cannot log in with .*changed.keytab"),
+            (self.keytab("changed"), "cannot authenticate with .*changed.keytab"),
         ]:
             with self.subTest(cause):
                 self.assert_fails(self.options(*settings), "ticket", cause, "klist -k")

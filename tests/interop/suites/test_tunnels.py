@@ -123,5 +123,5 @@ class Tunnels(unittest.TestCase):
         port = free_port()
         self.start("microsocks", ["microsocks", "-i", "127.0.0.1", "-p", port, "-u", "ops", "-P", "geheim"], port, self.inside)
         proxy = ["--proxy", f"socks5://127.0.0.1:{port}"]
-        self.assertIn(b"it requires a login", self.kr("topic", "list", *proxy, check=False).stderr)
+        self.assertIn(b"it requires authentication", self.kr("topic", "list", *proxy, check=False).stderr)
         self.administer_and_read("socks", [*proxy, "-X", "proxy.username=ops", "-X", "proxy.password=env:PROXY_PASSWORD"])

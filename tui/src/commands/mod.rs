@@ -189,7 +189,7 @@ const LIST: &str = "Lists";
 const VIEW: &str = "View";
 const CHANGE: &str = "Actions";
 const LAB: &str = "Lab (development clusters)";
-const PROGRAM: &str = "Program";
+const PROGRAM: &str = "General";
 
 /// All commands, in the order of the help and the key hints.
 pub static COMMANDS: &[Command] = &[
@@ -434,13 +434,7 @@ pub static COMMANDS: &[Command] = &[
         "list the alarms with their evidence and next steps",
     ),
     command(CommandAction::Refresh, "refresh", &["ctrl-r"], VIEW, "refresh everything"),
-    command(
-        CommandAction::Calls,
-        "calls",
-        &["@"],
-        VIEW,
-        "requests sent by this screen, with size and duration",
-    ),
+    command(CommandAction::Calls, "calls", &["@"], VIEW, "requests sent by the TUI, with size and duration"),
     command(
         CommandAction::Filter,
         "filter",

@@ -33,7 +33,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
     let height = u16::try_from(lines.len()).unwrap_or(u16::MAX).saturating_add(2 * PANE_MARGIN.vertical);
     let area = below(page, page.height.saturating_sub(height));
     frame.render_widget(Clear, area);
-    let pane = Pane::new(theme, if advice.is_login { "Cannot log in" } else { "Cannot connect" });
+    let pane = Pane::new(theme, if advice.is_login { "Cannot authenticate" } else { "Cannot connect" });
     let inner =
         pane.hint(if model.frozen.is_none() { "press ctrl-r to try again" } else { "" }).draw(frame, area);
     paragraph(frame, theme, inner, lines, 0);

@@ -308,9 +308,10 @@ fn predicted_effect(model: &Model, id: NodeId) -> Vec<Line<'static>> {
     } else {
         Tone::Plain
     };
+    let verb = if new_leaders.at_least() == Some(1) { "moves" } else { "move" };
+    let effect = format!("{} below min ISR and {offline} offline", below_min.counted("partition"));
     let mut lines = vec![
-        theme.plain(format!("another leader for {}, ", new_leaders.counted("partition")))
-            + theme.span(format!("{below_min} fall below min ISR, {offline} go offline"), tone),
+        theme.plain(format!("{} {verb}, leaving ", new_leaders.counted("leader"))) + theme.span(effect, tone),
     ];
 
     match (explain::no_failover(cluster, &[id]), keeps_quorum) {

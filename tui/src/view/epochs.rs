@@ -164,7 +164,7 @@ fn note(model: &Model) -> Span<'static> {
         None => theme.span("the quorum has no majority !", Tone::Bad),
         // One or two voters never tolerate a failure, so that is not an alarm.
         Some(0) if margin.lost.is_empty() => theme.dim(margin.describe()),
-        Some(0) => theme.span("no further controller may fail !", Tone::Warn),
+        Some(0) => theme.span("one more failure stops the quorum !", Tone::Warn),
         Some(1) => theme.dim("the quorum tolerates one failure"),
         Some(count) => theme.dim(format!("the quorum tolerates {count} failures")),
     }

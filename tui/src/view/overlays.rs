@@ -157,7 +157,7 @@ fn calls(frame: &mut Frame<'_>, model: &Model, back: usize) {
         (false, true) => "polled less often",
     };
     let title = format!(
-        "Requests of this screen: {}/s, {}/s; changes are {source}",
+        "Requests of the TUI: {}/s, {}/s; changes are {source}",
         cost.requests,
         format::bytes(cost.bytes)
     );

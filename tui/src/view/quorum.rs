@@ -114,7 +114,7 @@ pub fn margin(model: &Model) -> Line<'static> {
         None => theme.span("no majority !", Tone::Bad),
         // One or two voters never tolerate a failure, so that is not an alarm.
         Some(0) if margin.lost.is_empty() => theme.span(margin.describe(), Tone::Note),
-        Some(0) => theme.span("no more may fail !", Tone::Bad),
+        Some(0) => theme.span("one more failure stops the quorum !", Tone::Bad),
         Some(_) => theme.span(margin.describe(), Tone::Good),
     };
     let absent = match margin.lost.len() {

@@ -18,7 +18,7 @@ fn fail(robot: &mut Robot, is_login: bool) {
 
 #[test]
 fn pages_show_the_cause_and_the_hints_until_the_cluster_answers() {
-    for (is_login, title) in [(true, "Cannot log in"), (false, "Cannot connect")] {
+    for (is_login, title) in [(true, "Cannot authenticate"), (false, "Cannot connect")] {
         let mut robot = Robot::fresh(80, 24, Palette::Mono);
         fail(&mut robot, is_login);
         for page in ["4", "6", "1"] {

@@ -39,13 +39,13 @@ fn broker_has_no_counts_before_the_topics_are_read() {
     without(|seen| matches!(seen, Observation::Topics(_)))
         .press("3")
         .expect("leads ? (preferred leader of ?), ? replicas, ? of them")
-        .expect("? fall below min ISR, ? go offline");
+        .expect("? partitions below min ISR and ? offline");
 }
 
 #[test]
 fn unread_minimum_is_unknown_and_has_its_reason() {
     let mut robot = without(|seen| matches!(seen, Observation::Configs(_)));
-    robot.press("3").expect("? fall below min ISR, 0 go offline").expect("14 partitions: loading");
+    robot.press("3").expect("? partitions below min ISR and 0 offline").expect("14 partitions: loading");
 
     let denied = Err(UnknownReason::Denied("needs DescribeConfigs".into()));
     let configs = [("orders", Ok(2)), ("audit", denied)].map(|(topic, min_isr)| TopicConfig {
@@ -54,7 +54,7 @@ fn unread_minimum_is_unknown_and_has_its_reason() {
         overrides: Vec::new(),
     });
     observe(&mut robot, Observation::Configs, configs.into());
-    robot.expect("at least 12 fall below min ISR").expect("2 partitions: needs DescribeConfigs");
+    robot.expect("at least 12 partitions below min ISR").expect("2 partitions: needs DescribeConfigs");
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn hidden_topics_leave_lower_bounds() {
         Observation::Hidden,
         HiddenLists { topics: Some("topics may be hidden".into()), ..HiddenLists::default() },
     );
-    robot.press("3").expect(" >14 ").expect("leads at least 5").expect("? go offline");
+    robot.press("3").expect(" >14 ").expect("leads at least 5").expect("and ? offline");
 }
 
 #[test]
@@ -81,5 +81,5 @@ fn pages_agree_without_a_quorum() {
 
     robot.expect("13 under-replicated").press("A").expect("13 partitions under-replicated").press("esc");
     assert!(!robot.press("2").expect("last known high watermark").text().contains("/s)"));
-    robot.press("3").expect("? go offline").press("down down").expect("leads ? ").expect("11 offline");
+    robot.press("3").expect("and ? offline").press("down down").expect("leads ? ").expect("11 offline");
 }

@@ -323,7 +323,7 @@ async fn carry_out(
 
     match (has_moved, planned.throttle) {
         _ if change.dry_run => {}
-        (true, None) => context.note("follow the copying of replicas with `kr reassign status`"),
+        (true, None) => context.note("follow the reassignment with `kr reassign status`"),
         (false, Some(_)) => {
             let topics = planned.topics.keys().map(String::as_str).collect();
             change::reassignment::end_earlier_throttles(&ReplicaMoves::default(), &topics, context).await?;

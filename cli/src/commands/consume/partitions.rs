@@ -129,7 +129,7 @@ impl<'a> PartitionSelection<'a> {
             .map(|(_, count)| count.saturating_sub(1))
             .sum();
         context.warn(&format!(
-            "warning: --key reads only {subject}, and not {}",
+            "warning: --key searches only {subject}; it skips {}",
             counted(others, "other partition")
         ));
         context.warn(

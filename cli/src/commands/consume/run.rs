@@ -130,7 +130,7 @@ impl Run {
         }
         self.lost.get_or_insert(error.kind);
         context.print_failures(&[Failure::of_command(&error)]);
-        context.warn("hint: records are printed undecoded; --raw reads them without the registry");
+        context.warn("hint: the records are printed undecoded; use --raw to skip the schema registry");
         Ok(())
     }
 

@@ -32,7 +32,7 @@ struct ContextDescription {
     confirm: String,
     /// Maximum number of targets of one change; null if there is no limit.
     max_blast: Option<usize>,
-    /// True if topics and groups may be deleted from the screens of `kr tui`.
+    /// True if topics and groups may be deleted in `kr tui`.
     tui_deletes: bool,
     expect_cluster_id: Option<String>,
     color: Option<String>,

@@ -224,7 +224,7 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
     }
     if has_source && has_target && context.global.selects_cluster() {
         return Err(CliError::usage(
-            "-b, -c, -X and the other options of the selected cluster apply to neither side",
+            "-b, -c, -X and the other connection options apply to neither the source nor the target",
         )
         .hint("leave out --from or --to for the side that they describe, or store them in its context"));
     }

@@ -186,7 +186,7 @@ async fn of_archive(
         if pattern.is_literal() && !archive.contents.topics.contains_key(topic) {
             let failure =
                 Failure::new("UNKNOWN_TOPIC", topic, format!("{archive_name} has no topic \"{topic}\""));
-            failures.push(failure.hint("--list without a topic shows those that it has"));
+            failures.push(failure.hint("--list without a topic shows the topics in the archive"));
         }
     }
 

@@ -125,7 +125,7 @@ impl ClusterFiles {
 
     async fn apply(mut self, dir: &ClusterDir, state: &State, context: &mut Context) -> Result<(), CliError> {
         if state.secure.is_none() && requires_login(state) {
-            return Err(CliError::usage("--file cannot log in to a cluster with security settings of its own")
+            return Err(CliError::usage("--file cannot authenticate to a cluster with security settings of its own")
                 .hint("use --secure, or start the cluster without --file and then run `kr apply` with your credentials"));
         }
         let client = Client::connect(admin_options(dir, state).map_err(up_error)?).await?;
@@ -214,7 +214,7 @@ impl ClusterFiles {
             } else {
                 "certificates need --secure mtls"
             };
-            context.note(&format!("created no login for {}: {reason}", first_few(&skipped, NAMES_MAX)));
+            context.note(&format!("created no credentials for {}: {reason}", first_few(&skipped, NAMES_MAX)));
         }
         Ok(())
     }

@@ -34,7 +34,7 @@ struct Variables {
     client_properties: ClientProperties,
 }
 
-/// Properties with which each family of clients connects and logs in.
+/// Properties with which each family of clients connects and authenticates.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct ClientProperties {
     /// For Java clients, with the properties of Confluent's serializers.

@@ -17,7 +17,7 @@ pub(super) const EXISTING: &str = "Existing settings and data";
 #[derive(Clone, Debug, Default, Args)]
 pub struct ForeignSettingsArgs {
     /// Take the properties of every node from a server.properties, an env file or a Compose file, except ids,
-    /// directories, listeners and logins; may be repeated
+    /// directories, listeners and credentials; may be repeated
     #[arg(long, value_name = "FILE", help_heading = EXISTING)]
     pub(super) server_properties: Vec<PathBuf>,
 
@@ -65,7 +65,7 @@ pub(super) fn report(settings: &ForeignSettings, context: &mut Context) {
         settings.source
     ));
     for (names, reason) in [
-        (&settings.own, "`kr dev` has its own ids, directories, listeners and logins"),
+        (&settings.own, "`kr dev` has its own ids, directories, listeners and credentials"),
         (&settings.unknown, "`kr dev` does not know them"),
         (&settings.unresolved, "their values have placeholders; use --set"),
         (&settings.ignored, "the image that the other variables are for ignores them"),

@@ -113,7 +113,7 @@ async fn start_from_snapshot(
         ))
         .hint(format!("choose another --name, or replace its data with `kr dev snapshot restore {name}`")),
         InterchangeError::Cluster(UpError::Plan(error)) if error.is_about_existing_cluster() => {
-            CliError::usage(format!("an option does not fit snapshot \"{name}\": {error}"))
+            CliError::usage(format!("an option conflicts with snapshot \"{name}\": {error}"))
                 .hint("leave out the option")
         }
         other => interchange_error(other),

@@ -13,7 +13,7 @@ const SECURITY: &str = "Security";
 /// Security options of a cluster.
 #[derive(Clone, Debug, Default, Args)]
 pub struct SecurityArgs {
-    /// Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    /// Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     #[arg(long, value_enum, value_name = "MODE", help_heading = SECURITY)]
     secure: Option<SecureArg>,
 

@@ -44,7 +44,7 @@ pub struct SelectorArgs {
     #[arg(add = Names::CLIENT_IDS)]
     client_ids: Vec<String>,
 
-    /// User that has logged in; ANONYMOUS on a cluster without logins
+    /// Authenticated user; ANONYMOUS on a cluster without authentication
     #[arg(long = "user", value_name = "NAME", value_parser = parse_name, help_heading = HEADING)]
     #[arg(add = Names::DevUsers)]
     users: Vec<String>,

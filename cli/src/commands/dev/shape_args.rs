@@ -170,7 +170,9 @@ impl ShapeArgs {
         let has_two =
             |(name, level): &&(String, i16)| levels.iter().any(|other| other.0 == *name && other.1 != *level);
         if let Some((name, _)) = levels.iter().find(has_two) {
-            return Err(CliError::usage(format!("the options give {name} two different levels")));
+            return Err(CliError::usage(format!(
+                "the options set the feature {name} to two different levels"
+            )));
         }
         set_option::resolve(&mut self.set, context)?;
         self.set.splice(..0, self.foreign.read(context)?);

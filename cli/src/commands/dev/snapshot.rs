@@ -217,7 +217,7 @@ async fn copy_cluster(
     if let Some(frozen) = frozen
         && !frozen.thaw().await.map_err(remote_error)?
     {
-        return Err(CliError::failed("did not save the snapshot: a node started or ended during the copy")
+        return Err(CliError::failed("did not save the snapshot: a node started or stopped during the copy")
             .hint("repeat the command"));
     }
     Ok(draft)

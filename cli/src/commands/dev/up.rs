@@ -36,7 +36,7 @@ const EVERYDAY: EverydayOptions = EverydayOptions(&[
     ("fresh", "Delete earlier data first"),
     ("set", "Set a Kafka property"),
     ("schema-registry", "Add a schema registry"),
-    ("secure", "Use TLS, logins and ACLs"),
+    ("secure", "Use TLS, authentication and ACLs"),
 ]);
 
 /// Arguments of `kr dev up`.

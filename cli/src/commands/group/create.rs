@@ -106,5 +106,5 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 fn exists(name: &str) -> Failure {
     let message = format!("cannot create group \"{name}\": it already exists");
     Failure::new("GROUP_EXISTS", name, message)
-        .hint("set its offsets with `kr group reset`, or accept this with --if-not-exists")
+        .hint("set its offsets with `kr group reset`, or add --if-not-exists to leave it as it is")
 }

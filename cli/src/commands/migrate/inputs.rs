@@ -259,7 +259,7 @@ pub(super) fn note_assumptions(inputs: &Inputs, context: &mut Context) {
     }
     if inputs.folder_has_invented_hosts() {
         context.warn(
-            "warning: the hosts of the controllers are invented; give --voters to `kr migrate prepare`",
+            "warning: the hosts of the controllers are placeholders; give --voters to `kr migrate prepare`",
         );
     }
 }

@@ -8,13 +8,13 @@ use crate::commands::prelude::*;
 #[derive(Debug, Default, Args)]
 #[command(next_help_heading = "Machines")]
 pub struct MachineArgs {
-    /// User of the login with ssh [default: as in your ssh configuration]
+    /// User for ssh [default: as in your ssh configuration]
     #[arg(long, value_name = "USER", value_parser = parse_name, add = Names::FreeText)]
     ssh_user: Option<String>,
     /// User that runs Kafka [default: that of each service; kafka in the example services]
     #[arg(long, value_name = "USER", value_parser = parse_name, add = Names::FreeText)]
     service_user: Option<String>,
-    /// Installation of Kafka, with its programs in bin [default: /opt/kafka]
+    /// Installation of Kafka, with its scripts in bin [default: /opt/kafka]
     #[arg(long, value_name = "PATH", value_parser = parse_path)]
     kafka_home: Option<String>,
     /// Settings file of a broker, needed if its service names none; {id} is replaced by the node id

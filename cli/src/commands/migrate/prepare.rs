@@ -252,7 +252,7 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     let planner = Planner::new(&input_args, &runbook, files, context).with_folder(&folder, &sources, model);
     if let Some(conflict) = planner.cluster(model).shared_by_two_nodes() {
         return Err(CliError::usage(conflict)
-            .hint("give the controllers their own, with --controller-file and --controller-service"));
+            .hint("give the controllers their own file and service, with --controller-file and --controller-service"));
     }
 
     if why_kept.is_some()
@@ -330,7 +330,7 @@ fn store_options(
 ) -> Result<(), CliError> {
     folder.stored.options = values;
     if files.is_proposed {
-        context.note("note: the controllers are a proposal; use others with --voters");
+        context.note("note: kr has proposed these controllers; choose others with --voters");
         folder.stored.options.remove(Input::Voters);
     }
 

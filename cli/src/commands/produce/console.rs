@@ -69,7 +69,7 @@ fn line_syntax(
         return Err(CliError::usage(
             "parse.key, parse.headers and null.marker do not work with -J, -f or --file-per-record",
         )
-        .hint("describe the input either with the properties or with the option"));
+        .hint("describe the input format either with these properties or with that option"));
     }
     Ok(Some(syntax))
 }

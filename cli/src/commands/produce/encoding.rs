@@ -165,7 +165,7 @@ pub(super) fn encode_error(error: EncodeError) -> CliError {
             failed.hint("-Z writes empty keys and values as null; a null value is a tombstone")
         }
         EncodeError::NoRegistry(_) => {
-            failed.hint("name one with --schema-registry-url, or set it in the context")
+            failed.hint("specify a registry with --schema-registry-url, or set it in the context")
         }
         EncodeError::NoSchema(field) => {
             failed.hint(format!("name the same schema with --{field}-schema, and add --schema-id-in none"))

@@ -230,7 +230,7 @@ async fn failure(record: &FailedRecord, limits: Option<&mut SizeLimits>) -> Fail
     match code {
         Some(ErrorCode::MESSAGE_TOO_LARGE) if failure.message.contains("max.request.size") => {
             Failure { message: format!("{origin}: {}", failure.message), ..failure }
-                .hint("raise that client property, or try -z zstd")
+                .hint("raise that client property with -X, or try -z zstd")
         }
         Some(ErrorCode::MESSAGE_TOO_LARGE) => {
             let limit = if let Some(limits) = limits { limits.of(&size.topic).await } else { None };

@@ -39,7 +39,7 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
         ("hanging_transactions", "Transactions that hang or may hang.", lower_bound(transactions.found.len(), sees_all_topics && transactions.gap.is_none())),
         ("stuck_rebalances", "Groups whose rebalance makes no progress.", lower_bound(rebalances, has_all_groups(state))),
         ("unmeasured_groups", "Listed groups whose lag has not been measured.", state.groups.as_ref().map(|_| state.unmeasured_groups())),
-        ("quorum_tolerated_failures", "Further voters that may fail.", voters_may_fail),
+        ("quorum_tolerated_failures", "Further voter failures that the quorum tolerates.", voters_may_fail),
     ];
     for (name, help, count) in counts {
         metrics.gauge(name, help).sample(&[], count);

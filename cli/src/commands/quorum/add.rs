@@ -123,7 +123,7 @@ fn directory_of(
     if quorum.voters.iter().any(|voter| voter.id == id) {
         let error = CliError::failed(format!("node {id} is already a voter"));
         let hint = format!(
-            "it also runs with another directory: remove the voter first, with `kr quorum remove {id}`"
+            "it is running with a different metadata directory: remove the voter first, with `kr quorum remove {id}`"
         );
         return Err(if observers().next().is_some() { error.hint(hint) } else { error });
     }

@@ -173,7 +173,7 @@ mod tests {
         assert_eq!(problem(&[]), None);
         assert_eq!(
             problem(&[3]).unwrap(),
-            "voter 3 does not keep up (one more controller down stops the quorum); see `kr doctor`"
+            "voter 3 does not keep up (one more failure stops the quorum); see `kr doctor`"
         );
     }
 

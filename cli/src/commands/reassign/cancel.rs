@@ -105,12 +105,13 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         let topics = plan.keys().map(|name| &*name.topic).collect();
         change::reassignment::end_earlier_throttles(&ReplicaMoves::default(), &topics, context).await?;
     } else if change::throttles::has_stale(context, &client).await {
-        context.note("replication is still throttled; see `kr throttle list`, and end that with `kr throttle clear --stale`");
+        context.note("replication is still throttled; see `kr throttle list`, and remove the throttle with `kr throttle clear --stale`");
     }
     let exit = context.show(&report)?;
     if let Some(id) = earlier_runs.larger_run(&under_way) {
-        context
-            .note(&format!("the other moves of that run stay; to take back all of them, run `kr undo {id}`"));
+        context.note(&format!(
+            "the other reassignments of that run stay; to revert all of them, run `kr undo {id}`"
+        ));
     }
     Ok(exit)
 }

@@ -349,7 +349,9 @@ fn warn_of_unknown_use(activities: &Activities, context: &mut Context) {
         context.warn(&format!("warning: other groups may read these topics too: {}", failure.message));
     }
     if activities.last_writes.values().any(|last_write| *last_write == LastWrite::Unsupported) {
-        context.warn("warning: the time of the last write needs Kafka 3.0; --unused works without it");
+        context.warn(
+            "warning: showing the time of the last write needs Kafka 3.0 or newer; --unused still works",
+        );
     }
 }
 

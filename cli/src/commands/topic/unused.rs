@@ -49,7 +49,7 @@ pub(super) async fn select(
 
     for (verdict, fact, hint) in [
         (Verdict::UnknownWrites, "last write", unknown_writes_hint(topics)),
-        (Verdict::UnknownPolicy, "cleanup.policy", "this needs the right DescribeConfigs on the topic"),
+        (Verdict::UnknownPolicy, "cleanup.policy", "this needs the permission DescribeConfigs on the topic"),
     ] {
         let names = topics_with(verdict);
         if !names.is_empty() {
@@ -91,12 +91,12 @@ fn note_limits(topics: &[&Topic], activities: &Activities, workers: &Workers, co
     if topics.is_empty() {
         return;
     }
-    context.note("no sign of use is no proof: Kafka knows no readers without a group, and producers choose their timestamps");
+    context.note("these topics may still be in use: Kafka does not track consumers without a group, and producers choose their timestamps");
 
     if matches!(workers, Workers::NotConfigured) {
         context.note("connectors were not checked: if you run Kafka Connect, add --connect-url URL");
     }
     if topics.iter().any(|topic| activities.last_writes.get(&topic.name) == Some(&LastWrite::Never)) {
-        context.note("a topic that was never written may be new");
+        context.note("a topic that never had a record may be new rather than unused");
     }
 }

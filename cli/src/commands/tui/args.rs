@@ -39,7 +39,7 @@ pub struct TuiArgs {
     /// Show the cluster and the progress of a migration, from the folder of `kr migrate prepare`
     #[arg(long, value_name = "DIR", conflicts_with = "replay")]
     pub(super) migration: Option<PathBuf>,
-    /// Replay a recording (.krs); press w on the screen to see where they are stored
+    /// Replay a recording (.krs); press w in the TUI to see where they are stored
     #[arg(long, value_name = "FILE")]
     pub(super) replay: Option<PathBuf>,
     /// Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)

@@ -56,8 +56,8 @@ pub enum UndoCommand {
 pub async fn run(args: UndoArgs, context: &mut Context) -> Result<Exit, CliError> {
     // The verb would ignore them, so `kr undo --dry-run apply last` would make the change.
     if args.verb.is_some() && !args.own.is_empty() {
-        return Err(CliError::usage("the id and the options cannot come before a verb")
-            .hint("omit the verb, as in `kr undo ID --dry-run`"));
+        return Err(CliError::usage("the id and the options cannot come before a subcommand")
+            .hint("omit the subcommand, as in `kr undo ID --dry-run`"));
     }
 
     // Scripts pass the id in a variable, and an empty one must not select the last change.

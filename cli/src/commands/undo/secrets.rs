@@ -30,7 +30,9 @@ pub(super) fn resolve(
             } else {
                 format!("use one of {}", names.join(", "))
             };
-            return Err(CliError::usage("--secret names no secret of this change").hint(hint));
+            return Err(
+                CliError::usage("--secret names a key that is not a secret of this change").hint(hint)
+            );
         };
         let Some(reference) = SecretReference::parse(reference) else {
             return Err(CliError::usage(

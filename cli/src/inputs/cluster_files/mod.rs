@@ -76,7 +76,7 @@ fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, Cli
                     "the files have more than {} MiB",
                     TEXT_BYTES_MAX >> 20
                 ))
-                .hint("use them in several commands"));
+                .hint("split the files among several commands"));
             }
             sources.push(Source::new(if name == "-" { "standard input" } else { &*name }, text));
         }

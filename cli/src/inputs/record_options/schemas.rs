@@ -272,7 +272,7 @@ pub fn note_unknown_binary(topic: &str, context: &mut Context) {
     if let Some(command) = context.config.expectations.context.clone() {
         let topic = kr_text::shell::option("--topic", topic);
         context.note(&format!(
-            "hint: to keep that, run `{} {topic} {option}`{}",
+            "hint: to store this format, run `{} {topic} {option}`{}",
             command.start, command.afterwards
         ));
     }

@@ -181,7 +181,11 @@ fn selections_of_consume_apply() {
         assert_eq!(copied["offsets"], serde_json::json!([]), "groups are not copied within a cluster");
     }
     clusters.says("copy orders -c old --to old", 2, &["both a source and a target"]);
-    clusters.says("copy orders --from old --to new -c old", 2, &["apply to neither side"]);
+    clusters.says(
+        "copy orders --from old --to new -c old",
+        2,
+        &["apply to neither the source nor the target"],
+    );
 }
 
 #[test]

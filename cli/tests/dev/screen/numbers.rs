@@ -13,7 +13,7 @@ use super::truth::Truth;
 static LOAD: LazyLock<Regex> =
     LazyLock::new(|| sentence(r"leads # \(preferred leader of #\), # replicas?, # of them not in the ISR"));
 static PREDICTED: LazyLock<Regex> =
-    LazyLock::new(|| sentence("another leader for # partitions?, # fall below min ISR, # go offline"));
+    LazyLock::new(|| sentence("# leaders? moves?, leaving # partitions? below min ISR and # offline"));
 static ACTUAL: LazyLock<Regex> = LazyLock::new(|| {
     sentence("missing from # ISRs?; in the whole cluster # partitions? below min ISR, # offline")
 });

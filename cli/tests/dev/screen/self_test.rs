@@ -39,7 +39,7 @@ const DETAILS: &str = "\
 │  2  up           1         1           0                                │
 ╭─ broker 2 ──────────────────────────────────────────────────────────────╮
 │ leads 1 (preferred leader of 0), 1 replica, 0 of them not in the ISR    │
-│ another leader for 1 partition, 1 fall below min ISR, 0 go offline      │
+│ 1 leader moves, leaving 1 partition below min ISR and 0 offline         │
 ╭─ orders ────────────────────────────────────────────────────────────────╮
 │ under-replicated !  partitions 1  replicas 3  min.isr 2                 │
 ╭─ orders-0 ──────────────────────────────────────────────────────────────╮

@@ -289,7 +289,7 @@ pub fn admin_options(cluster_dir: &ClusterDir, state: &State) -> Result<Options,
     }
     for (name, value) in properties {
         options.set_property(name, &value).map_err(|error| UpError::Security {
-            action: format!("log in as \"{ADMIN}\""),
+            action: format!("authenticate as \"{ADMIN}\""),
             reason: error.to_string(),
         })?;
     }

@@ -158,7 +158,7 @@ impl TokenEndpoint {
         let mut logged = self.logged.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         logged.retain(|(_, time)| time.elapsed() < LOG_INTERVAL);
         if logged.len() < MAX_LOG_LINES && logged.iter().all(|(known, _)| *known != cause) {
-            let line = format!("login failed at the token endpoint: {cause}");
+            let line = format!("authentication failed at the token endpoint: {cause}");
             logs::sink(&self.cluster_dir.logs(), logs::SUPERVISOR)(Level::Warn, &line);
             logged.push((cause, std::time::Instant::now()));
         }

@@ -94,7 +94,7 @@ impl<'a> Gate<'a> {
             }
             _ => self.env.conns.client(self.conn, &client_id),
         };
-        let line = format!("login failed on listener {} for {client}: {cause}", listener.name);
+        let line = format!("authentication failed on listener {} for {client}: {cause}", listener.name);
         if self.env.login_failures.is_new(&line, self.env.now.mono) {
             self.env.log(Level::Warn, line);
         }
@@ -117,7 +117,7 @@ impl<'a> Gate<'a> {
                 return true;
             }
             Stage::Handshake { .. } if is_api_versions => {
-                self.fail("the client repeated ApiVersions instead of starting its login", None);
+                self.fail("the client repeated ApiVersions instead of authenticating", None);
             }
             Stage::Handshake { .. } if is_handshake => self.handshake(body, None),
             // A handshake during a session starts a re-authentication.
@@ -137,7 +137,9 @@ impl<'a> Gate<'a> {
                 let protocol = self.listener().map_or("", |listener| listener.protocol.name());
                 let name = self.api_name();
                 self.fail(
-                    &format!("the client sent {name} before a login; use security.protocol={protocol}"),
+                    &format!(
+                        "the client sent {name} before authenticating; use security.protocol={protocol}"
+                    ),
                     None,
                 );
             }

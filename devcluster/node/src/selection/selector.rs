@@ -52,7 +52,7 @@ pub enum SelectorError {
     #[error("only nodes send {0} requests")]
     BetweenNodes(Api),
     /// The login handles the API before requests are selected.
-    #[error("{0} requests belong to the login and cannot be selected")]
+    #[error("{0} requests belong to authentication and cannot be selected")]
     Login(Api),
     /// The selector is for the schema registry, but has a condition that only requests to nodes can meet.
     #[error("requests to the schema registry have no API, node, topic, partition, group or transactional id")]

@@ -308,7 +308,7 @@ impl Channel {
         hub.login_bytes.set(hub.login_bytes.get() - login.held_bytes + held_bytes);
         self.login.set(Some(PendingLogin { held_bytes, ..login }));
         if held_bytes > ALWAYS_READ_BYTES && hub.login_bytes.get() > hub.limits.login_max_bytes {
-            return Err("too many clients send large frames before their login".to_owned());
+            return Err("too many clients send large frames before they authenticate".to_owned());
         }
         Ok(())
     }

@@ -28,7 +28,7 @@ fn sweep(hub: &Hub) {
     for (conn, channel) in hub.conns.borrow().iter() {
         let allowed = hub.limits.login.as_secs();
         if channel.login.get().is_some_and(|login| now.saturating_sub(login.since) > allowed) {
-            let cause = format!("the client did not complete its login within {allowed} s");
+            let cause = format!("the client did not authenticate within {allowed} s");
             hub.push(Event::LoginFailed { conn: *conn, cause });
             ended.push((*conn, channel.clone()));
         } else if channel.is_at_own_limit(hub) {

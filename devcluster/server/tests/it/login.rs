@@ -322,6 +322,6 @@ fn stalled_handshake_is_closed() {
     let server = Running::start("SSL", "none", Limits { login: Duration::ZERO, ..Limits::default() });
     let mut client = server.connect();
     client.write_all(&[0x16, 3, 1]).unwrap();
-    server.expect_note("did not complete its login");
+    server.expect_note("did not authenticate");
     assert!(!matches!(client.read(&mut [0]), Ok(1)));
 }

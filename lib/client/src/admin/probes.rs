@@ -78,7 +78,7 @@ impl Gap {
     pub(super) fn unchecked(why: impl fmt::Display) -> Self {
         Self {
             needs: None,
-            reason: format!("cannot check the rights of this user: {why}"),
+            reason: format!("cannot check the permissions of this user: {why}"),
             cause: GapCause::Unchecked,
         }
     }
@@ -124,7 +124,8 @@ impl Client {
         let mut hidden = BTreeSet::new();
         for names in names.chunks(NAMES_PER_REQUEST) {
             let build = |_| metadata_request(Topics::Named(names));
-            let topics = self.ask(Route::Any, "check the rights to topics", build).await?.response.topics;
+            let topics =
+                self.ask(Route::Any, "check the permissions for topics", build).await?.response.topics;
             let denied = topics.iter().filter(|t| t.error_code == ErrorCode::TOPIC_AUTHORIZATION_FAILED.0);
             hidden.extend(denied.filter_map(|topic| Some(topic.name.as_ref()?.as_str().to_owned())));
         }
@@ -136,7 +137,7 @@ impl Client {
     async fn hidden_transactional_ids(&self, ids: &[&str]) -> Result<BTreeSet<String>, Error> {
         let ids: Vec<TransactionalId> = ids.iter().map(|id| TransactionalId(wire_text(id))).collect();
         let build = |_| DescribeTransactionsRequest::default().with_transactional_ids(ids.clone());
-        let answer = self.ask(Route::Any, "check the rights to transactional ids", build).await?;
+        let answer = self.ask(Route::Any, "check the permissions for transactional ids", build).await?;
         let code = ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED.0;
         let denied = answer.response.transaction_states.iter().filter(|state| state.error_code == code);
         Ok(denied.map(|state| state.transactional_id.0.as_str().to_owned()).collect())
@@ -146,7 +147,7 @@ impl Client {
     async fn hidden_groups(&self, ids: &[&str]) -> Result<BTreeSet<String>, Error> {
         let ids: Vec<GroupId> = ids.iter().map(|id| GroupId(wire_text(id))).collect();
         let build = |_| DescribeGroupsRequest::default().with_groups(ids.clone());
-        let groups = self.ask(Route::Any, "check the rights to groups", build).await?.response.groups;
+        let groups = self.ask(Route::Any, "check the permissions for groups", build).await?.response.groups;
         let denied =
             groups.iter().filter(|group| group.error_code == ErrorCode::GROUP_AUTHORIZATION_FAILED.0);
         Ok(denied.map(|group| group.group_id.as_str().to_owned()).collect())

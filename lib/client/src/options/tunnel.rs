@@ -133,7 +133,7 @@ impl Tunnel {
             ));
         }
         if rest.contains('@') {
-            return Err(InvalidValue::Refused("set the login with proxy.username and proxy.password"));
+            return Err(InvalidValue::Refused("set the credentials with proxy.username and proxy.password"));
         }
         let Endpoint { host, port } =
             Endpoint::parse(rest.trim_end_matches('/')).ok_or(InvalidValue::Wanted("socks5://HOST:PORT"))?;

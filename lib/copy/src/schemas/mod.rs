@@ -188,7 +188,7 @@ impl SchemaCopy {
                     let message = format!(
                         "{field}s of {topic} have schema id {id}, which the source lacks, so they would be read with a schema of the target"
                     );
-                    let hint = "if they have no schema, use --no-schemas";
+                    let hint = "if these records have no schema, use --no-schemas";
                     found.push(Difference::Loss(difference(topic, message).hint(hint)));
                 }
             }

@@ -76,7 +76,7 @@ impl Source {
                 }
             }
             if newer > 0 && tally.verifies {
-                observer.warn(format!("the source has got up to {} since the start of this run; before a cut-over, stop its producers and copy again", counted(newer, "record")));
+                observer.warn(format!("the source has received up to {} since the start of this run; before a cut-over, stop its producers and copy again", counted(newer, "record")));
             }
         }
 
@@ -100,12 +100,12 @@ impl Source {
         let (cause, remedy) = if is_for_target {
             (
                 "the target has no schema registry configured",
-                "set schema.registry.url for the target, or accept this with --no-schemas",
+                "set schema.registry.url for the target, or copy without schemas with --no-schemas",
             )
         } else if self.client().is_some() {
             (
                 "the source has no schema registry configured",
-                "set schema.registry.url for the source, or accept this with --no-schemas",
+                "set schema.registry.url for the source, or copy without schemas with --no-schemas",
             )
         } else {
             ("the archive has no schemas", "give the target's registry the same ids, and use --no-schemas")

@@ -100,11 +100,11 @@ impl ClusterCopy {
                 let text = format!(
                     "has {key}={own} instead of {needed}, so it deletes records earlier than its source"
                 );
-                let hint = format!("accept this with {exclude}, or run `{raise}`");
+                let hint = format!("leave the config out with {exclude}, or run `{raise}`");
                 found.push(Difference::Loss(topic_difference(name, &text).hint(hint)));
             } else if !is_same_value(own, value) && !self.is_higher_default(source, key, &actual, &wanted) {
                 let set = set_config_command(name, &TopicConfigs::from([(key.clone(), value.clone())]));
-                let hint = format!("accept this with {exclude}, or run `{set}`");
+                let hint = format!("leave the config out with {exclude}, or run `{set}`");
                 let text = format!("has {key}={own} instead of {value}");
                 found.push(Difference::Harmless(topic_difference(name, &text).hint(hint)));
             }

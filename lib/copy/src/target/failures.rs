@@ -79,7 +79,7 @@ pub(super) fn older_records(target: &TopicPartition) -> Failure {
 /// Returns the difference for a source that has deleted all records that its target has.
 pub(super) fn unknown_gap(partition: &TopicPartition, start: i64) -> Failure {
     let message = format!(
-        "records before offset {start} of {partition} may have been deleted before they were copied: the sides have no record in common"
+        "records before offset {start} of {partition} may have been deleted before they were copied: the source and the target have no record in common"
     );
     Failure::new("RECORDS_DELETED", partition.to_string(), message)
         .hint("keep the files of --progress-dir, or copy more often")

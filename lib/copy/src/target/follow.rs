@@ -248,8 +248,10 @@ impl ClusterCopy {
 
             if !failed.contains(&Target::Configs(ConfigTarget::Topic(topic.name.clone()))) {
                 for (key, value) in configs {
-                    observer
-                        .note(format!("{} now has {key}={value}, to keep as much as its source", topic.name));
+                    observer.note(format!(
+                        "{} now has {key}={value}, to keep records as long as its source",
+                        topic.name
+                    ));
                     topic.configs.insert(key, value);
                 }
             }

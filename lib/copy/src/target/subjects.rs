@@ -66,7 +66,7 @@ impl ClusterCopy {
         if schemas.stored.iter().any(|stored| subjects.contains(&stored.subject)) {
             let message =
                 "the target has no schema registry, so the records keep the schema ids of the source";
-            let hint = "set schema.registry.url for the target, or accept this with --no-schemas";
+            let hint = "set schema.registry.url for the target, or copy without schemas with --no-schemas";
             let failure = Failure::new("SCHEMAS_NOT_COPIED", "", message).hint(hint);
             self.tally.differ([Difference::Loss(failure)], observer);
         } else {

@@ -20,11 +20,13 @@ impl GroupEvidence {
         note(
             FindingId::NeedsWatching,
             format!(
-                "one look cannot tell whether group {} is late in {}",
+                "a single check cannot tell whether group {} is late in {}",
                 self.second.group.id,
                 self.unclear_wait()?
             ),
-            vec!["this command cannot see how long the group has stood still or been behind".to_owned()],
+            vec![
+                "this command cannot see how long the group has been behind, or made no progress".to_owned(),
+            ],
             "if `kr tui` or the exporter has an alarm for the group, trust that alarm",
         )
     }

@@ -10,7 +10,7 @@ pub(super) const PROBLEM: Problem = Problem::of_cluster(10, &[]);
 pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     let why = facts.no_answer.clone()?;
     let cause = if facts.is_login_failed {
-        Cause::new(CauseKind::LoginFailed, "cluster", "cannot log in")
+        Cause::new(CauseKind::LoginFailed, "cluster", "cannot authenticate")
     } else {
         Cause::new(CauseKind::NoAnswer, "cluster", "no broker answers")
     };

@@ -154,7 +154,7 @@ impl Router {
             (topic, true)
         } else {
             let reason = Failure::new("NO_ORIGIN", &*record.topic, "no header names the topic to send it to");
-            let hint = "name a topic with --to, or leave one behind with --record PARTITION:OFFSET --skip";
+            let hint = "name a topic with --to, or skip a record with --record PARTITION:OFFSET --skip";
             return Err(Box::new(reason.hint(hint)));
         };
         if let Some(reason) = refusal(topic, is_named_by_user) {

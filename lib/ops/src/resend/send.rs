@@ -271,7 +271,7 @@ impl ProgressStore<'_> {
         failure.message = format!("stopped sending {}: {}", self.partition, failure.message);
         if error.code() == Some(ErrorCode::OFFSET_METADATA_TOO_LARGE) {
             failure =
-                failure.hint("too many records are left between the sent ones: send or --skip them first");
+                failure.hint("too many unsent records lie between the sent ones: send or --skip them first");
         }
         Box::new(failure)
     }

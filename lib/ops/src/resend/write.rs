@@ -155,7 +155,8 @@ impl RecordWrite {
         partition_count(client, &record.topic, is_dry_run).await?.map_err(|reason| as_error(*reason))?;
         let placement = match &self.placement {
             Some(seen) if !is_dry_run && keys::is_outdated(client, &record, seen).await => {
-                let message = "did not write the record: its key has got a newer record since the preview";
+                let message =
+                    "did not write the record: its key has received a newer record since the preview";
                 return Err(OpsError::new(Kind::Refused, message).hint("look at the preview again"));
             }
             Some(seen) => Some(seen.clone()),

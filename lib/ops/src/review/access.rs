@@ -71,12 +71,12 @@ fn check_caller(lockout: Option<Lockout>, caller: &Caller, review: &mut Review) 
         Some(lockout) if caller.principal.is_some() => review.refuse(
             locks_out_caller(&lockout.to_string()),
             &[
-                "first give this user an ACL that keeps the right, or add one to the same change",
+                "first give this user an ACL that keeps the permission, or add one to the same change",
                 IF_SUPER_USER,
             ],
         ),
         Some(lockout) => review.refuse(
-            locks_out_caller(&format!("{lockout}, and this user has the same rights now")),
+            locks_out_caller(&format!("{lockout}, and this user has the same permissions now")),
             &["brokers do not tell which principal a certificate or token belongs to", IF_SUPER_USER],
         ),
     }
@@ -99,7 +99,9 @@ fn check_nodes(comparison: &Comparison<'_>, access: &AccessState, review: &mut R
             ],
         );
     }
-    review.warn(possible.iter().map(|lockout| format!("{lockout}: brokers that log in as such a user stop")));
+    review.warn(
+        possible.iter().map(|lockout| format!("{lockout}: brokers that authenticate as such a user stop")),
+    );
 }
 
 /// Returns true for the certificate or Kerberos principal of a broker's host, such as `User:kafka/HOST@REALM`.
@@ -163,14 +165,14 @@ fn check_replaced(credentials: &[NewCredential], source: Source, access: &Access
         match (own, source) {
             // A user who types the own name and a new password is not locked out.
             (Some(why), Source::Command) => {
-                review.warn([format!("{why}: this login stops working until it has that one")])
+                review.warn([format!("{why}: this client cannot authenticate until it has that one")])
             }
             (Some(why), Source::Computed) => review.refuse(locks_out_caller(&why), &[OVERRIDE]),
             (None, _) => {}
         }
         if node_login(user, access) != NodeLogin::No {
             review.warn([format!(
-                "brokers that log in as \"{user}\" are rejected until they have its new password"
+                "brokers that authenticate as \"{user}\" are rejected until they have its new password"
             )]);
         }
     }
@@ -185,12 +187,14 @@ fn check_deleted(credentials: &[(String, ScramMechanism)], access: &AccessState,
         }
         match node_login(user, access) {
             NodeLogin::Evident => review.refuse(
-                format!("this would lock out brokers that log in as a user with ClusterAction: {deleted}"),
+                format!(
+                    "this would lock out brokers that authenticate as a user with ClusterAction: {deleted}"
+                ),
                 &["if no node uses this credential, add --unsafe"],
             ),
             NodeLogin::Possible => {
                 review.warn([format!(
-                    "user \"{user}\" has ClusterAction: if brokers log in as this user, they stop"
+                    "user \"{user}\" has ClusterAction: if brokers authenticate as this user, they stop"
                 )]);
             }
             NodeLogin::No => {}

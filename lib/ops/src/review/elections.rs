@@ -30,7 +30,7 @@ pub fn elect(
     };
 
     if election == Election::Unclean && !partitions.is_empty() {
-        review.warn(["records that only the last in-sync replicas have are lost permanently".to_owned()]);
+        review.warn(["records that exist only on the last in-sync replicas are lost permanently".to_owned()]);
         review.warn(partitions.iter().filter_map(|name| survivors(name, state)).map(Warning::predicted));
         if let Some(reason) = partitions.iter().find_map(|name| erased_records(name, state)) {
             review.refuse(reason, &["compare the replicas with `kr partition explain`, and try again"]);

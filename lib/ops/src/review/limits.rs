@@ -156,9 +156,7 @@ pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
         ..5 if counts_all => {
             Some((Risk::Lossy, "this locks out clients and other brokers, and also the undo of this change"))
         }
-        ..50 if counts_all => {
-            Some((Risk::Careful, "further connections will be rejected, also those of this program"))
-        }
+        ..50 if counts_all => Some((Risk::Careful, "further connections will be rejected, also those of kr")),
         ..5 if has_key(&"max.connections.per.ip.overrides") => {
             Some((Risk::Careful, "clients on these hosts will be locked out"))
         }

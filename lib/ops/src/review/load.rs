@@ -27,7 +27,7 @@ pub(super) fn generate(load: &GeneratedLoad, review: &mut Review) -> Step {
             .warn([format!("these groups will process the generated records: {}", comma_separated(groups))]);
     }
     if !knows_all_groups {
-        review.warn([format!("cannot tell all groups that read \"{topic}\"")]);
+        review.warn([format!("cannot list all groups that read \"{topic}\"")]);
     }
     step
 }

@@ -20,7 +20,7 @@ pub(super) fn send(
     review: &mut Review,
 ) -> Step {
     let unknown = targets.iter().filter(|target| !target.knows_all_groups);
-    review.warn(unknown.map(|target| format!("cannot tell all groups that read \"{}\"", target.topic)));
+    review.warn(unknown.map(|target| format!("cannot list all groups that read \"{}\"", target.topic)));
     review.warn(keys.iter().flat_map(warnings_about_keys));
 
     let mut step = if *skipped > 0 {

@@ -106,7 +106,7 @@ pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
 pub fn create_token(owner: Option<&Principal>) -> Step {
     let owner = owner.map_or("the current user".to_owned(), ToString::to_string);
     Step {
-        effects: vec![format!("anyone with this token has the rights of {owner}")],
+        effects: vec![format!("anyone with this token has the permissions of {owner}")],
         targets: vec![owner],
         ..Step::new("create a delegation token".to_owned(), Operation::TOKEN, Risk::Routine)
     }

@@ -123,7 +123,8 @@ async fn restore(
             }
             Box::pin(throttle::restore(client, store, observer)).await;
         }
-        Ok(()) => observer
-            .warn("an earlier run has left throttles; end them with `kr throttle clear --stale`".to_owned()),
+        Ok(()) => observer.warn(
+            "an earlier run has left throttles; remove them with `kr throttle clear --stale`".to_owned(),
+        ),
     }
 }

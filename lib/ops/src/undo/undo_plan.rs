@@ -69,7 +69,7 @@ impl UndoPlan {
 }
 
 fn nested_parts() -> OpsError {
-    OpsError::failed("the journal is damaged: a part of the change has parts itself")
+    OpsError::failed("the journal is damaged: a step of the change has nested steps")
 }
 
 /// Returns the restored configs, and adds their changes to the list.

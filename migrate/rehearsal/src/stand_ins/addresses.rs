@@ -128,6 +128,7 @@ pub(super) fn add_admin_listener(node: &mut Node, login: &str, layout: &mut Layo
     }
     let prefix = listener_prefix(ADMIN_LISTENER);
     node.file.values.insert(format!("{prefix}sasl.enabled.mechanisms"), "PLAIN".to_owned());
-    let change = format!("added with listener {ADMIN_LISTENER}, on which the scripts log in as {ADMIN_USER}");
+    let change =
+        format!("added with listener {ADMIN_LISTENER}, on which the scripts authenticate as {ADMIN_USER}");
     node.file.set(&format!("{prefix}plain.sasl.jaas.config"), login, &change);
 }

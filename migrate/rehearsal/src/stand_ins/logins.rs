@@ -48,7 +48,7 @@ pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bo
                 _ => continue,
             };
             let change = format!(
-                "generated for user {NODE_USER}: the login is not available here, or needs another service"
+                "generated for user {NODE_USER}: the credentials are not available here, or need another service"
             );
             layer.set(&key, &login, &change);
         }
@@ -81,7 +81,7 @@ pub(super) fn reduce(layer: &mut Layer) {
         match layer.get(&key).and_then(reduced) {
             Some((login, true)) => drop(layer.values.insert(key, login)),
             Some((login, false)) => layer.set(&key, &login, "only users and passwords are kept"),
-            None => layer.remove(&key, "the login is not available here, or needs another service"),
+            None => layer.remove(&key, "the credentials are not available here, or need another service"),
         }
     }
 }

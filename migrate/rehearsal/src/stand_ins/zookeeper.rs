@@ -173,7 +173,7 @@ pub(super) fn add_scram_user(
             format!("salt={salt},stored_key={stored},server_key={server},iterations={iterations}").into();
     }
     let path = format!("/config/users/{NODE_USER}");
-    replacements.add(SOURCE, &path, "added: credentials of the generated SCRAM login");
+    replacements.add(SOURCE, &path, "added: credentials of the generated SCRAM user");
     put(tree, &path, &json!({"version": 1, "config": config}).to_string())
 }
 

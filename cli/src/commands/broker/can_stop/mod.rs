@@ -232,7 +232,7 @@ fn finish(
     hint_at_missing_rights(&denied, context);
     if is_unavoidable {
         context.note(
-            "hint: waiting does not help where no replica can be spared; add replicas or voters, or accept the outage with --allow-unavoidable",
+            "hint: waiting does not help if a partition or the quorum needs this node; add replicas or voters, or accept the outage with --allow-unavoidable",
         );
     }
     Ok(exit)

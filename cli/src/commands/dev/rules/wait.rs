@@ -69,7 +69,7 @@ fn too_few_hits(status: &RuleStatus, awaited: u64, timeout: Duration) -> CliErro
     let error = CliError::new(Kind::Condition, message);
     match hits {
         0 if rule.selector.from.is_empty() => error.hint(
-            "see the requests of clients with `kr dev trace`; those of kr itself match only with --from kr",
+            "see the requests of clients with `kr dev trace`; requests of kr itself match only with --from kr",
         ),
         _ => error,
     }

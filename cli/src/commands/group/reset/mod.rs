@@ -194,7 +194,7 @@ fn warn_of_unread_topics(
     let Some(first) = unread.first() else { return };
 
     for topic in &unread {
-        context.warn(&format!("warning: found no reader of topic \"{topic}\" among the selected groups"));
+        context.warn(&format!("warning: none of the selected groups consumes topic \"{topic}\""));
     }
     let options = format!("{} {}", option("--topic", first), option("--to", to));
     context
@@ -244,7 +244,7 @@ fn parse_target(text: &str) -> Result<Target, CliError> {
 fn read_file(target: &Target, context: &mut Context) -> Result<Option<FileOffsets>, CliError> {
     let Target::File(path) = target else { return Ok(None) };
     let text = read_text(&path.to_string_lossy(), context)
-        .map_err(|error| error.hint("the file comes first in `kr offset import FILE GROUP`"))?;
+        .map_err(|error| error.hint("name the file before the group: `kr offset import FILE GROUP`"))?;
     let parsed = offsets_file::read(&text).map_err(|error| {
         CliError::usage(format!("cannot use the offsets in {}", path.display())).caused_by(error)
     });

@@ -27,7 +27,7 @@ pub(super) async fn run(
     if let Outcome::Aborts(stop) | Outcome::Waits(stop) = &conversion.outcome {
         let message = format!("Kafka cannot migrate this cluster: {} {}", stop.path, stop.why);
         return Err(
-            CliError::new(Kind::Condition, message).hint("repair this node; see `kr migrate dry-run`")
+            CliError::new(Kind::Condition, message).hint("repair this znode; see `kr migrate dry-run`")
         );
     }
     let removed = remove_addresses(&mut conversion);

@@ -32,7 +32,7 @@ config` and `kr migrate plan` write: to dual write, back to ZooKeeper, and then 
 memory per node. With --properties, the stand-ins have the listeners, security and other settings of your files.
 
 The stand-ins cannot reach your cluster: addresses and plugins are replaced or removed, and on Linux the nodes get their
-own network namespace. Keystores and secrets that are not available are generated, with the rights of those that they
+own network namespace. Keystores and secrets that are not available are generated, with the permissions of those that they
 replace. The report lists each replacement.
 
 Examples:

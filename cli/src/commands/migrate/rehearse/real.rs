@@ -27,7 +27,7 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
     let verdict = args.judge(&inputs, context);
     // The stand-ins would get a generated login, and succeed where the real nodes fail.
     if let Some(finding) = verdict.blockers(Step::Kraft).find(|finding| finding.check.id == MISSING_LOGIN) {
-        let message = "cannot rehearse: the nodes have no login for the controller listener";
+        let message = "cannot rehearse: the nodes have no credentials for the controller listener";
         return Err(CliError::new(Kind::Condition, message).hint(finding.fix()));
     }
 

@@ -5,7 +5,7 @@
 //! require it; an unknown version is answered in version 0 with UNSUPPORTED_VERSION; invalid client
 //! software names are rejected; a client that expects another node is told to bootstrap again (v5)
 //! kips: 35, 511, 584, 1022, 1242
-//! left out: the intersection with the controller's versions (all nodes run the same program)
+//! left out: the intersection with the controller's versions (all nodes run the same binary)
 
 use kr_kafka::features::KRAFT_VERSION;
 use kr_wire::api::{self, ApiKey, ApiRow};

@@ -1,5 +1,5 @@
 //! CreateDelegationToken, RenewDelegationToken, ExpireDelegationToken and DescribeDelegationToken: tokens with which
-//! other processes log in as their owner.
+//! other processes authenticate as their owner.
 //!
 //! versions: 1-3 (CreateDelegationToken), 1-2 (RenewDelegationToken), 1-2 (ExpireDelegationToken), 1-3
 //! (DescribeDelegationToken)

@@ -100,7 +100,9 @@ fn every_other_api_is_refused_before_a_login_on_every_listener() {
         }
     }
     assert_eq!(count_lines(&solo, "closing"), 0, "{:?}", solo.lines);
-    assert!(count_lines(&solo, "sent Produce before a login; use security.protocol=SASL_PLAINTEXT") > 0);
+    assert!(
+        count_lines(&solo, "sent Produce before authenticating; use security.protocol=SASL_PLAINTEXT") > 0
+    );
 }
 
 #[test]

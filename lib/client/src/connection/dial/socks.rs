@@ -51,9 +51,13 @@ async fn negotiate(stream: &mut impl Duplex, target: &Address, tunnel: &Tunnel) 
             log_in(stream, user, tunnel.password.as_ref().map_or("", Secret::expose)).await?;
         }
         ([VERSION, _], None) => {
-            return Err(io::Error::other("it requires a login: set proxy.username and proxy.password"));
+            return Err(io::Error::other(
+                "it requires authentication: set proxy.username and proxy.password",
+            ));
         }
-        ([VERSION, _], Some(_)) => return Err(io::Error::other("it does not accept logins with a password")),
+        ([VERSION, _], Some(_)) => {
+            return Err(io::Error::other("it does not accept password authentication"));
+        }
         _ => return Err(io::Error::other(NOT_SOCKS)),
     }
 
@@ -143,7 +147,7 @@ mod tests {
     #[tokio::test]
     async fn failures_of_the_proxy_are_explained() {
         for (user, replies, reason) in [
-            (None, &[5, 255][..], "it requires a login"),
+            (None, &[5, 255][..], "it requires authentication"),
             (Some("me"), &[5, 2, 1, 1][..], "it rejected proxy.username"),
             (None, &b"HTTP/1.1 400"[..], NOT_SOCKS),
             (None, &[5, 0, 5, 4, 0, 1][..], "it cannot resolve or reach the host"),

@@ -400,7 +400,7 @@ mod tests {
             ("oauth.access.token.location=/token oauth.client.secret=s", "/token"),
             (
                 "oauth.password.grant.username=u",
-                "oauth.password.grant.password is missing: Strimzi's OAuth login requires it in sasl.jaas.config",
+                "oauth.password.grant.password is missing: Strimzi's OAuth client requires it in sasl.jaas.config",
             ),
         ] {
             let login = format!("JAAS oauth.token.endpoint.uri='http://own/t' oauth.client.id=a {options};");

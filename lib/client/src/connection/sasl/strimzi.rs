@@ -27,7 +27,7 @@ enum Grant {
 
 /// Returns the error for an option that is missing.
 pub(super) fn missing(wanted: &'static str) -> PrepareError {
-    PrepareError::Missing { wanted, reason: "Strimzi's OAuth login requires it in sasl.jaas.config" }
+    PrepareError::Missing { wanted, reason: "Strimzi's OAuth client requires it in sasl.jaas.config" }
 }
 
 /// Returns the TLS settings for the endpoint.

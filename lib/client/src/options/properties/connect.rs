@@ -10,7 +10,7 @@ const fn like(name: &'static str, model: &'static str, doc: &'static str) -> Pro
 #[rustfmt::skip]
 pub(super) const TABLE: &[Property] = &[
     like(Service::Connect.url_property(), Service::Registry.url_property(), "URLs of the workers of Kafka Connect, separated by commas"),
-    like("connect.basic.auth.credentials.source", "basic.auth.credentials.source", "URL, USER_INFO, or SASL_INHERIT for the login of the brokers"),
+    like("connect.basic.auth.credentials.source", "basic.auth.credentials.source", "URL, USER_INFO, or SASL_INHERIT to use the credentials for Kafka"),
     like("connect.basic.auth.user.info", "basic.auth.user.info", "USER:PASSWORD for the workers").secret(),
     like("connect.bearer.auth.credentials.source", "bearer.auth.credentials.source", "STATIC_TOKEN, OAUTHBEARER, or SASL_OAUTHBEARER_INHERIT for the token of the brokers"),
     like("connect.bearer.auth.token", "bearer.auth.token", "token for the workers").secret(),

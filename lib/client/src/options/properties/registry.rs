@@ -11,7 +11,7 @@ pub(super) const TABLE: &[Property] = &[
         o.registry.urls = urls.ok_or(InvalidValue::Wanted("URLs such as https://HOST:PORT, separated by commas"))?;
         Ok(())
     }),
-    row("basic.auth.credentials.source", &["schema.registry.basic.auth.credentials.source"], "URL, USER_INFO, or SASL_INHERIT for the login of the brokers", |o, _, v| {
+    row("basic.auth.credentials.source", &["schema.registry.basic.auth.credentials.source"], "URL, USER_INFO, or SASL_INHERIT to use the credentials for Kafka", |o, _, v| {
         o.registry.basic_source = match v.trim().to_ascii_uppercase().as_str() {
             "" => None,
             "URL" => Some(BasicSource::Url),
@@ -48,7 +48,7 @@ pub(super) const TABLE: &[Property] = &[
 
     row("schema.registry.proxy.host", &[], "host of an HTTP proxy for the schema registry", |o, _, v| {
         let host = v.trim().trim_start_matches("http://").trim_end_matches('/');
-        if host.contains(['/', '@']) { return Err(InvalidValue::Wanted("the host of an HTTP proxy without TLS or a login")); }
+        if host.contains(['/', '@']) { return Err(InvalidValue::Wanted("the host of an HTTP proxy without TLS or authentication")); }
         o.registry.proxy_host = filled(host);
         Ok(())
     }),

@@ -1,4 +1,4 @@
-//! Judges a group by "Alarms for groups" in `docs/admin/operations.md`. Knows when each record arrived, and when `kr`
+//! Judges a group by "Alarms for groups" in `docs/reference/alarms.md`. Knows when each record arrived, and when `kr`
 //! looked. Uses no code of the product. Times are in seconds.
 //!
 //! Either answer is accepted within these tolerances:

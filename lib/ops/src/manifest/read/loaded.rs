@@ -105,7 +105,7 @@ impl Collector {
     pub(super) fn spend(&mut self, limit: Limit, amount: usize, at: &Origin) -> Parsed<()> {
         let spent = self.budget.spend(limit, amount);
         spent.map_err(|message| {
-            at.error(message).hint("check the entry, or use the files in several commands")
+            at.error(message).hint("check the entry, or apply the files with separate commands")
         })
     }
 

@@ -104,7 +104,7 @@ impl Restoration {
     pub fn explain(&self, observer: &mut dyn Observer) {
         if !self.needed.is_empty() {
             observer.note(format!(
-                "running moves keep the throttle of {}; afterwards, see `kr throttle list`",
+                "running reassignments keep the throttle of {}; afterwards, see `kr throttle list`",
                 first_few(&self.needed, NAMED_MAX)
             ));
         }
@@ -189,7 +189,7 @@ fn warn_of_foreign(store: &ThrottleStore, unneeded: &NewValues, observer: &mut d
             "a throttle remains that was set elsewhere or by hand: {}",
             first_few(&kept, NAMED_MAX)
         ));
-        let hint = "`kr throttle clear --stale` removes it; on the machine of an earlier run, that restores the earlier rates";
+        let hint = "`kr throttle clear --stale` removes it; on the machine that set it, this also restores the earlier rates";
         observer.notify(Event::Hint(hint.to_owned()));
     }
 }
@@ -225,7 +225,7 @@ pub(crate) async fn check_still_unneeded(client: &Client, changes: &[KeyChange])
     let needs = read_needs(client, keys.iter()).await?;
     let Some((target, _)) = keys.iter().find(|key| needs.contains(key)) else { return Ok(()) };
 
-    let message = format!("changed no throttle: a move may now need that of {target}");
+    let message = format!("changed no throttle: a reassignment may now need the throttle of {target}");
     Err(OpsError::new(Kind::Refused, message).hint("see `kr reassign status`, and run the command again"))
 }
 

@@ -43,7 +43,7 @@ pub(super) fn of_login(status: &Status, keytab: Option<&str>) -> SecurityError {
         (KerberosFailure::NoTicket, Some(keytab)) => {
             (KerberosFailure::Keytab, format!("{keytab} has no key for the principal"))
         }
-        (kind, Some(keytab)) => (kind, format!("cannot log in with {keytab}: {text}")),
+        (kind, Some(keytab)) => (kind, format!("cannot authenticate with {keytab}: {text}")),
         (kind @ KerberosFailure::NoTicket, None) => (kind, format!("there is no ticket ({text})")),
         (kind @ KerberosFailure::Expired, None) => (kind, "the ticket has expired".to_owned()),
         (kind, None) => (kind, format!("cannot use the ticket cache: {text}")),

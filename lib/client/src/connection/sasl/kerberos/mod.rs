@@ -117,7 +117,7 @@ impl Kerberos {
                 .map_err(|error| failed(KerberosFailure::Other, format!("cannot start a thread: {error}")))?;
             outcome
                 .await
-                .map_err(|_| failed(KerberosFailure::Other, "the login was interrupted".to_owned()))?
+                .map_err(|_| failed(KerberosFailure::Other, "authentication was interrupted".to_owned()))?
         };
 
         tokio::time::timeout(wait, done).await.unwrap_or_else(|_| {
