@@ -115,7 +115,7 @@ fn finished_migration_has_no_findings_about_zookeeper() {
     fs::write(cluster.path("zk.json"), export.to_string()).unwrap();
 
     let stopped = kr(&["migrate", "check", &cluster.path("m")]);
-    assert!(stopped.code == 3 && !stopped.stdout.contains("FINISHED"), "{}", stopped.page());
+    assert!(has_word(&stopped.stdout, "Q13"), "{}", stopped.page());
 
     fs::copy(cluster.path("m/compose.final.yml"), cluster.path("compose.yml")).unwrap();
     let finished = kr(&["migrate", "prepare", &cluster.path("m")]);

@@ -244,7 +244,10 @@ impl Inputs {
         }
         // Nobody maintains the data in ZooKeeper any more.
         let checks = Vec::from_iter(checks.iter().copied().filter(|check| !check.rule.needs_zookeeper()));
-        Verdict { unread: Vec::new(), ..self.verdict_with_files(&checks, derived) }
+        let mut verdict = self.verdict_with_files(&checks, derived);
+        verdict.unread.clear();
+        verdict.skipped.retain(|skipped| !skipped.missing.contains(&checks::Input::ZooKeeper));
+        verdict
     }
 
     fn verdict_with_files(&self, checks: &[&'static Check], derived: Option<&Files>) -> Verdict {

@@ -51,6 +51,8 @@ impl Obstacle {
             Some(Self::Upgrade)
         } else if has_problems {
             Some(Self::Findings)
+        } else if inputs.is_finished() {
+            None
         } else if verdict.lacks(Input::ZooKeeper) || !verdict.unread.is_empty() {
             Some(Self::UnreadZookeeper)
         } else if verdict.lacks(Input::Properties) {
