@@ -204,12 +204,16 @@ async fn port_conflict_names_the_cluster_that_uses_the_port() {
 async fn foreign_directory_is_left_alone() {
     let root = tempfile::tempdir().expect("a directory");
     let dir = root.path().join("clusters/test");
-    fs::create_dir_all(dir.join("photos")).expect("created");
+    fs::create_dir_all(dir.join("node-1/photos")).expect("created");
     for fresh in [None, Some(Naming::Explicit)] {
         let error = fails(root.path(), &Spec { fresh, ..spec() }).await;
-        assert!(error.to_string().contains("it contains photos"), "{error}");
+        assert!(error.to_string().contains("it contains node-1"), "{error}");
     }
-    assert!(dir.join("photos").exists());
+
+    // Under a name that the cluster does not need, it is no obstacle.
+    fs::rename(dir.join("node-1"), dir.join("private")).expect("renamed");
+    start(root.path(), &Spec { fresh: Some(Naming::Explicit), nodes: Some(1), ..spec() }).await.down().await;
+    assert!(dir.join("private/photos").exists());
 }
 
 #[tokio::test]
