@@ -8750,7 +8750,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
     ...more_files: string     # Further files of nodes, if DIR is such a file
   ]
 
@@ -8881,7 +8881,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate post output" [] {
@@ -8936,7 +8936,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate check fail_on" [] {
@@ -9010,7 +9010,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
     ...more_files: string     # Further files of nodes, if DIR is such a file
   ]
 
@@ -9078,7 +9078,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   # Check whether it is safe to start the next phase of the migration
@@ -9167,7 +9167,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate gate brokers fail_on" [] {
@@ -9234,7 +9234,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate gate dual-write fail_on" [] {
@@ -9301,7 +9301,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate gate finalize fail_on" [] {
@@ -9368,7 +9368,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate gate clean-up fail_on" [] {
@@ -9435,7 +9435,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate gate rollback-hybrid fail_on" [] {
@@ -9502,7 +9502,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate gate rollback-handover fail_on" [] {
@@ -9569,7 +9569,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate gate rollback-zookeeper fail_on" [] {
@@ -9636,7 +9636,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate verify output" [] {
@@ -9685,7 +9685,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate config output" [] {
@@ -9798,7 +9798,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   # Print the steps back to ZooKeeper
@@ -9881,7 +9881,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate rollback epoch output" [] {
@@ -9986,7 +9986,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate nightly fail_on" [] {
@@ -10051,7 +10051,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   def "nu-complete kr migrate watch form" [] {
@@ -10095,7 +10095,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override what it stores
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
   # Export the content of ZooKeeper to one document

@@ -103,7 +103,7 @@ fn searches_say_what_they_did_not_see() {
     );
 
     for (options, note) in [
-        ("--key cart-7 --partitioner murmur2", "and not 2 other partitions"),
+        ("--key cart-7 --partitioner murmur2", "it skips 2 other partitions"),
         ("--where value.items.sku=='a'", "did you mean value.items[*].sku"),
         ("--where value.Items", "did you mean value.items?"),
         ("--where value.items==1", "use value.items[*]"),

@@ -326,7 +326,7 @@ mod tests {
             ),
             (
                 "https://r bearer.auth.issuer.endpoint.url=http://idp",
-                "bearer.auth.client.id is missing: the login to the schema registry requires it",
+                "bearer.auth.client.id is missing: authentication to the schema registry requires it",
             ),
         ] {
             assert_eq!(login(true, &format!("schema.registry.url={properties}")), wanted, "{properties}");

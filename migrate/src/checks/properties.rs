@@ -329,7 +329,7 @@ pub(super) const CHECKS: &[Check] = &[
             needs: NEEDS,
             reference: "KIP-900",
             judge: scram,
-            problem: "The controllers authenticate with SCRAM, but have no credentials before they form a quorum.",
+            problem: "The controllers use SCRAM, but have no credentials before they form a quorum.",
             sentence: "{subject} sets {evidence}",
         },
     },

@@ -23,7 +23,6 @@ const EXAMPLES: &str = "Examples:
   kr migrate check --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
   kr migrate check --zk-data /backup/zk1 --phase controllers --waivers accepted.toml --report check.xml
   kr migrate check --zk-servers zk1:2181,zk2:2181,zk3:2181 --logs 'logs/server.log*' --scan 'runbooks/*'
-  kr migrate check --list
 
 The file of --waivers lists accepted findings, each with a reason:
   [[waiver]]

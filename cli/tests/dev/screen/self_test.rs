@@ -147,9 +147,9 @@ fn assert_finds(frame: &str, mistakes: &[(&str, &str)], judge: impl Fn(&Frame) -
 #[test]
 fn details_with_one_wrong_or_unloaded_count_are_rejected() {
     let mistakes = [
-        ("1 fall", "0 fall"),
-        ("1 fall", "? fall"),
-        ("0 go", "1 go"),
+        ("leaving 1", "leaving 0"),
+        ("leaving 1", "leaving ?"),
+        ("and 0 offline", "and 1 offline"),
         ("leads 1", "leads 0"),
         ("1           0", "1           1"),
         ("partitions 1", "partitions 2"),

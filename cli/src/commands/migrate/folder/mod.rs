@@ -33,7 +33,7 @@ pub struct FolderArg {
 
 impl Args for FolderArg {
     fn augment_args(command: Command) -> Command {
-        let help = "Folder of `kr migrate prepare`, in place of the inputs; options override what it stores";
+        let help = "Folder of `kr migrate prepare`, in place of the inputs; options override it";
         let arg = Arg::new(ARG).value_name("DIR").value_parser(clap::value_parser!(PathBuf)).help(help);
         command.arg(arg.help_heading(None))
     }
@@ -58,7 +58,7 @@ impl FromArgMatches for FolderArg {
 #[derive(Debug, Args)]
 pub struct MoreFiles {
     /// Further files of nodes, if DIR is such a file
-    #[arg(value_name = "FILES", help_heading = None, add = Names::Paths)]
+    #[arg(value_name = "FILES", help_heading = None, add = Names::Paths, add = Dash::AsTyped)]
     more_files: Vec<String>,
 }
 
