@@ -82,7 +82,7 @@ LOCALHOST = f"""{_ZOOKEEPER.format(image=ZOOKEEPER_IMAGE)}  kafka1:
 UI = f"""  ui:
     image: {UI_IMAGE}
     depends_on: [zookeeper, kafka1]
-    command: [sh, -c, 'sleep infinity | if [ -n "$$KAFKA_CLUSTERS_0_ZOOKEEPER" ]; then zookeeper-shell $$KAFKA_CLUSTERS_0_ZOOKEEPER; fi']
+    command: [sh, -c, 'zk=$$KAFKA_CLUSTERS_0_ZOOKEEPER; sleep infinity | if [ -n "$$zk" ]; then zookeeper-shell "$$zk"; fi']
     stop_signal: SIGKILL
     environment:
       KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS: kafka1:9092
