@@ -61,7 +61,9 @@ pub(crate) fn is_purged(partition: &TopicPartition) -> bool {
 
 /// Returns the failure for a source that has lost records that were copied from it.
 pub(crate) fn truncated(partition: &TopicPartition, end: i64) -> Failure {
-    let message = format!("{partition} has lost records that were copied, from offset {end} on");
+    let message = format!(
+        "the source has lost records of {partition} after they were copied, starting at offset {end}"
+    );
     Failure::new("SOURCE_TRUNCATED", partition.to_string(), message).hint("copy the topic to a new target")
 }
 

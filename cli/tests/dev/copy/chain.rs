@@ -5,7 +5,7 @@ use std::process::Stdio;
 use super::{Clusters, text, words};
 
 const GAP: &str = "offsets 10 to 11 of orders-0 were deleted";
-const TRUNCATION: &str = "orders-0 has lost records that were copied, from offset 10 on";
+const TRUNCATION: &str = "lost records of orders-0 after they were copied, starting at offset 10";
 const UNCHECKED: &str = "cannot rule out a truncation of orders-0";
 
 fn night(week: u32) -> String {

@@ -330,7 +330,7 @@ impl Archive {
             failure(format!("{name} is damaged from byte {start} to {end}, so any topic may lack records"))
         };
         let cut = (complete < self.size).then(|| {
-            let message = format!("{name} is incomplete: its last run has no end");
+            let message = format!("{name} is incomplete: its last run was interrupted or cut off");
             if self.is_salvaged {
                 return failure(message);
             }

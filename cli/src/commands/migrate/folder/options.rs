@@ -145,7 +145,9 @@ fn without_secret(option: &str, value: &str, base: PathBase<'_>) -> Result<Strin
         _ => ("", value),
     };
     if is_literal(key, rest) {
-        let error = CliError::usage(format!("--{option} contains a secret, which a folder does not store"));
+        let error = CliError::usage(format!(
+            "--{option} contains a secret, and secrets are not saved in the migration folder"
+        ));
         return Err(error.hint("use a reference such as file:PATH or env:NAME, or a context"));
     }
     let located = SecretReference::with_paths(key, &base.absolute(key, rest), &|path| absolute(path, base));

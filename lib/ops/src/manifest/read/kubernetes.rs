@@ -63,7 +63,7 @@ pub(super) fn resource(collector: &mut Collector, resource: &Field<'_>) -> Parse
         }
         _ if ["kafkatopic", "kafkauser"].iter().any(is_like) => {
             let error = kind.error("only KafkaTopic and KafkaUser of kafka.strimzi.io can be read");
-            let hint = "`kr export` writes a cluster file from a cluster that another operator manages";
+            let hint = "for other operators, create a cluster file from the running cluster with `kr export`";
             return Err(if is_strimzi { error } else { error.hint(hint) });
         }
         _ => skip(collector, resource, &kind, name),
