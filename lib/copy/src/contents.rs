@@ -157,7 +157,7 @@ impl SourceTopic {
     /// Returns a failure if the configs of the topic could not be read.
     pub(crate) fn missing_configs(&self, name: &str) -> Option<Failure> {
         let message = format!("did not copy the configs of topic \"{name}\": they could not be read");
-        let hint = "the source needs DescribeConfigs on the topic; a target without them has the defaults of its cluster";
+        let hint = "grant DescribeConfigs on the source topic; otherwise the target topic uses its cluster's defaults";
         self.configs.is_none().then(|| Failure::new("CONFIGS_NOT_COPIED", name, message).hint(hint))
     }
 }

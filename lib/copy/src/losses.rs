@@ -82,7 +82,7 @@ pub(crate) fn open_transaction(partition: &TopicPartition, offsets: u64) -> Fail
         counted(offsets, "record")
     );
     Failure::new("OPEN_TRANSACTION", partition.to_string(), message)
-        .hint("copy from the cluster again when that has ended, or wait longer with --timeout")
+        .hint("copy from the cluster again after the transaction ends, or wait longer with --timeout")
 }
 
 /// Returns the difference for an open transaction that hides no records but its own.

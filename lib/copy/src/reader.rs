@@ -117,7 +117,8 @@ impl<'a> Reader<'a> {
 
     /// Reads one event of the cluster or one piece of the archive, and queues the resulting steps.
     async fn read(&mut self) -> Result<(), OpsError> {
-        let ended = || OpsError::failed("the source ends before the offsets that it had at the start");
+        let ended =
+            || OpsError::failed("the source ended before the end offsets that it had when the copy started");
         let event = match &mut self.input {
             Input::Cluster(consumer) => consumer.next_event().await?.ok_or_else(ended)?,
             Input::Archive(frames) => {

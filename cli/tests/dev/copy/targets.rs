@@ -72,7 +72,7 @@ fn source_recreated_with_fewer_partitions_is_refused_while_the_target_has_earlie
     clusters.done("topic create orders -c old -p 1");
     clusters.produce("orders -c old", 2..4);
     for _ in 0..2 {
-        clusters.says(copy, 3, &["its source was created again"]);
+        clusters.says(copy, 3, &["the source topic was recreated"]);
     }
 
     clusters.done("topic trim orders -c new --to end --yes");

@@ -91,7 +91,7 @@ impl Archive {
             Self { is_salvaged: true, ..Self::new(file, name) }.scan(u64::MAX, observer).await?;
         if archive.contents.topics.is_empty() {
             return Err(OpsError::failed(format!(
-                "{name} is damaged: no description of its topics is intact"
+                "{name} is damaged: none of its topic metadata is readable"
             )));
         }
         // A copy from the intact archive must not continue after records that this one lacks.

@@ -111,7 +111,8 @@ impl History {
         for (name, topic) in &contents.topics {
             for (&index, &first_lost) in &topic.lost_from {
                 let partition = partition_of(name, index);
-                let hint = "the backup keeps these records, and continues with the current ones";
+                let hint =
+                    "the backup still has the lost records, and continues with the source's current records";
                 self.unreported.push(truncated(&partition, first_lost).hint(hint));
 
                 let found_in_epoch = contents.leader_epoch(&partition);
@@ -330,7 +331,9 @@ impl Archive {
             failure(format!("{name} is damaged from byte {start} to {end}, so any topic may lack records"))
         };
         let cut = (complete < self.size).then(|| {
-            let message = format!("{name} is incomplete: its last run was interrupted or cut off");
+            let message = format!(
+                "{name} is incomplete: the last backup to it was interrupted, or the file is truncated"
+            );
             if self.is_salvaged {
                 return failure(message);
             }
@@ -346,7 +349,8 @@ impl Archive {
         for (partition, gaps) in self.history.gaps.iter().filter(|(partition, _)| !is_purged(partition)) {
             let Some(range) = ranges.get(partition) else { continue };
             let gaps = gaps.iter().map(|(start, end)| *start..*end).filter(|offsets| overlap(range, offsets));
-            let hint = "no backup could read these records; the archive has the later ones";
+            let hint =
+                "these records were deleted before they could be backed up; the archive has the later ones";
             found.extend(gaps.map(|offsets| gap(partition, &offsets).hint(hint)));
         }
         found

@@ -180,6 +180,7 @@ impl ArchiveCopy {
 
 /// Returns the failure for records that the source has lost, and that the backup still has.
 fn kept_in(partition: &TopicPartition, first_lost: i64, location: &str) -> Failure {
-    truncated(partition, first_lost)
-        .hint(format!("they are kept in {location}, and the backup continues with the current records"))
+    truncated(partition, first_lost).hint(format!(
+        "the lost records are still in {location}; the backup continues with the source's current records"
+    ))
 }

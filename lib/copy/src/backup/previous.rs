@@ -51,7 +51,7 @@ pub fn find_previous(
     if !has_content(path) {
         let name = newest.display().to_string();
         observer.warn(format!(
-            "did not check for gaps since {name}; add {} if it is the backup before this one, or else --previous none",
+            "did not check for gaps since {name}; add {} if that is the previous backup, or --previous none if not",
             option("--previous", &name)
         ));
     }

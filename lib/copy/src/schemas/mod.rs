@@ -186,7 +186,7 @@ impl SchemaCopy {
             for (id, _) in seen.meanings.iter().filter(|(_, meaning)| matches!(meaning, IdMeaning::Unknown)) {
                 if registry.source(*id).await.is_ok() {
                     let message = format!(
-                        "{field}s of {topic} have schema id {id}, which the source lacks, so they would be read with a schema of the target"
+                        "{field}s of {topic} have schema id {id}, which the source registry lacks, so consumers would decode them with the target's schema of that id"
                     );
                     let hint = "if these records have no schema, use --no-schemas";
                     found.push(Difference::Loss(difference(topic, message).hint(hint)));

@@ -76,7 +76,7 @@ impl Source {
                 }
             }
             if newer > 0 && tally.verifies {
-                observer.warn(format!("the source has received up to {} since the start of this run; before a cut-over, stop its producers and copy again", counted(newer, "record")));
+                observer.warn(format!("the source has received up to {} since this copy started; before a cut-over, stop its producers and copy again", counted(newer, "record")));
             }
         }
 

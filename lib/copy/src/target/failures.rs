@@ -27,7 +27,7 @@ pub(super) fn set_config_command(topic: &str, configs: &TopicConfigs) -> String 
 /// Returns the failure for a target with records from elsewhere.
 pub(super) fn other_records(topic: &str) -> Failure {
     let message = format!(
-        "did not copy to topic \"{topic}\": it has records that this copy has not written, or its source was created again"
+        "did not copy to topic \"{topic}\": it has records that this copy has not written, or the source topic was recreated"
     );
     let hint = format!(
         "use --as for another name, or use --append to write after them, which duplicates those that the source has too; \
@@ -41,8 +41,10 @@ pub(super) fn other_records(topic: &str) -> Failure {
 /// Returns the failure for a target whose source has got more partitions.
 pub(super) fn too_few_partitions(topic: &str, has: i32, needs: i32) -> Failure {
     let message = format!("topic \"{topic}\" has {}, and its source {needs}", counted(has, "partition"));
-    let hint =
-        format!("a copy with --yes adds them, as does `kr topic add-partitions {} {needs}`", operand(topic));
+    let hint = format!(
+        "repeat with --yes to add the partitions, or run `kr topic add-partitions {} {needs}`",
+        operand(topic)
+    );
     Failure::new("TOO_FEW_PARTITIONS", topic, message).hint(hint)
 }
 

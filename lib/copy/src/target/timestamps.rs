@@ -76,7 +76,7 @@ impl ClusterCopy {
         }
         let set = set_config_command(name, &create_time());
         Some(Difference::Loss(
-            replaced("the records").hint(format!("to keep those of later records, run `{set}`")),
+            replaced("the records").hint(format!("to keep the timestamps of future records, run `{set}`")),
         ))
     }
 }
