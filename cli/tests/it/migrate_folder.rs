@@ -262,7 +262,7 @@ fn secrets_are_stored_only_as_references() {
 #[test]
 fn folder_of_another_cluster_or_release_is_refused() {
     let team = Team::prepared();
-    assert!(team.run("check brokers").stderr.contains("is not the folder of a migration"));
+    assert!(team.run("check brokers").stderr.contains("is not a migration folder"));
     team.export(&[("/cluster/id", json!({"version": "1", "id": "AAAAAAAAAAAAAAAAAAAAQQ"}))]);
     for command in COMMANDS {
         let ran = team.run(&format!("{command} m"));

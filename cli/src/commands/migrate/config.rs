@@ -210,7 +210,7 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     let exit = context.show(&Report::of(rows))?;
     if generated.is_proposed {
         let voters = config::list(&generated.voters);
-        context.note(&format!("proposed controllers: {voters}; use others with --voters"));
+        context.note(&format!("proposed controllers: {voters}; choose others with --voters"));
     }
     for missing in &generated.missing {
         context.warn(&format!("warning: add manually {missing}"));

@@ -166,7 +166,7 @@ impl GateArgs {
         }
         if self.fail_on != Severity::Blocker && goal.last_step().is_none() {
             return Err(CliError::usage(format!(
-                "--fail-on does not apply: findings do not close the gate {name}"
+                "--fail-on does not apply to the gate {name}, which findings never block"
             )));
         }
 

@@ -527,7 +527,7 @@ fn node_files(
             .map(Input::name)
         {
             let error = CliError::new(Kind::Condition, format!("cannot change --{name}: {why}"));
-            return Err(error.hint("leave the option out, or first run all brokers in ZooKeeper mode again"));
+            return Err(error.hint("leave the option out, or first roll all brokers back to ZooKeeper mode"));
         }
         let originals = of_stages(
             &folder.phase_files(open_node).map_err(folder_error)?,

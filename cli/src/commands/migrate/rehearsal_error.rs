@@ -15,10 +15,10 @@ pub(super) fn rehearsal_error(error: Error) -> CliError {
             CliError::usage(message).hint("specify a new directory: existing files are never overwritten")
         }
         Error::NoBroker | Error::Files(_) => CliError::failed(message)
-            .hint("specify the files that the brokers run with now with --properties FILES"),
+            .hint("specify the brokers' current server.properties with --properties FILES"),
         Error::Port { source, .. } => CliError::failed(message)
             .caused_by(source)
-            .hint("specify the first of some free ports with --port"),
+            .hint("use --port to specify the start of a range of free ports"),
         Error::NotStarted(output) => CliError::failed(message).hint(output),
         Error::Unhealthy(_) => CliError::new(Kind::Condition, message),
         Error::Client(error) => error.into(),

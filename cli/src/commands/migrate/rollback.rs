@@ -232,7 +232,7 @@ fn runbook_with_losses(
 ) -> Result<Runbook, CliError> {
     let mut runbook = rollback(cluster, from).map_err(|impossible| {
         CliError::new(Kind::Condition, impossible.to_string())
-            .hint("a backup of ZooKeeper does not contain later changes")
+            .hint("restoring a ZooKeeper backup would lose all metadata changes made since the backup")
     })?;
 
     match log.zip(cluster.model) {

@@ -79,8 +79,10 @@ fn live_inputs(path: &Path, command_line: &ArgMatches, context: &mut Context) ->
 
     match (FolderArg { path: Some(path.to_owned()), typed }).resolve(Reach::Cluster, context)? {
         Some(options) if options.inputs.source.is_live() => Ok(options.inputs),
-        _ => Err(CliError::usage(format!("the folder {} has no address of ZooKeeper", path.display()))
-            .hint("add it with `kr migrate prepare --zookeeper SERVERS`")),
+        _ => {
+            Err(CliError::usage(format!("the migration folder {} has no ZooKeeper address", path.display()))
+                .hint("add it with `kr migrate prepare --zookeeper SERVERS`"))
+        }
     }
 }
 

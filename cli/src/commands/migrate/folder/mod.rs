@@ -98,8 +98,7 @@ impl FolderArg {
     ) -> Result<Option<FolderOptions>, CliError> {
         let Some(path) = &self.path else { return Ok(None) };
         if path.is_file() {
-            let error =
-                CliError::usage(format!("{} is a file, not the folder of a migration", path.display()));
+            let error = CliError::usage(format!("{} is a file, not a migration folder", path.display()));
             return Err(error.hint(
                 "specify the folder, or create one with `kr migrate prepare migration --properties FILES --zookeeper SERVERS`",
             ));
@@ -110,11 +109,13 @@ impl FolderArg {
             if !path.exists() && path.extension().is_some() {
                 return CliError::usage(format!("{} does not exist", path.display()));
             }
-            CliError::usage(format!("{} is not the folder of a migration: it has no {FILE}", path.display()))
+            CliError::usage(format!("{} is not a migration folder: it has no {FILE}", path.display()))
                 .hint("create it with `kr migrate prepare --properties FILES --zookeeper SERVERS`")
         })?;
         if let Some(name) = OF_NODE_FILES.into_iter().find(|input| self.typed.has(*input)).map(Input::name) {
-            let message = format!("--{name} cannot be used with a folder, which has the files of the nodes");
+            let message = format!(
+                "--{name} cannot be used with a migration folder, which already has the nodes' config files"
+            );
             return Err(CliError::usage(message).hint("change them with `kr migrate prepare`"));
         }
 
@@ -138,8 +139,10 @@ impl FolderArg {
         folder.forget_upgraded_release(|names| read_nodes(names, context).ok());
         let options = resolve(&folder, &self.typed, reach, context)?;
         if let Some(first) = options.inputs.open_folder.iter().flat_map(|open| &open.outdated).next() {
-            context
-                .warn(&format!("warning: the folder is out of date: {} {}", first.subject, first.evidence));
+            context.warn(&format!(
+                "warning: the migration folder is out of date: {} {}",
+                first.subject, first.evidence
+            ));
             context.warn(&format!("hint: {}", first.fix.unwrap_or(PREPARE_AGAIN)));
         }
         Ok(Some(options))
@@ -192,7 +195,7 @@ pub(super) fn select_brokers(options: &GlobalArgs, context: &mut Context) -> Res
         GlobalArgs { sasl_password_stdin, timeout, utc, verbose, quiet, no_color, ..options.clone() };
     // A pipe on the command line has been read already.
     if options.command_config.as_ref().is_some_and(|file| file.exists() && !file.is_file()) {
-        return Err(CliError::usage("--command-config must be a file if you specify a folder"));
+        return Err(CliError::usage("--command-config must be a file if you specify a migration folder"));
     }
     context.config = Config::load(&context.global, &context.environment)?;
     Ok(())

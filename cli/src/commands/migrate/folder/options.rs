@@ -47,7 +47,7 @@ impl FolderOptions {
         Self::try_parse_from(words).map_err(|error| {
             let text = with_causes(&error);
             let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
-            CliError::usage(format!("cannot use the options of the folder: {why}"))
+            CliError::usage(format!("cannot use the options saved in the migration folder: {why}"))
                 .hint(format!("correct them in its file {FILE}"))
         })
     }
