@@ -53,7 +53,7 @@ pub fn ensure_writable_root(context: &mut Context) -> Result<(), CliError> {
     if create_private_dir(&dir).is_err() || !is_own_dir(&dir) {
         let message =
             format!("cannot write to the home directory, or create the private directory {}", dir.display());
-        return Err(CliError::failed(message).hint("choose a directory that can be written with KR_DATA_DIR"));
+        return Err(CliError::failed(message).hint("set KR_DATA_DIR to a writable directory"));
     }
     environment.set("KR_DATA_DIR", dir.display().to_string());
     Ok(())

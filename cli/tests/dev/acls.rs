@@ -30,8 +30,8 @@ fn each_guess_of_a_prefix_is_reported() {
     let output = user.kr(&["dev", "acls", "-o", "name"]);
     let (acls, messages) = (text(&output.stdout), text(&output.stderr));
     assert!(acls.contains("/literal/tenant-10234.orders/") && acls.contains("/prefixed/pay-tx-/"), "{acls}");
-    assert!(messages.contains("starts with \"pay-tx-\"; it used \"pay-tx-0\""), "{messages}");
-    assert!(messages.contains("no prefix for topic \"tenant-10234.orders\""), "{messages}");
+    assert!(messages.contains("starts with \"pay-tx-\", although it used only \"pay-tx-0\""), "{messages}");
+    assert!(messages.contains("literal ACLs for topic \"tenant-10234.orders\""), "{messages}");
     assert!(user.kr(&["dev", "acls", "--exact"]).stderr.is_empty());
 }
 

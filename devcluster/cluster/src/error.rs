@@ -220,7 +220,7 @@ impl UpError {
                 io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
                     "free some space, or choose another directory with KR_DATA_DIR"
                 }
-                _ => "choose a directory that can be written with KR_DATA_DIR",
+                _ => "set KR_DATA_DIR to a writable directory",
             },
             Self::State { .. } => {
                 "start again with --fresh, which deletes all data of the cluster, or choose another --name"

@@ -88,8 +88,10 @@ fn report_guesses(next: &NextRun, context: &mut Context) {
             "" => format!("all names of the type {resource_type}"),
             prefix => format!("every {resource_type} that starts with \"{prefix}\""),
         };
-        context
-            .warn(&format!("warning: the ACLs of {principal} apply to {scope}; it used {}", listed(similar)));
+        context.warn(&format!(
+            "warning: the ACLs of {principal} apply to {scope}, although it used only {}",
+            listed(similar)
+        ));
     }
     for acl in &next.added {
         context.warn(&format!("warning: '{acl}' was not used, but Kafka Streams needs it later"));
@@ -100,7 +102,7 @@ fn report_guesses(next: &NextRun, context: &mut Context) {
     for similar in &next.kept {
         let SimilarNames { principal, resource_type, .. } = similar;
         context.note(&format!(
-            "{principal} gets no prefix for {resource_type} {}; add one if the next run uses other names",
+            "{principal} gets literal ACLs for {resource_type} {}; add a prefixed ACL if these names can change",
             listed(similar)
         ));
     }

@@ -70,7 +70,7 @@ impl ChaosArgs {
         };
 
         context.warn(&format!(
-            "chaos: seed {seed}; the time starts when the command first produces or consumes"
+            "chaos: seed {seed}; the schedule starts when the command first produces or consumes"
         ));
         print_steps(&schedule.round(0), context);
         Some(ChaosRun { chaos: Chaos::start(cluster.clone(), schedule).await, seed, restarts: 0 })

@@ -94,7 +94,7 @@ pub async fn run(args: ClientsArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     if list.forgotten > 0 {
         let forgotten = counted(list.forgotten, "disconnected client");
-        context.warn(&format!("warning: the cluster has dropped {forgotten} from its list, which was full"));
+        context.warn(&format!("warning: the list omits {forgotten}, because it reached its size limit"));
     }
     Ok(if args.fail_on.fails_on_warning() && has_findings { Exit::CONDITION } else { exit })
 }

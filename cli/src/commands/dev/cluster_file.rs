@@ -125,7 +125,7 @@ impl ClusterFiles {
 
     async fn apply(mut self, dir: &ClusterDir, state: &State, context: &mut Context) -> Result<(), CliError> {
         if state.secure.is_none() && requires_login(state) {
-            return Err(CliError::usage("--file cannot authenticate to a cluster with security settings of its own")
+            return Err(CliError::usage("--file cannot authenticate to a cluster with custom security settings")
                 .hint("use --secure, or start the cluster without --file and then run `kr apply` with your credentials"));
         }
         let client = Client::connect(admin_options(dir, state).map_err(up_error)?).await?;
@@ -165,7 +165,7 @@ impl ClusterFiles {
         if limited > 0 {
             let topics = counted(limited, "topic");
             let brokers = counted(brokers.len(), "broker");
-            context.note(&format!("adapted the replicas of {topics} to the {brokers} of this cluster"));
+            context.note(&format!("limited the replicas of {topics} to the {brokers} of this cluster"));
         }
 
         for (key, owners) in local_copy::remove_unsupported(&mut self.loaded.manifest) {

@@ -104,7 +104,7 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
     }
     // In Docker Compose, `down -v` deletes the data.
     if context.global.verbose > 0 && downed.iter().any(|cluster| !cluster.deleted) {
-        context.note("the data is kept, because -v means --verbose; to delete it, add --delete");
+        context.note("the data was not deleted: -v means --verbose here; to delete the data, add --delete");
     }
     context.show(&Report::of(downed))
 }

@@ -192,7 +192,9 @@ fn new_node(mut args: AddNodeArgs, context: &mut Context) -> Result<NewNode, Cli
         return Err(CliError::usage("--rack has no effect here: only a broker has a rack"));
     }
     if args.set.iter().any(|set| set.node.is_some()) {
-        return Err(CliError::usage("--set applies to the new node; leave out the id before the key"));
+        return Err(CliError::usage(
+            "--set applies only to the new node; leave out the node id before the key",
+        ));
     }
 
     set_option::resolve(&mut args.set, context)?;

@@ -135,7 +135,7 @@ async fn start(args: &TraceArgs, context: &mut Context) -> Result<Trace, CliErro
     let remote = running(context, &name)?;
     let selector = args.selector.selector(&remote).await?;
     if !selector.apis.is_empty() && selector.apis.iter().all(|api| args.excluded_apis.contains(api)) {
-        return Err(CliError::usage("--exclude-api leaves none of the APIs of --api"));
+        return Err(CliError::usage("--exclude-api excludes every API that --api selects"));
     }
     let is_default = selector.from.is_empty() && selector.client_ids.is_empty();
     let options = TraceOptions {
@@ -170,7 +170,7 @@ fn print(event: &TraceEvent, text: Option<&mut TraceText>, context: &mut Context
             context.io.flush()?;
             let requests = counted(*count, "request");
             context.warn(&format!(
-                "warning: dropped {requests}, because the trace cannot keep up; select fewer"
+                "warning: the trace cannot keep up and omitted {requests}; narrow it, for example with --api"
             ));
             Ok(())
         }
