@@ -12,9 +12,8 @@ pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliE
     let mut entries = entries(context)?;
     let global = &context.global;
     if !global.bootstrap_controllers.is_empty() {
-        return Err(
-            CliError::usage("the journal does not record controllers").hint("select a cluster with -c or -b")
-        );
+        return Err(CliError::usage("the journal cannot be filtered by controller address")
+            .hint("select a cluster with -c or -b"));
     }
     if global.context.is_none() && global.bootstrap.is_empty() {
         return Ok(entries);
@@ -31,7 +30,7 @@ pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliE
 
     if entries.len() < all {
         let others = counted(all - entries.len(), "change");
-        context.note(&format!("not shown: {others} made with other contexts and addresses"));
+        context.note(&format!("not shown: {others} made with other contexts or broker addresses"));
     }
     Ok(entries)
 }

@@ -60,7 +60,7 @@ async fn permit(
         let identities = Box::pin(reviewed.identities().completed(&servers, changes)).await;
         if let Some(unread) = identities.unread(changes).first() {
             context.note(&format!(
-                "note: cannot read {unread}, so kr cannot notice if that changes before you answer"
+                "note: cannot read {unread}, so kr cannot detect concurrent changes before you confirm"
             ));
         }
         shown.get_or_init(|| identities);
@@ -162,7 +162,7 @@ fn needs_answer(context: &Context, review: &Review, change: &ChangeArgs) -> Resu
     // The name of a protected target must be typed, and `--yes` in a script does not replace that.
     if is_protected && !context.io.can_ask() {
         let message = format!(
-            "did not {}: the context protects this operation, and --yes does not override that",
+            "did not {}: the context protects this operation, so it needs a typed confirmation, even with --yes",
             review.action
         );
         return Err(CliError::new(Kind::Refused, message)

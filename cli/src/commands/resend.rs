@@ -94,7 +94,7 @@ impl ResendArgs {
     fn request(&self, now: Timestamp) -> Result<ResendRequest, CliError> {
         if self.record.is_none() && self.to.as_ref() == Some(&self.topic) {
             return Err(CliError::usage(
-                "--to names the source topic, so each run would resend the records of the run before",
+                "--to names the source topic, so the resent records would be resent again each time",
             )
             .hint("select one record with --record"));
         }
@@ -264,9 +264,8 @@ async fn decode_examples(records: &mut [ConsumedRecord], topic: &str, context: &
 fn report_omissions(tally: &Tally, context: &mut Context) {
     if tally.done_before > 0 {
         let records = counted(tally.done_before, "record");
-        context.note(&format!(
-            "left out {records} that earlier runs have sent or skipped; --again includes them"
-        ));
+        context
+            .note(&format!("left out {records} that were already resent or skipped; --again includes them"));
     }
     if tally.unmatched > 0 {
         context.note(&format!("--where leaves out {}", counted(tally.unmatched, "record")));
@@ -274,7 +273,7 @@ fn report_omissions(tally: &Tally, context: &mut Context) {
     if tally.copies > 0 {
         let letters = counted(tally.copies, "dead letter");
         context.warn(&format!(
-            "warning: cannot read the originals of {letters}, so only key and value are sent"
+            "warning: cannot read the original records of {letters}, so only key and value are sent"
         ));
     }
 }

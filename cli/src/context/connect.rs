@@ -65,7 +65,7 @@ impl Context {
             {
                 let url = option("--connect-url", &format!("http://{address}"));
                 error = error.hint(format!(
-                    "a worker of group \"{group}\" calls itself {address}; if you trust that, try {url}"
+                    "a worker of group \"{group}\" advertises {address}; if you trust that address, try {url}"
                 ));
             }
         }

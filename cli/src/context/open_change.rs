@@ -118,5 +118,5 @@ pub fn record_interruption(context: &mut Context, why: &CliError) {
 fn cannot_write(context: &mut Context, journal: &Journal, error: &std::io::Error) {
     let file = journal.file().display();
     context.warn(&format!("warning: cannot write the journal {file}: {error}"));
-    context.note("hint: `kr journal` and `kr undo` will not know this change; set XDG_STATE_HOME to a directory that can be written");
+    context.note("hint: this change will be missing from `kr journal` and cannot be undone with `kr undo`; set XDG_STATE_HOME to a writable directory");
 }

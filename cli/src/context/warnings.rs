@@ -95,7 +95,7 @@ pub fn has_incomplete_data(context: &mut Context) -> bool {
 /// Names all rights that are missing to read this data, so that one request to an administrator is enough.
 pub fn hint_at_missing_rights(denied: &BTreeSet<Data>, context: &mut Context) {
     if let Some(rights) = describe_missing_rights(denied) {
-        context.note(&format!("hint: in all, this user needs {rights}"));
+        context.note(&format!("hint: to read all of this data, this user needs {rights}"));
     }
 }
 

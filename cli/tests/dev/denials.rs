@@ -134,7 +134,9 @@ fn diagnosis_names_all_missing_rights_at_once() {
 
     for line in ["doctor", "pulse --fail-on alarm", "broker can-stop 3 --allow-unavoidable"] {
         let denied = text(&run_with(&user, &login, line).stderr);
-        let rights = denied.lines().find_map(|line| line.strip_prefix("hint: in all, this user needs "));
+        let rights = denied
+            .lines()
+            .find_map(|line| line.strip_prefix("hint: to read all of this data, this user needs "));
         for right in rights.expect(&denied).split("; ") {
             let (operations, resource) = right.split_once(" on ").unwrap();
             let resource = match resource {

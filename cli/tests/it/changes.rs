@@ -185,7 +185,7 @@ fn undo_is_rejected_after_a_later_change() {
     desk.cluster.state().add_topic("orders", 1);
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
     assert_eq!(ran.code, 6);
-    assert!(ran.stderr.contains("changed since then: topic \"orders\""), "{}", ran.stderr);
+    assert!(ran.stderr.contains("because of later changes to topic \"orders\""), "{}", ran.stderr);
 }
 
 #[test]

@@ -103,7 +103,12 @@ fn protecting_an_operation_without_confirmation_causes_a_warning() {
         home.run(&["context", "add", "a", "-b", "x:1", "--protect", "record.produce,topic.delete,group"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     let warnings: Vec<&str> = ran.stderr.lines().filter(|line| line.starts_with("warning")).collect();
-    assert_eq!(warnings, ["warning: protected has no effect on record.produce; use --read-only instead"]);
+    assert_eq!(
+        warnings,
+        [
+            "warning: record.produce cannot be protected, because it never asks for confirmation; use --read-only instead"
+        ]
+    );
 }
 
 #[test]

@@ -302,7 +302,7 @@ fn level_is_restored_only_on_its_registry_and_only_if_it_is_unchanged() {
         "was made on the schema registry URL",
     );
     project.registry.call("PUT", "/config", &json!({ "compatibility": "FULL" }));
-    project.expect("undo apply last", 6, "changed since then: compatibility level of the registry");
+    project.expect("undo apply last", 6, "because of later changes to compatibility level of the registry");
     project.items("undo apply last --anyway");
     let wanted = json!([{ "subject": "orders-value", "level": "BACKWARD", "is_default": true }]);
     assert_eq!(project.items("schema compatibility get orders-value"), wanted);

@@ -176,7 +176,7 @@ fn cluster_without_a_request_for_configs_says_so() {
     insta::assert_snapshot!(ran.page(), @"
     [exit 1]
     [stderr]
-    error: cannot change configs: this cluster offers no request for that
+    error: cannot change configs: this cluster supports neither AlterConfigs nor IncrementalAlterConfigs
     hint: use the console or the API of its provider
     ");
     assert_eq!(writes(&cluster), 0);
@@ -304,7 +304,7 @@ fn old_brokers_require_the_number_of_partitions_and_replicas() {
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "create", "new", "-p", "3"]).page(), @"
     [exit 2]
     [stderr]
-    error: specify partitions and replicas: this cluster does not apply its defaults
+    error: specify partitions and replicas: this cluster's CreateTopics API is too old to use broker defaults
     hint: add -p and -r, or partitions and replication_factor in a file
     ");
     assert_eq!(kr_on(&cluster, &["topic", "create", "new", "-p", "3", "-r", "1"]).code, 0);

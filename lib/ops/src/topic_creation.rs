@@ -79,7 +79,7 @@ pub async fn require_numbers(client: &Client, topics: &[NewTopic]) -> Result<(),
     let newest = client.node_versions(Route::Any).await?.range(ApiKey::CreateTopics as i16);
     match newest {
         Some((_, newest)) if newest < WITH_DEFAULTS => {
-            Err(OpsError::usage("specify partitions and replicas: this cluster does not apply its defaults")
+            Err(OpsError::usage("specify partitions and replicas: this cluster's CreateTopics API is too old to use broker defaults")
                 .hint("add -p and -r, or partitions and replication_factor in a file"))
         }
         _ => Ok(()),

@@ -175,7 +175,7 @@ class EditSuite(unittest.TestCase):
         screen.press("e", "$EDITOR")
         screen.press("Enter", "y sends it")
         self.cluster.kr("resend", "plain-dlt", "--record", "0:0", "--yes")
-        screen.press("y", "sent or skipped before")
+        screen.press("y", "already sent or skipped")
         self.assertEqual(len(self.client("read", "plain")), RECORDS + 1)
 
 

@@ -195,8 +195,10 @@ impl RuleArgs {
             }
 
             if operations.is_empty() {
-                return Err(CliError::usage(format!("the role needs no access to a {kind}"))
-                    .hint("use --op to allow single operations"));
+                return Err(CliError::usage(format!(
+                    "the chosen role (--producer or --consumer) needs no ACL on a {kind}"
+                ))
+                .hint("use --op to allow single operations"));
             }
             subjects.extend(operations.into_iter().map(|operation| (kind, name, operation)));
         }
@@ -419,7 +421,10 @@ mod tests {
             ("--allow a --topic t", "specify an operation"),
             ("--allow a --op read", "specify a resource"),
             ("--allow a --op write --group g", "\"write\" is not an operation on a group"),
-            ("--allow a --consumer --transactional-id x", "the role needs no access to a transactional-id"),
+            (
+                "--allow a --consumer --transactional-id x",
+                "the chosen role (--producer or --consumer) needs no ACL on a transactional-id",
+            ),
         ] {
             assert_eq!(rules(line).unwrap_err().message, message, "{line}");
         }

@@ -139,9 +139,8 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
         ConfigCommand::Get(mut args) => {
             let brokers = args.select.add_keys(args.brokers);
             if brokers.is_empty() && !args.all_brokers.default {
-                return Err(
-                    CliError::usage("specify a broker").hint("put a broker id first, or use --default")
-                );
+                return Err(CliError::usage("specify a broker")
+                    .hint("specify a broker id as the first argument, or use --default"));
             }
 
             let mut targets: Vec<ConfigTarget> =
@@ -189,7 +188,7 @@ fn split_target(given: &[String], is_default: bool) -> Result<(ConfigTarget, &[S
         [id, rest @ ..] => {
             let id = id.parse().map_err(|_| {
                 CliError::usage(format!("\"{}\" is not a broker id", redact_argument(id)))
-                    .hint("put a broker id first, or use --default for all brokers")
+                    .hint("specify a broker id as the first argument, or use --default for all brokers")
             })?;
             (ConfigTarget::Broker(NodeId(id)), rest)
         }

@@ -73,7 +73,7 @@ async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan)
     let Definition { name, config, initial_state, .. } = definition;
     let current = connect.find(&name).await?;
     let mut config = config.unmasked(current.as_ref().map(|current| &current.config)).map_err(|key| {
-        CliError::usage(format!("cannot apply connector \"{name}\": the value of {key} is a mask, and the worker has no stored value for it"))
+        CliError::usage(format!("cannot apply connector \"{name}\": the value of {key} is masked, and the worker has no stored value for it"))
             .hint("write the real value into the file, or a reference such as ${file:PATH:KEY}")
     })?;
 

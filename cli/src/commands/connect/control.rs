@@ -98,7 +98,7 @@ pub async fn restart(args: &RestartArgs, context: &mut Context) -> Result<Exit, 
             plan.add(&name, ConnectorAction::Restart { current: connector, is_only_failed: !args.all_tasks });
         } else if !args.selection.all {
             context.note(&format!(
-                "note: nothing of connector \"{name}\" has failed; --all-tasks restarts it anyway"
+                "note: connector \"{name}\" and its tasks have not failed; --all-tasks restarts it anyway"
             ));
             plan.keep(&connector);
         }

@@ -96,7 +96,9 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         context.note_unmatched("connector", name, Matching::Wildcard);
     }
     if let Some(name) = failed {
-        context.note(&format!("hint: see the trace and the remedy with `kr connect describe {name}`"));
+        context.note(&format!(
+            "hint: see the stack trace and a suggested fix with `kr connect describe {name}`"
+        ));
     }
     Ok(exit)
 }

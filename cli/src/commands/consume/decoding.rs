@@ -65,7 +65,9 @@ async fn has_key_schema(registry: &Registry, topics: &[Arc<str>], context: &mut 
         match registry.has_subject(&RecordField::Key.subject(topic)).await {
             Ok(true) => return true,
             Err(error) if error.is_unavailable() => {
-                context.warn(&format!("warning: --key compares only stored bytes: {error}"));
+                context.warn(&format!(
+                    "warning: --key is compared with the raw bytes of keys, without decoding: {error}"
+                ));
                 return false;
             }
             Ok(false) | Err(_) => {}

@@ -319,8 +319,9 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
     if matches!(window.start, StartAt::Timestamp(ms) if ms > now.as_millisecond())
         && args.offset.as_ref().is_some_and(|text| text.starts_with('@') && text.contains(':'))
     {
-        context
-            .note("-o is later than now; a time of an earlier day needs its date, such as 2026-01-31T23:00");
+        context.note(
+            "the time in -o is in the future; for an earlier day, add the date, such as 2026-01-31T23:00",
+        );
     }
     let filter = filter::parse(args.condition.as_deref(), now)?;
     let topics = topics(&args, context).await?;

@@ -502,7 +502,7 @@ fn not_left(commits: bool) -> CliError {
     if commits {
         error.hint("the last printed records may not be committed: the group will read them again")
     } else {
-        error.hint("the group reassigns the partitions of this member when its session expires")
+        error.hint("the group rebalances when the session of this member times out")
     }
 }
 

@@ -59,7 +59,7 @@ pub async fn read_as_share_member(
 ) -> Result<EndReason, CliError> {
     if args.follow && args.ack == Ack::Release {
         return Err(CliError::usage(
-            "--ack release returns the records when the command ends, but with -F it never ends",
+            "--ack release cannot be used with -F: records are released only when the command ends",
         )
         .hint("leave out -F, or limit the number of records with -n"));
     }

@@ -335,7 +335,7 @@ fn warn_of_streams(protect: &[String], context: &mut Context) {
     let never_asks = |operation: &Operation| [Operation::PRODUCE, Operation::GROUP_JOIN].contains(operation);
     for rule in protect {
         if Operation::ALL.iter().filter(|operation| operation.is_named_by(rule)).all(never_asks) {
-            context.warn(&format!("warning: protected has no effect on {rule}; use --read-only instead"));
+            context.warn(&format!("warning: {rule} cannot be protected, because it never asks for confirmation; use --read-only instead"));
         }
     }
 }

@@ -138,7 +138,7 @@ fn check_name(name: &str) -> Result<(), CliError> {
 fn choose(name: Option<&str>, context: &mut Context) -> Result<(), CliError> {
     let Some(name) = name else { return Ok(()) };
     if context.global.context.as_deref().is_some_and(|other| other != name) {
-        return Err(CliError::usage(format!("-c selects another context than \"{name}\"")));
+        return Err(CliError::usage(format!("the argument \"{name}\" and -c name different contexts")));
     }
     context.global.context = Some(name.to_owned());
     context.config = Config::load(&context.global, &context.environment)?;

@@ -41,8 +41,10 @@ impl StoredFormatArgs {
     pub(super) fn check_usage(&self, unset: &[String]) -> Result<(), CliError> {
         let has_format = self.format() != TopicFormat::default();
         match self.topic {
-            None if has_format => Err(CliError::usage("name the topics of this format")
-                .hint("add --topic NAME, or --topic '*' for all")),
+            None if has_format => {
+                Err(CliError::usage("specify the topics that this record format applies to")
+                    .hint("add --topic NAME, or --topic '*' for all"))
+            }
             Some(_) if !has_format && unset.is_empty() => {
                 Err(CliError::usage("--topic needs a format")
                     .hint("add an option such as --value-schema FILE"))

@@ -33,8 +33,8 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
 
     if !args.confirm.yes {
         if !context.io.is_interactive() {
-            let message = format!("did not accept {file}: it needs a confirmation at a terminal");
-            return Err(CliError::new(Kind::Refused, message).hint("read it, then repeat with --yes"));
+            let message = format!("did not accept {file}: there is no terminal to ask for confirmation");
+            return Err(CliError::new(Kind::Refused, message).hint("review the file, then repeat with --yes"));
         }
         for line in found.text().lines() {
             context.warn(&format!("  {line}"));

@@ -224,9 +224,9 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
     }
     if has_source && has_target && context.global.selects_cluster() {
         return Err(CliError::usage(
-            "-b, -c, -X and the other connection options apply to neither the source nor the target",
+            "-b, -c, -X and the other connection options have no effect if both a source and a target are specified",
         )
-        .hint("leave out --from or --to for the side that they describe, or store them in its context"));
+        .hint("leave out --from or --to to use these options for that cluster, or store them in its context"));
     }
 
     if args.to_archive.as_deref().is_some_and(|path| path.as_os_str() == "-") {
@@ -264,7 +264,7 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
     }
     let default_dir = || Some(context.environment.state_dir()?.join("copies"));
     let progress_dir = args.progress_dir.clone().or_else(default_dir).ok_or_else(|| {
-        CliError::usage("there is no home directory for the progress of the copy")
+        CliError::usage("cannot save the progress of the copy: there is no home directory")
             .hint("use --progress-dir DIR")
     })?;
 

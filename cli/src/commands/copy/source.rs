@@ -117,7 +117,9 @@ async fn of_cluster(
             Kind::Refused,
             format!("did not copy \"{}\": it is an internal topic of Kafka", topic.name),
         )
-        .hint("the offsets of groups are copied with the topics that they read"));
+        .hint(
+            "copy the topics that the groups consume instead; their committed offsets are copied with them",
+        ));
     }
 
     if args.topics.is_pattern() {

@@ -97,7 +97,7 @@ impl<'a> Printer<'a> {
         if (has_range || args.batches || args.describes_records())
             && files.iter().any(|file| !file.kind.has_batches())
         {
-            return Err(CliError::usage("indexes and snapshots of producers take only -J and -n"));
+            return Err(CliError::usage("index files and producer snapshots support only -J and -n"));
         }
         if args.batches && args.describes_records() {
             return Err(CliError::usage("--batches prints no records")

@@ -78,7 +78,7 @@ impl LogFile {
 
     fn at(path: PathBuf, topic: Option<&str>) -> Result<Self, CliError> {
         let kind = FileKind::of(&path).ok_or_else(|| {
-            CliError::usage(format!("cannot tell the content of {} from its name", path.display())).hint(
+            CliError::usage(format!("cannot determine the file type of {} from its name", path.display())).hint(
                 "the name must end with .log, .index, .timeindex, .txnindex, .snapshot or .checkpoint, so unpack or rename a copy; \
                 Kafka's other files are plain text",
             )

@@ -124,7 +124,7 @@ async fn leader(client: &Client) -> Result<Leader, CliError> {
     let nodes = client.describe_nodes(false).await?;
     let quorum = nodes.quorum.ok_or_else(|| {
         CliError::failed("the cluster reports no metadata quorum")
-            .hint("clusters with ZooKeeper have none; other clusters require the permission DESCRIBE on the cluster")
+            .hint("ZooKeeper clusters have no quorum; on a KRaft cluster, check that this user has Describe on the cluster")
     })?;
     let (Some(id), Some(epoch)) = (quorum.leader, quorum.leader_epoch) else {
         return Err(

@@ -90,7 +90,9 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let scope = args.scope();
     if scope.included.is_empty() {
-        return Err(CliError::usage("--topic and --user select nothing in these sections"));
+        return Err(CliError::usage(
+            "nothing to export: --topic and --user do not apply to the selected sections",
+        ));
     }
 
     let client = context.client_to_change().await?;

@@ -121,7 +121,7 @@ async fn run(
     if let Some(min_isr_change) = min_isr_change {
         // An upgrade that the cluster rejects should leave no config behind.
         kr_ops::send::validate(&client, &feature_change.clone().into()).await?;
-        context.note("min.insync.replicas of the brokers becomes a setting of the whole cluster, so that the upgrade keeps it");
+        context.note("min.insync.replicas is also set cluster-wide, because eligible leader replicas (ELR) ignore per-broker values");
         changes.push(min_isr_change);
     }
     changes.push(feature_change);

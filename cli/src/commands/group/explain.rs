@@ -235,7 +235,7 @@ fn explanation(case: GroupEvidence, facts: &Facts, causes: &[Cause], context: &m
         ));
     } else if is_wait_known && findings.iter().any(|found| case.is_expected(found)) {
         context.note(&format!(
-            "no record of group {} is known to have waited longer than the context allows",
+            "as far as is known, the lag of group {} is within the time limit that the context sets",
             case.second.group.id
         ));
     }
@@ -305,7 +305,7 @@ async fn facts_about(
         match Reading::of(client, &Wanted { topics: Some(topics), connect, ..Wanted::causes() }).await {
             Ok(reading) => reading.facts,
             Err(error) => {
-                context.warn(&format!("warning: causes in the cluster are unknown: {error}"));
+                context.warn(&format!("warning: cannot check the cluster for causes: {error}"));
                 Facts::unread()
             }
         };

@@ -156,7 +156,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     if has_more {
         let after = args.after.saturating_mul(10).max(RECORDS_PER_POLL);
         context.note(&format!(
-            "a consumer can fail well past its last commit; to see later records, use -A {after}"
+            "the failing record can be far past the committed offset; to see later records, use -A {after}"
         ));
     }
     // If one partition is stuck, its next record has waited longest.

@@ -73,8 +73,9 @@ pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, Cli
         (Some(topic), None) => {
             let client = context.client().await?;
             let mut described = client.describe_topics(&[topic]).await?;
-            let (_, topic) =
-                described.pop().ok_or_else(|| CliError::failed("the answer does not contain the topic"))?;
+            let (_, topic) = described
+                .pop()
+                .ok_or_else(|| CliError::failed("the broker's response does not contain the topic"))?;
             i32::try_from(topic?.partitions.len()).unwrap_or(i32::MAX)
         }
         (None, None) => return Err(CliError::usage("specify --topic or --partitions")),

@@ -137,7 +137,7 @@ async fn explain(
     let Reading { facts, gaps, .. } =
         Reading::of(client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
     if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
-        context.warn(&format!("warning: hanging transactions are unknown: {}", failure.message));
+        context.warn(&format!("warning: cannot check for hanging transactions: {}", failure.message));
     }
     let causes = diagnose(&facts);
 

@@ -148,8 +148,10 @@ impl PerfArgs {
         properties.finish(context)?;
 
         if options.acks == Acks::None && self.only.is_none() {
-            return Err(CliError::usage("with acks=0, the records have no known offsets to read")
-                .hint("add --only write"));
+            return Err(CliError::usage(
+                "cannot read the records back: with acks=0, the broker does not return their offsets",
+            )
+            .hint("add --only write"));
         }
         Ok(options)
     }

@@ -158,8 +158,10 @@ pub(super) fn encode_error(error: EncodeError) -> CliError {
     match error {
         EncodeError::Registry(error) => error.into(),
         EncodeError::Data(..) | EncodeError::Number { .. } => failed,
-        EncodeError::AmbiguousNumber(field, number) => failed
-            .hint(format!("--{field}-type {} reads digits, and --binary keeps the bytes", number.name())),
+        EncodeError::AmbiguousNumber(field, number) => failed.hint(format!(
+            "use --{field}-type {} to parse it as a number, or --binary to send the bytes unchanged",
+            number.name()
+        )),
         EncodeError::Message(..) => CliError { kind: Kind::Usage, ..failed },
         EncodeError::Empty(_) => {
             failed.hint("-Z writes empty keys and values as null; a null value is a tombstone")

@@ -29,7 +29,7 @@ pub(super) fn create(args: &ProduceArgs, rules: &InputRules) -> Result<Option<Fa
         return Err(CliError::usage(
             "with --file-per-record, --failed lists the names of files, one per line",
         )
-        .hint("name the files after the topic, in UTF-8 and without line breaks"));
+        .hint("list the files after the topic argument; their names must be UTF-8 without line breaks"));
     }
     if args.files.len() > 1
         && matches!(&rules.cut, Cut::Format(format) if format.is_text() && format.ending().is_empty())
@@ -72,7 +72,7 @@ pub(super) fn save_error(error: SaveError) -> CliError {
     let failed = CliError::failed(error.to_string());
     let failed = match error.source.kind() {
         ErrorKind::AlreadyExists => CliError { kind: Kind::Refused, ..failed }
-            .hint("it may contain the records of another run: name another file with --failed, or delete it"),
+            .hint("it may hold records that failed earlier: name another file with --failed, or delete it"),
         _ => failed,
     };
     failed.caused_by(error.source)

@@ -248,7 +248,7 @@ impl ProduceArgs {
     fn cut(&self) -> Result<Cut, CliError> {
         if self.file_key.is_some() && self.reads_stdin() {
             return Err(CliError::usage("--file-key needs files, because standard input has no name")
-                .hint("name the files after the topic, or set the key with -k"));
+                .hint("list the files after the topic argument, or set the key with -k"));
         }
         if self.file_per_record {
             return Ok(Cut::File);
@@ -288,7 +288,7 @@ impl ProduceArgs {
                 .any(|(pattern, format)| pattern != "*" || format.describes_data())
         {
             context.warn(
-                "warning: the formats in the context apply only to a topic that is named on the command line",
+                "warning: the record formats stored in the context apply only to a topic that is named on the command line",
             );
         }
         match self.named_topic() {

@@ -98,7 +98,7 @@ pub(super) async fn print(
             let failure = Failure::of_command(&failed::save_error(error));
             report
                 .failures
-                .push(failure.hint("the saved records are incomplete: use the positions in this report"));
+                .push(failure.hint("the --failed file is incomplete: find the failed records by the input positions in this report"));
             if exit == Exit::DONE {
                 exit = Exit::FAILED;
             }

@@ -171,7 +171,7 @@ impl Sending {
                 let mut error = encoding::encode_error(*error);
                 if self.has_stored_format {
                     error = error.hint(
-                        "`kr context show` has the stored format of this topic; if the input is encoded already, add --binary",
+                        "check the topic's record format with `kr context show`; if the input is already encoded, add --binary",
                     );
                 }
                 CliError { message: format!("cannot produce {origin}: {}", error.message), ..error }

@@ -110,7 +110,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     let exit = context.show(&report)?;
     if let Some(id) = earlier_runs.larger_run(&under_way) {
         context.note(&format!(
-            "the other reassignments of that run stay; to revert all of them, run `kr undo {id}`"
+            "other reassignments started by the same command are not reverted; to revert all of them, run `kr undo {id}`"
         ));
     }
     Ok(exit)

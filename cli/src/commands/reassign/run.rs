@@ -146,7 +146,7 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
     for (broker, left) in left_behind(&moves, &wanted, &plan_cluster) {
         context.note(&format!(
-            "note: broker {broker} keeps {} outside this plan, such as {}; to empty it, use `kr reassign plan drain {broker}` afterwards",
+            "note: broker {broker} still hosts {} outside this plan, such as {}; to empty it, use `kr reassign plan drain {broker}` afterwards",
             counted(left.len(), "replica"),
             left[0]
         ));

@@ -104,7 +104,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let Listing { items: mut subjects, may_be_cut } = registry.subjects(deleted).await?;
     if may_be_cut {
         let message = format!(
-            "subjects may be missing: the registry lists {} and has no further pages",
+            "subjects may be missing: the registry returned {}, a common limit, and does not support paging",
             subjects.len()
         );
         context.note_incomplete(Incomplete { subject: "subjects".to_owned(), needs: None, message });

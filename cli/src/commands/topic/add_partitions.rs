@@ -95,7 +95,7 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
     if !assignments.is_empty() && assignments.len() != wanted - before {
         let new = counted(wanted - before, "new partition");
         let message = format!(
-            "--assign has brokers for {}, but there are {new}",
+            "--assign lists replicas for {}, but the command adds {new}",
             counted(assignments.len(), "partition")
         );
         return Err(CliError::usage(message).hint("list only the new partitions"));

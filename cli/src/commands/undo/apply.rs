@@ -166,7 +166,7 @@ fn find_change_to_undo(id: &str, context: &mut Context) -> Result<JournalEntry, 
     let entry = find_change(id, journal)?;
     if let Some(action) = skipped_action {
         context.warn(&format!(
-            "warning: the last change has failed ({action}), so this undoes an earlier one ({})",
+            "warning: the last change failed ({action}), so an earlier change is undone instead ({})",
             entry.begun.action
         ));
     }
@@ -230,8 +230,10 @@ fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Cont
         return Ok(());
     }
 
-    let message =
-        format!("did not undo \"{}\": that can delete records, and no id was given", entry.begun.action);
+    let message = format!(
+        "did not undo \"{}\": undoing it can delete records, so specify the id of the change",
+        entry.begun.action
+    );
     let unsafe_option = if args.anyway { " --unsafe" } else { "" };
     Err(CliError::new(Kind::Refused, message)
         .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id)))

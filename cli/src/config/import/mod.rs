@@ -138,8 +138,9 @@ fn locate_schemas(imported: &mut ImportedContext, base: PathBase<'_>) {
         *file = included.unwrap_or_else(|| base.locate(file));
     }
     if !proto_files.is_empty() {
-        imported
-            .note("its Protobuf files are used for the messages that --value-message and --key-message name");
+        imported.note(
+            "its Protobuf files are imported; select a message type with --value-message or --key-message",
+        );
     }
 }
 

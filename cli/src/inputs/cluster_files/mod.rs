@@ -161,8 +161,10 @@ pub fn load_sections(
 
     let manifest = &loaded.manifest;
     if prunes && manifest.scope.included.is_empty() {
-        return Err(CliError::usage("--prune deletes only inside a scope, and the files declare none")
-            .hint("add one, such as `scope: {topics: [billing.*]}`"));
+        return Err(CliError::usage(
+            "--prune needs a `scope` that limits what it may delete, but the files declare none",
+        )
+        .hint("add one, such as `scope: {topics: [billing.*]}`"));
     }
     for section in manifest.scope.included.keys().filter(|section| !manifest.has(**section)) {
         let name = section.name();

@@ -83,8 +83,10 @@ impl ToolLine {
             if let Some(advice) = row.advice() {
                 return Some(Err(Refusal { hint: advice.to_owned(), ..self.refuse(argument, command) }));
             } else if is_repeated && !row.pattern.ends_with(" ...") {
-                let message =
-                    format!("{} has no exact translation if it is repeated", self.describe(argument));
+                let message = format!(
+                    "{} cannot be translated to kr options if it is repeated",
+                    self.describe(argument)
+                );
                 return Some(Err(Refusal { message, ..self.refuse(argument, command) }));
             }
             translated.push((index, fill(row.result, &captures, Vec::new())));
@@ -160,8 +162,10 @@ impl ToolLine {
                 ("file" | "profile", path) => existing_file(path, environment)?.display().to_string(),
                 _ => return None,
             };
-            let message =
-                format!("{} reads {setting}, but kr does not, and may use another cluster", self.tool);
+            let message = format!(
+                "{} reads {setting}, but kr does not, so kr might connect to a different cluster",
+                self.tool
+            );
             Some(Refusal { message, hint: row.advice()?.to_owned() })
         })
     }

@@ -184,7 +184,7 @@ fn selections_of_consume_apply() {
     clusters.says(
         "copy orders --from old --to new -c old",
         2,
-        &["apply to neither the source nor the target"],
+        &["have no effect if both a source and a target are specified"],
     );
 }
 
@@ -221,7 +221,7 @@ fn undo_removes_the_topic_of_a_copy() {
     clusters.done("copy orders --from old --to new");
     let id = clusters.item("journal --limit 1")["id"].as_str().unwrap().to_owned();
     clusters.produce("orders -c new", 0..1);
-    clusters.says(&format!("undo apply {id} -c new --yes"), 6, &["changed since"]);
+    clusters.says(&format!("undo apply {id} -c new --yes"), 6, &["because of later changes"]);
     clusters.done(&format!("undo apply {id} -c new --yes --unsafe"));
     assert_eq!(clusters.done("topic list -c new -o name"), "");
 }

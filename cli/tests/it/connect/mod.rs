@@ -201,7 +201,7 @@ fn masked_value_is_never_written_back() {
     );
     project.expect("connect apply ~/edited.json --no-wait", 0, "updated");
     assert_eq!(project.config("archive")["password"], SECRET);
-    project.expect("connect apply ~/edited.json --name copy", 2, "the value of password is a mask");
+    project.expect("connect apply ~/edited.json --name copy", 2, "the value of password is masked");
 }
 
 #[test]

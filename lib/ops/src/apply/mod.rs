@@ -28,14 +28,14 @@ pub fn note_omissions(plan: &ChangePlan, observer: &mut dyn Observer) {
     if plan.uncompared_passwords > 0 {
         let users = counted(plan.uncompared_passwords, "user");
         observer.note(format!(
-            "not compared: the password of {users}; `kr apply FILE --reset-passwords` sets it"
+            "cannot compare the password of {users}; to set it anyway, run `kr apply FILE --reset-passwords`"
         ));
     }
     let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
     if !objects.is_empty() {
         let objects = count_objects(&objects);
         observer.note(format!(
-            "in the scope but not in the files: {objects}; to delete, run `kr apply FILE --prune`"
+            "on the cluster and in `scope`, but not in the files: {objects}; to delete, run `kr apply FILE --prune`"
         ));
     }
 }

@@ -28,8 +28,10 @@ pub async fn require_support(client: &Client) -> Result<(), OpsError> {
     if versions.offers(ApiKey::IncrementalAlterConfigs) || versions.offers(ApiKey::AlterConfigs) {
         return Ok(());
     }
-    Err(OpsError::failed("cannot change configs: this cluster offers no request for that")
-        .hint("use the console or the API of its provider"))
+    Err(OpsError::failed(
+        "cannot change configs: this cluster supports neither AlterConfigs nor IncrementalAlterConfigs",
+    )
+    .hint("use the console or the API of its provider"))
 }
 
 /// Adds the expected effect of each edit to the report, and warns about unknown keys. An edit of an unknown topic config

@@ -24,7 +24,7 @@ pub fn drain(broker: NodeId, path: &str, dirs: &[LogDir]) -> Result<DirectoryPla
     check_directory(broker, path, dirs)?;
     Layout::new(&online(dirs)).drain(path).ok_or_else(|| {
         OpsError::failed(format!(
-            "cannot empty {path}: broker {broker} has no other directory that takes replicas"
+            "cannot empty {path}: broker {broker} has no other log directory that accepts replicas"
         ))
         .hint(format!("to move them to other brokers, use `kr reassign plan drain {broker}`"))
     })

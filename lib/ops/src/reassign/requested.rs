@@ -34,7 +34,7 @@ pub fn check(
                 }
                 Some(broker) if !broker.is_usable && !present.contains(node) => {
                     return Err(refused(format!("the plan puts {name} on broker {node}, which is down"))
-                        .hint("start it, or create a plan without it"));
+                        .hint("start the broker, or create a plan without it"));
                 }
                 Some(_) => {}
             }

@@ -259,7 +259,10 @@ fn earlier_runs_allow(
         )
         .hint(super::send::UNCONFIRMED_HINT),
         (History::Unsent, Mark::Done) if matches!(request.scope, Scope::Record(..)) => {
-            let message = format!("it was sent or skipped before, according to group \"{}\"", request.group);
+            let message = format!(
+                "the record was already sent or skipped, according to the progress stored in group \"{}\"",
+                request.group
+            );
             let failure = Failure::new(ALREADY_SENT, &*request.topic, message);
             Failure { kind: Kind::Refused, ..failure.hint("repeat it with --again") }
         }

@@ -226,8 +226,9 @@ pub(super) fn refusal(topic: &str, is_named_by_user: bool) -> Option<Failure> {
     }
     let owner = topic_name::system_owner(topic).or_else(|| application_of(topic));
     Some(
-        refused(owner?)
-            .hint("if records belong there, select them with --where, and name the topic with --to"),
+        refused(owner?).hint(
+            "to send records to that topic anyway, select them with --where, and name the topic with --to",
+        ),
     )
 }
 

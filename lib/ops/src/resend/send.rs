@@ -253,7 +253,9 @@ impl ProgressStore<'_> {
         }
         let message = format!("stopped sending {partition}: its progress in group \"{group}\" has changed");
         let failure = Failure::new("CONCURRENT_RUN", partition.to_string(), message);
-        Err(Box::new(failure.hint("if another run is active, wait for its end; then repeat the command")))
+        Err(Box::new(
+            failure.hint("if another resend is in progress, wait for it to finish; then repeat the command"),
+        ))
     }
 
     async fn commit(&self, part: &mut PartitionPlan) -> Result<(), Box<Failure>> {

@@ -91,7 +91,7 @@ impl DeadLetter {
 fn first_failure(tally: &mut Tally) -> OpsError {
     match tally.take_failures().into_iter().next() {
         Some(failure) if [ALREADY_SENT, UNCONFIRMED].contains(&failure.name.as_str()) => as_error(
-            failure.hint("check the target; to send it once more, start a new edit of the dead letter"),
+            failure.hint("check the target topic; to send the record again, edit the dead letter again"),
         ),
         Some(failure) => as_error(failure),
         None => OpsError::new(Kind::Refused, "the dead letter is no longer in its topic"),
@@ -155,8 +155,7 @@ impl RecordWrite {
         partition_count(client, &record.topic, is_dry_run).await?.map_err(|reason| as_error(*reason))?;
         let placement = match &self.placement {
             Some(seen) if !is_dry_run && keys::is_outdated(client, &record, seen).await => {
-                let message =
-                    "did not write the record: its key has received a newer record since the preview";
+                let message = "did not write the record: a newer record with the same key was written after the preview";
                 return Err(OpsError::new(Kind::Refused, message).hint("look at the preview again"));
             }
             Some(seen) => Some(seen.clone()),

@@ -164,9 +164,8 @@ fn check_replaced(credentials: &[NewCredential], source: Source, access: &Access
         };
         match (own, source) {
             // A user who types the own name and a new password is not locked out.
-            (Some(why), Source::Command) => {
-                review.warn([format!("{why}: this client cannot authenticate until it has that one")])
-            }
+            (Some(why), Source::Command) => review
+                .warn([format!("{why}: this client cannot authenticate until it uses the new password")]),
             (Some(why), Source::Computed) => review.refuse(locks_out_caller(&why), &[OVERRIDE]),
             (None, _) => {}
         }
@@ -194,7 +193,7 @@ fn check_deleted(credentials: &[(String, ScramMechanism)], access: &AccessState,
             ),
             NodeLogin::Possible => {
                 review.warn([format!(
-                    "user \"{user}\" has ClusterAction: if brokers authenticate as this user, they stop"
+                    "user \"{user}\" has ClusterAction: any broker that authenticates as this user will stop working"
                 )]);
             }
             NodeLogin::No => {}

@@ -124,7 +124,8 @@ async fn restore(
             Box::pin(throttle::restore(client, store, observer)).await;
         }
         Ok(()) => observer.warn(
-            "an earlier run has left throttles; remove them with `kr throttle clear --stale`".to_owned(),
+            "an earlier reassignment left throttles in place; remove them with `kr throttle clear --stale`"
+                .to_owned(),
         ),
     }
 }

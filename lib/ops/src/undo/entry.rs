@@ -78,7 +78,7 @@ pub fn check_unchanged(entry: &JournalEntry, values: &[RestoredValue]) -> Result
         values.iter().filter(|value| !value.is_as_left).map(|value| value.target.as_str()).collect();
     if !changed.is_empty() {
         let named = first_few(changed, NAMES_MAX);
-        let message = format!("did not undo {}: changed since then: {named}", entry.id);
+        let message = format!("did not undo {}, because of later changes to {named}", entry.id);
         return Err(OpsError::new(Kind::Refused, message)
             .hint(format!("compare the values with `kr undo {} --dry-run --unsafe`", entry.id))
             .hint("to undo it anyway, add --unsafe"));

@@ -102,9 +102,9 @@ async fn replaced_topics(
         };
         let failure =
             not_restored(&then.name, format!("topic \"{}\": it exists again, with {difference}", then.name));
-        Some(
-            failure.hint(format!("stop the clients that create it, delete it, and run `kr undo {id}` again")),
-        )
+        Some(failure.hint(format!(
+            "stop the clients that recreate the topic, delete the topic, and run `kr undo {id}` again"
+        )))
     };
     Ok(deleted.iter().filter(|then| existing.contains_key(&then.name)).filter_map(failure).collect())
 }

@@ -89,7 +89,7 @@ pub async fn run(args: &AnalyzeArgs, context: &mut Context) -> Result<Exit, CliE
         .describe_topics(&[&args.topic])
         .await?
         .pop()
-        .ok_or_else(|| CliError::failed("the answer does not contain the topic"))?;
+        .ok_or_else(|| CliError::failed("the broker's response does not contain the topic"))?;
     let topic = topic?;
 
     let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);

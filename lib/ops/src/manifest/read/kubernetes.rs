@@ -85,7 +85,9 @@ fn skip(collector: &mut Collector, resource: &Field<'_>, kind: &Field<'_>, name:
         Some(tool) => collector.loaded.incomplete.push(other_tools::error(&kind.origin, tool)),
         None if is_unrelated => collector.loaded.skipped.push(skipped),
         None => {
-            collector.loaded.incomplete.push(skipped.hint("render it first, or move it to another folder"))
+            collector.loaded.incomplete.push(skipped.hint(
+                "render it to KafkaTopic and KafkaUser resources first, or move it to another directory",
+            ))
         }
     }
 }

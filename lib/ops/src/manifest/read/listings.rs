@@ -19,7 +19,7 @@ pub(super) fn listing(collector: &mut Collector, document: &Field<'_>, kind: Opt
             collector
                 .loaded
                 .incomplete
-                .push(error.hint("write the list again, as a user who may read everything"));
+                .push(error.hint("create the list again, as a user with permission to read everything"));
         }
     }
     match kind {

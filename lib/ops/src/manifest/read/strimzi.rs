@@ -81,7 +81,9 @@ pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<(
     if let Some(former_name) = former_name {
         return Err(name_field
             .error(format!("the resource manages the topic \"{former_name}\", which cannot be renamed"))
-            .hint("restore the name, or remove the status to declare another topic"));
+            .hint(
+                "restore the topic name, or remove `status` from the resource to declare a different topic",
+            ));
     }
     collector.add_topic(name, topic, resource)
 }

@@ -104,7 +104,7 @@ impl Restoration {
     pub fn explain(&self, observer: &mut dyn Observer) {
         if !self.needed.is_empty() {
             observer.note(format!(
-                "running reassignments keep the throttle of {}; afterwards, see `kr throttle list`",
+                "running reassignments still need the throttle of {}; when they finish, check `kr throttle list`",
                 first_few(&self.needed, NAMED_MAX)
             ));
         }
@@ -186,10 +186,10 @@ fn warn_of_foreign(store: &ThrottleStore, unneeded: &NewValues, observer: &mut d
 
     if !kept.is_empty() {
         observer.warn(format!(
-            "a throttle remains that was set elsewhere or by hand: {}",
+            "kept a throttle that was set by hand or from another machine: {}",
             first_few(&kept, NAMED_MAX)
         ));
-        let hint = "`kr throttle clear --stale` removes it; on the machine that set it, this also restores the earlier rates";
+        let hint = "remove it with `kr throttle clear --stale`; on the machine that set it, this also restores the earlier rates";
         observer.notify(Event::Hint(hint.to_owned()));
     }
 }
@@ -225,7 +225,8 @@ pub(crate) async fn check_still_unneeded(client: &Client, changes: &[KeyChange])
     let needs = read_needs(client, keys.iter()).await?;
     let Some((target, _)) = keys.iter().find(|key| needs.contains(key)) else { return Ok(()) };
 
-    let message = format!("changed no throttle: a reassignment may now need the throttle of {target}");
+    let message =
+        format!("did not change any throttle: a new reassignment may need the throttle of {target}");
     Err(OpsError::new(Kind::Refused, message).hint("see `kr reassign status`, and run the command again"))
 }
 

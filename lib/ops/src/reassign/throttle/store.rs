@@ -39,7 +39,7 @@ impl ThrottleStore {
     pub fn open(file: Option<&Path>) -> Result<Self, OpsError> {
         let Some(file) = file else { return Ok(Self::default()) };
         let resources = read_file(file).map_err(|error| {
-            OpsError::failed(format!("cannot read the earlier throttles in {}", file.display()))
+            OpsError::failed(format!("cannot read the saved original throttle rates from {}", file.display()))
                 .caused_by(error)
                 .hint("repair or delete the file, and check the present values with `kr throttle list`")
         })?;
@@ -132,7 +132,7 @@ impl ThrottleStore {
             resources.push(StoredResource { configs, saved: [(key.clone(), saved.clone())].into() });
         }
         write_file(file, &resources).map_err(|error| {
-            OpsError::failed(format!("cannot save the earlier throttles to {}", file.display()))
+            OpsError::failed(format!("cannot save the original throttle rates to {}", file.display()))
                 .caused_by(error)
         })
     }
