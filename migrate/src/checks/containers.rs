@@ -223,7 +223,11 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
     }
 
     if published_listeners(node).is_empty() {
-        let fix = "advertise a listener with a host name, and publish its port: the script stops unless it reaches the brokers";
+        let fix = if uses_host_network(&service.fields) {
+            "advertise a listener with a host name: the script stops unless it reaches the brokers"
+        } else {
+            "advertise a listener with a host name, and publish its port: the script stops unless it reaches the brokers"
+        };
         found.push(Symptom::of(&node.name, "publishes no advertised listener on the host").with_fix(fix));
     }
 
@@ -258,10 +262,14 @@ fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom>
         .kafka_tools
         .iter()
         .filter(|tool| tool.missing_variable.is_none() && tool.unused_variables().is_empty());
-    let tools: Vec<&str> = unaffected.map(|tool| tool.name).collect();
-    if !tools.is_empty() {
-        let fix = "remove ZooKeeper from the settings of these services, and point them at the brokers: after the migration, Kafka no longer updates ZooKeeper";
-        found.push(Symptom::of(&subject, format!("is also used by {}", some(tools))).with_fix(fix));
+    let (obsolete, adaptable): (Vec<_>, Vec<_>) = unaffected.partition(|tool| tool.needs_zookeeper);
+    let point_at_brokers = "remove ZooKeeper from the settings of these services, and point them at the brokers: after the migration, Kafka no longer updates ZooKeeper";
+    let replace = "remove or replace these services: CMAK (Kafka Manager) does not work with KRaft";
+    for (tools, fix) in [(adaptable, point_at_brokers), (obsolete, replace)] {
+        let names: Vec<&str> = tools.iter().map(|tool| tool.name).collect();
+        if !names.is_empty() {
+            found.push(Symptom::of(&subject, format!("is also used by {}", some(names))).with_fix(fix));
+        }
     }
     found.extend(users.kafka_tools.iter().filter_map(|tool| without_brokers(tool, broker)));
     if !users.others.is_empty() {

@@ -287,3 +287,13 @@ fn tool_loses_its_variable_for_zookeeper_only_if_it_names_the_brokers() {
         assert!(manual_edits.len() == 1 && text.contains("zk:2181"), "{text}");
     }
 }
+
+#[test]
+fn tool_without_support_for_kraft_must_be_removed_even_if_it_names_the_brokers() {
+    let manager = "  manager:\n    image: sheepkiller/kafka-manager\n    \
+        environment: {ZK_HOSTS: 'zk:2181', KAFKA_BROKERS: 'kafka:9092'}\n";
+
+    let file = Prepared::new(&format!("{HEAD}{ENVIRONMENT}{manager}"), &[]).final_file();
+
+    assert_eq!(file.manual_edits, ["remove service manager, which does not work with KRaft"]);
+}

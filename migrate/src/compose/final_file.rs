@@ -297,6 +297,10 @@ impl ComposeProject {
 
 /// Removes ZooKeeper from the variables of a tool. Returns the edit that is left to the operator, if there is one.
 fn detach_tool(editor: &mut FileEditor<'_>, tool: &KafkaTool<'_>) -> Option<String> {
+    if tool.needs_zookeeper {
+        return Some(format!("remove service {}, which does not work with KRaft", tool.name));
+    }
+
     let unused = tool.unused_variables();
     unused.iter().for_each(|name| editor.change_variable(tool.name, name, None, &[tool.name]));
 

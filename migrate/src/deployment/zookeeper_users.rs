@@ -20,6 +20,9 @@ const KAFKA_TOOLS: [&str; 9] = [
     "cruise-control",
 ];
 
+/// Parts of the names of CMAK's images. It reads the cluster from ZooKeeper, and has no support for KRaft.
+const ZOOKEEPER_ONLY: [&str; 2] = ["kafka-manager", "cmak"];
+
 /// Variables with which Confluent's Schema Registry and REST Proxy find the brokers: through ZooKeeper, and directly.
 const BROKER_LOOKUPS: [(&str, &str); 2] = [
     ("SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL", "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS"),
@@ -36,6 +39,8 @@ pub(crate) struct KafkaTool<'a> {
     variables: Vec<String>,
     /// Variable that the tool lacks to find brokers in KRaft mode, which do not register in ZooKeeper.
     pub missing_variable: Option<&'static str>,
+    /// True if no setting makes the tool work without ZooKeeper.
+    pub needs_zookeeper: bool,
     /// True if the tool names the brokers too, and only variables that hold nothing else name ZooKeeper.
     is_independent: bool,
 }
@@ -51,11 +56,15 @@ impl<'a> KafkaTool<'a> {
         let lookup = BROKER_LOOKUPS.into_iter().find(|(old, new)| has(old) && !has(new));
         let missing_variable = if service["env_file"].is_null() { lookup.map(|(_, new)| new) } else { None };
 
-        let is_independent = missing_variable.is_none()
+        let image = service["image"].as_str().unwrap_or_default();
+        let needs_zookeeper = ZOOKEEPER_ONLY.iter().any(|part| image.contains(part));
+
+        let is_independent = !needs_zookeeper
+            && missing_variable.is_none()
             && !COMMANDS.iter().any(|field| names_server(&service[*field], servers))
             && values.iter().all(|value| is_connect_string(value, servers))
             && environment(service).any(|(_, value)| names_broker(value, nodes));
-        Self { name, variables, missing_variable, is_independent }
+        Self { name, variables, missing_variable, needs_zookeeper, is_independent }
     }
 
     /// Returns the variables that the final file removes. There are none if the tool needs an edit by hand.
