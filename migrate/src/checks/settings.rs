@@ -11,6 +11,7 @@ use super::properties::resolved;
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, releases, some};
 use crate::config::collision;
+use crate::config::image_stores;
 use crate::config::kafka2;
 use crate::config::principal::{DECLARED_PRINCIPAL, DEFAULT_BUILDER};
 use crate::timeline::Step;
@@ -324,6 +325,7 @@ fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
         // V11 reports the old address settings if they are in use.
         let has_old_address = !kafka2::listener_replacements(node).is_empty();
         let odd = node.entries().map(|(key, _)| keys::base_name(key)).filter(is_odd);
+        let odd = odd.filter(|key| !image_stores::is_read_by_image(node, key));
         let odd = odd.filter(|key| !has_old_address || !kafka2::ADDRESS_KEYS.contains(key));
 
         let mut misspelt = Vec::new();

@@ -243,6 +243,7 @@ fn zookeeper_stays_only_for_a_service_that_is_no_kafka_tool() {
         ("image: clickhouse, depends_on: [zk]", true, Some(Warning)),
         ("image: clickhouse, depends_on: [zk, kafka], volumes: ['./a.xml:/a.xml']", true, Some(Warning)),
         ("image: kafka-manager, environment: {ZK_HOSTS: 'zk:2181'}", false, Some(Warning)),
+        ("image: cmak, environment: {ZK_HOSTS: 'zk:2181', BROKERS: 'kafka:9092'}", false, Some(Warning)),
         ("image: kafka-ui, depends_on: [zk]", false, None),
     ] {
         let nodes = compose_nodes(CONFLUENT, "depends_on: [zk]", &format!("\n  other: {{{service}}}"));
@@ -257,6 +258,14 @@ fn zookeeper_stays_only_for_a_service_that_is_no_kafka_tool() {
         );
         assert_eq!(document["services"]["kafka"]["depends_on"], json!(["controller-3001"]));
     }
+}
+
+#[test]
+fn variables_that_the_image_reads_are_no_unknown_settings() {
+    let unknown = |variable| severity("B26", &compose_nodes(CONFLUENT, "", variable));
+
+    assert_eq!(unknown("KAFKA_SSL_KEYSTORE_FILENAME: a.jks"), None);
+    assert!(unknown("KAFKA_SSL_KEYSTORE_NAME: a.jks").is_some());
 }
 
 #[test]

@@ -3,6 +3,8 @@
 //! The images of Confluent and Apache turn `KAFKA_SSL_*_FILENAME` and `KAFKA_SSL_*_CREDENTIALS` into settings only for a node
 //! that advertises a TLS listener. They reject advertised listeners on a controller, so it needs the settings themselves.
 
+use kr_kafka::properties::Properties;
+
 use super::draft::Draft;
 
 /// Directory in which the images look for these files.
@@ -20,6 +22,11 @@ const PASSWORDS: [(&str, &str); 3] = [
     ("ssl.key.credentials", "ssl.key.password"),
     ("ssl.truststore.credentials", "ssl.truststore.password"),
 ];
+
+/// Returns true if a key of this node stands for one of these variables, which its image reads instead of Kafka.
+pub(crate) fn is_read_by_image(node: &Properties, key: &str) -> bool {
+    node.variables().is_some() && STORES.iter().chain(&PASSWORDS).any(|(variable, _)| *variable == key)
+}
 
 /// Sets the locations of the stores if the listener of a controller uses TLS, and asks for their passwords. Kafka's config
 /// providers cannot read those files, because they would keep the line break at their end.

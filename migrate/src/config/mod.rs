@@ -31,7 +31,7 @@ mod controller;
 mod draft;
 pub mod effective;
 mod from_dynamic;
-mod image_stores;
+pub(crate) mod image_stores;
 pub(crate) mod inner_listener;
 mod jaas_files;
 pub(crate) mod kafka2;
