@@ -124,6 +124,13 @@ fn finished_migration_has_no_findings_about_zookeeper() {
     fs::remove_file(cluster.path("zk.json")).unwrap();
     let removed = kr(&["migrate", "prepare", &cluster.path("m")]);
     assert!(removed.code == 0 && removed.stdout.starts_with("FINISHED"), "{}", removed.page());
+
+    for release in ["7.9.0", "8.0.0"] {
+        fs::write(cluster.path("compose.yml"), cluster.read("m/compose.final.yml").replace("7.9.2", release))
+            .unwrap();
+        let ran = kr(&["migrate", "prepare", &cluster.path("m")]);
+        assert!(ran.stdout.starts_with("FINISHED") && !has_word(&ran.stdout, "V01"), "{}", ran.page());
+    }
 }
 
 #[test]

@@ -37,9 +37,16 @@ pub enum Answer {
 }
 
 impl Rule {
-    /// Returns true if the check is about ZooKeeper or its data, and matters only until the migration is final.
-    pub fn needs_zookeeper(&self) -> bool {
-        let inputs = [Input::ZooKeeper, Input::ZooKeeperOrProperties, Input::ZkServers];
+    /// Returns true if the check matters only until the migration is final: it is about ZooKeeper, its data, or the
+    /// releases that can migrate.
+    pub fn ends_with_migration(&self) -> bool {
+        let inputs = [
+            Input::ZooKeeper,
+            Input::ZooKeeperOrProperties,
+            Input::ZkServers,
+            Input::Release,
+            Input::PatchRelease,
+        ];
         self.step < Step::Later && self.needs.iter().any(|input| inputs.contains(input))
     }
 

@@ -243,7 +243,7 @@ impl Inputs {
             return self.verdict_with_files(checks, derived);
         }
         // Nobody maintains the data in ZooKeeper any more.
-        let checks = Vec::from_iter(checks.iter().copied().filter(|check| !check.rule.needs_zookeeper()));
+        let checks = Vec::from_iter(checks.iter().copied().filter(|check| !check.rule.ends_with_migration()));
         let mut verdict = self.verdict_with_files(&checks, derived);
         verdict.unread.clear();
         verdict.skipped.retain(|skipped| !skipped.missing.contains(&checks::Input::ZooKeeper));
