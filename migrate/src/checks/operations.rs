@@ -156,7 +156,7 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-590",
             judge: restarts,
             problem: "Clients will notice that leaders move and that the controller id changes.",
-            sentence: "The migration needs {evidence}",
+            sentence: "The migration needs at least {evidence}",
         },
     },
     Check {

@@ -242,7 +242,7 @@ impl Brief {
     fn write_availability(&self, page: &mut Page) {
         page.heading("Availability");
         page.line(match (self.stopped_topics.is_empty(), self.verdict) {
-            (false, _) => "Brokers restart one at a time, each twice. These topics are interrupted:",
+            (false, _) => "Brokers restart one at a time, each at least twice. These topics are interrupted:",
             (true, Readiness::Ready) => "Brokers restart one at a time, and every topic has enough replicas to stay available.",
             (true, _) => "Brokers restart one at a time. A topic stays available if enough of its replicas are in sync.",
         });
