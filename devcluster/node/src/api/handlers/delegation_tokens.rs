@@ -3,7 +3,7 @@
 //!
 //! versions: 1-3 (CreateDelegationToken), 1-2 (RenewDelegationToken), 1-2 (ExpireDelegationToken), 1-3
 //! (DescribeDelegationToken)
-//! behaviours: needs `delegation.token.secret.key`, and a client that has logged in without a token; tokens for other
+//! behaviours: needs `delegation.token.secret.key`, and a client that authenticated without a token; tokens for other
 //! owners (v3); the metadata log stores tokens without their HMAC; the active controller removes expired tokens
 //! kips: 48, 373, 900
 //! left out: nothing

@@ -1,4 +1,4 @@
-//! DescribeAcls: the ACLs that the metadata has.
+//! DescribeAcls: ACLs in the metadata.
 //!
 //! versions: 1-3
 //! behaviours: filters by each part of an ACL, and by all patterns that cover a name

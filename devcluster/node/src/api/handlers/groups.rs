@@ -1,4 +1,4 @@
-//! Consumer groups of both protocols and committed offsets: the broker's part, without the coordinator.
+//! Consumer groups of both protocols, and committed offsets: passes their requests to the group coordinator.
 //!
 //! versions: JoinGroup 0-9, SyncGroup 0-5, Heartbeat 0-4, LeaveGroup 0-5, OffsetCommit 2-10, OffsetFetch 1-10,
 //! ListGroups 0-5, DescribeGroups 0-6, DeleteGroups 0-3, OffsetDelete 0, ConsumerGroupHeartbeat 0-1,

@@ -1,4 +1,4 @@
-//! SaslHandshake and SaslAuthenticate: log a client in. `api::gate` handles them until then.
+//! SaslHandshake and SaslAuthenticate: authenticate a client.
 //!
 //! versions: 0-1 (SaslHandshake), 0-2 (SaslAuthenticate)
 //! behaviours: PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512 for users and delegation tokens, OAUTHBEARER; messages without
@@ -6,6 +6,8 @@
 //! listeners without SASL
 //! kips: 43, 48, 84, 152, 255, 368, 768
 //! left out: GSSAPI, custom callback handlers, key sets from HTTP endpoints
+
+// Until the client has authenticated, `api::gate` handles these requests.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;

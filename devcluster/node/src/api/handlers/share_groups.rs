@@ -1,4 +1,4 @@
-//! Share groups: the broker's part, without the coordinators.
+//! Share groups: passes their requests to the coordinators.
 //!
 //! versions: ShareGroupHeartbeat 1, ShareGroupDescribe 1, DescribeShareGroupOffsets 0-1, AlterShareGroupOffsets 0,
 //! DeleteShareGroupOffsets 0

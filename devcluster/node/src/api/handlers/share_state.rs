@@ -1,4 +1,4 @@
-//! Requests to the share coordinator, which only brokers send: the broker's part, without the coordinator.
+//! Share group state: passes the requests of other brokers to the share coordinator.
 //!
 //! versions: InitializeShareGroupState 0, ReadShareGroupState 0, WriteShareGroupState 0-1, DeleteShareGroupState 0,
 //! ReadShareGroupStateSummary 0-1

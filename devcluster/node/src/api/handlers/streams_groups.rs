@@ -1,4 +1,4 @@
-//! Streams groups: the broker's part, without the coordinator.
+//! Streams groups: passes their requests to the group coordinator.
 //!
 //! versions: StreamsGroupHeartbeat 0-1, StreamsGroupDescribe 0-1
 //! behaviours: the broker creates missing repartition and changelog topics with the partitions and configs that the

@@ -1,4 +1,4 @@
-//! Requests to the transaction coordinator: the broker's part, without the coordinator.
+//! Transactions: passes their requests to the transaction coordinator.
 //!
 //! versions: AddPartitionsToTxn 0-5, AddOffsetsToTxn 0-4, EndTxn 0-5, DescribeTransactions 0, ListTransactions 0-2
 //! behaviours: requests for several transactional ids are split by coordinator, and the responses are merged; unknown

@@ -1,4 +1,4 @@
-//! TxnOffsetCommit: commits offsets as part of a transaction; the broker's part.
+//! TxnOffsetCommit: commits offsets as part of a transaction.
 //!
 //! versions: 0-6
 //! behaviours: offsets of unknown topics are rejected individually; the partition of the group in `__consumer_offsets`
