@@ -119,7 +119,8 @@ impl FileArgs {
         match loaded {
             Ok(local) => Ok((local, given)),
             Err(error @ FileError::Schema { error: SchemaError::MissingImport(_), .. }) => {
-                Err(CliError::from(error).hint("to take it from the registry, use --reference NAME=SUBJECT"))
+                Err(CliError::from(error)
+                    .hint("to take the missing import from the registry, use --reference NAME=SUBJECT"))
             }
             Err(error) => Err(error.into()),
         }

@@ -221,7 +221,7 @@ fn records_that_the_source_has_lost_are_kept_under_another_name() {
 #[test]
 fn truncation_between_two_files_is_reported_until_a_run_ends() {
     let clusters = Clusters::with_truncation();
-    clusters.says(&night(10), 3, &[TRUNCATION, "kept in week-9.kra"]);
+    clusters.says(&night(10), 3, &[TRUNCATION, "still in week-9.kra"]);
     clusters.cut_last_byte("week-10.kra");
     clusters.says(&night(10), 3, &[TRUNCATION]);
     clusters.done(&night(10));

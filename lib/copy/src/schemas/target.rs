@@ -312,7 +312,8 @@ impl TargetSchemas {
 
             let latest = self.registry.versions(&subject, Deleted::Hidden).await?.pop();
             if latest != Some(self.versions[&index].version) {
-                let hint = format!("`kr schema show {}` prints it", operand(&subject));
+                let hint =
+                    format!("compare the two with `kr schema show {}` on each side", operand(&subject));
                 let text = "has another latest version than in the source".to_owned();
                 found.push(Difference::Harmless(differs(text).hint(hint)));
             }
