@@ -21,6 +21,8 @@ from runbook import Operator
 from waiting import Background, WaitTimeout, run, until
 
 LOAD = "load"
+# For a minute after its registration, `kr` takes a silent broker for one that is still starting.
+START_SECONDS = 61
 
 
 class MigrationSuite(unittest.TestCase):
@@ -108,8 +110,9 @@ class MigrationSuite(unittest.TestCase):
             self.assertNotEqual(done, node)
             yield node
 
-    def check_stalled_broker_stops(self, script):
+    def check_stalled_broker_stops(self, script, registered_at):
         """Checks that no broker restarts while another one is stalled, but still registered and in sync."""
+        time.sleep(max(0, registered_at + START_SECONDS - time.monotonic()))
         stalled = self.cluster.nodes[NODES[-1]]
         stalled.send_signal(signal.SIGSTOP)
         try:
@@ -123,12 +126,13 @@ class MigrationSuite(unittest.TestCase):
     def to_dual_write(self, files):
         """Runs the reversible phases, from ZooKeeper to KRaft brokers with dual write. Returns the script."""
         self.phase("zookeeper")
+        registered_at = time.monotonic()
         script = self.plan("plan", files=files)
         self.operator.finish(script, "zookeeper")
         self.operator.finish(script, "controllers")
         self.phase("controllers", NODES)
         self.operator.finish(script, "controllers")
-        self.check_stalled_broker_stops(script)
+        self.check_stalled_broker_stops(script, registered_at)
         for node in self.follow_interrupted(script, "brokers"):
             if node != NODES[-1]:
                 status = self.phase("brokers", NODES[node:])
