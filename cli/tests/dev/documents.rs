@@ -98,7 +98,7 @@ impl Session {
         let home = user.home.path().display().to_string();
         let (pty, pts) = crate::pty::open();
         pty.resize(pty_process::Size::new(150, 200)).unwrap();
-        let shell = pty_process::blocking::Command::new(shell).args(args).current_dir(&home);
+        let shell = crate::pty::command(shell).args(args).current_dir(&home);
         let shell = shell
             .env_clear()
             .envs(super::environment(user.home.path()))

@@ -35,7 +35,7 @@ fn shell(user: &User, line: &str) -> Output {
 fn at_terminal(user: &User, line: &str) -> Output {
     let home = user.home.path();
     let (pty, pts) = crate::pty::open();
-    let child = pty_process::blocking::Command::new("sh")
+    let child = crate::pty::command("sh")
         .args(script(line))
         .current_dir(home)
         .env_clear()

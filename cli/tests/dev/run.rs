@@ -1,12 +1,9 @@
 //! Tests of `kr dev run`: signals, exit codes and cleanup.
 
-use std::ffi::c_int;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::Duration;
-
-use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 
 use super::{User, signal, text, within};
 
@@ -47,25 +44,11 @@ impl Run {
     }
 }
 
-/// Returns the command with default signal handling. The process that runs the tests may ignore some signals, for
-/// example because of `nohup`, and a shell cannot trap ignored signals.
-#[expect(unsafe_code, reason = "the standard library cannot reset signals, nor can the `env` of macOS")]
+/// Returns the command with default signal handling.
+#[expect(unsafe_code, reason = "signals are reset between `fork` and `exec`")]
 fn with_default_signals(mut command: Command) -> Command {
-    const SIG_DFL: usize = 0;
-    unsafe extern "C" {
-        #[link_name = "signal"]
-        fn set_handler(number: c_int, handler: usize) -> usize;
-    }
-
-    // SAFETY: `signal` is async-signal-safe, so it may run between `fork` and `exec`.
-    unsafe {
-        command.pre_exec(|| {
-            for number in [SIGHUP, SIGINT, SIGQUIT, SIGTERM] {
-                set_handler(number, SIG_DFL);
-            }
-            Ok(())
-        });
-    }
+    // SAFETY: the function is async-signal-safe.
+    unsafe { command.pre_exec(crate::pty::reset_signals) };
     command
 }
 
@@ -205,7 +188,7 @@ fn terminal_interrupt_reaches_the_command_once() {
     let (pty, pts) = crate::pty::open();
     let script = "trap 'echo interrupted' INT; trap 'echo over; exit 7' TERM; echo ready; \
                   while :; do sleep 0.02; done";
-    let mut child = pty_process::blocking::Command::new(env!("CARGO_BIN_EXE_kr"))
+    let mut child = crate::pty::command(env!("CARGO_BIN_EXE_kr"))
         .args(["dev", "run", "-n", "1", "--", "sh", "-c", script])
         .env_clear()
         .env("HOME", user.home.path())

@@ -3,7 +3,8 @@
 //! macOS revokes a terminal when its session leader ends, and its modes can then no longer be read. So a shell leads the
 //! session and outlives the program, as in a user's terminal.
 
-use std::io::{Read, Write};
+use std::ffi::{OsStr, c_int};
+use std::io::{self, Read, Write};
 use std::num::NonZeroU16;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::ExitStatusExt;
@@ -15,6 +16,7 @@ use pty_process::Size;
 use pty_process::blocking::{Command, Pts, Pty};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::termios::{LocalModes, Termios, tcgetattr};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 use tempfile::TempDir;
 use vt100::MouseProtocolMode;
 
@@ -44,6 +46,32 @@ pub fn open() -> (Pty, Pts) {
 
     let _opening = OPENING.lock().unwrap_or_else(PoisonError::into_inner);
     pty_process::blocking::open().expect("a pseudoterminal is available")
+}
+
+/// Returns a command for a pseudoterminal. It starts with default signal handling, as in a user's terminal.
+#[expect(unsafe_code, reason = "signals are reset between `fork` and `exec`")]
+pub fn command(program: impl AsRef<OsStr>) -> Command {
+    // SAFETY: the function is async-signal-safe.
+    unsafe { Command::new(program).pre_exec(reset_signals) }
+}
+
+/// Restores the default handling of signals in a child. The tests may have inherited ignored signals, from `nohup` or as
+/// a background job of a script, and a shell cannot trap those.
+#[expect(unsafe_code, reason = "the standard library cannot reset signals, nor can the `env` of macOS")]
+pub fn reset_signals() -> io::Result<()> {
+    const SIG_DFL: usize = 0;
+    const SIG_ERR: usize = usize::MAX;
+    unsafe extern "C" {
+        fn signal(number: c_int, handler: usize) -> usize;
+    }
+
+    for number in [SIGHUP, SIGINT, SIGQUIT, SIGTERM] {
+        // SAFETY: the default action runs no code of this process.
+        if unsafe { signal(number, SIG_DFL) } == SIG_ERR {
+            return Err(io::Error::last_os_error());
+        }
+    }
+    Ok(())
 }
 
 /// Output of the program.
@@ -94,7 +122,7 @@ impl Terminal {
         let before = tcgetattr(&pts).unwrap();
 
         let reports = tempfile::tempdir().unwrap();
-        let command = Command::new("sh").args(["-c", SESSION_LEADER, "sh"]).arg(reports.path());
+        let command = command("sh").args(["-c", SESSION_LEADER, "sh"]).arg(reports.path());
         // A shell would not pass on all of these: bash removes `PS1`.
         let command =
             command.arg("env").args(environment.iter().map(|(name, value)| format!("{name}={value}")));

@@ -5,7 +5,6 @@ use std::path::Path;
 use std::process::Stdio;
 
 use kr_test_support::fake::FakeCluster;
-use pty_process::blocking::Command;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::pty::{Terminal, trimmed};
@@ -301,7 +300,8 @@ fn light_background_selects_the_light_theme_unless_one_is_named() {
 fn pipe_is_rejected_with_alternatives() {
     let (pty, pts) = crate::pty::open();
     let home = tempfile::tempdir().unwrap();
-    let command = Command::new(env!("CARGO_BIN_EXE_kr")).arg("tui").env_clear().env("HOME", home.path());
+    let command =
+        crate::pty::command(env!("CARGO_BIN_EXE_kr")).arg("tui").env_clear().env("HOME", home.path());
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn(pts).unwrap();
     let output = child.wait_with_output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr).into_owned();

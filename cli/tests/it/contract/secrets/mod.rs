@@ -69,7 +69,7 @@ impl Machine {
     fn watch_screen(&self) -> Vec<u8> {
         let (mut pty, pts) = crate::pty::open();
         pty.resize(pty_process::Size::new(100, 200)).unwrap();
-        let command = pty_process::blocking::Command::new(env!("CARGO_BIN_EXE_kr"));
+        let command = crate::pty::command(env!("CARGO_BIN_EXE_kr"));
         let mut child = command.arg("tui").env_clear().envs(self.environment()).spawn(pts).unwrap();
 
         let mut terminal = vt100::Parser::new(100.try_into().unwrap(), 200.try_into().unwrap(), 0);
