@@ -10,6 +10,7 @@ import functools
 import random
 import re
 import select
+import time
 
 from compared_broker import error_codes
 from waiting import WaitTimeout
@@ -24,6 +25,8 @@ _CHANGES_METADATA = re.compile(
     "ElectLeaders|UpdateFeatures|.*Registration|BrokerHeartbeat|Unregister.*|AssignReplicasToDirs|Envelope"
 )
 _ONLY_READS = re.compile(".*Describe.*|List.*|Metadata|ApiVersions|FindCoordinator|OffsetFetch|OffsetForLeaderEpoch|.*Summary")
+# Requests that can append a record with the time of the broker's clock.
+_READS_THE_CLOCK = {"Produce", "WriteTxnMarkers", "EndTxn", "InitProducerId"}
 _OTHER_SCENARIO = re.compile(r"\bs\d+-")
 # Requests that wait for other members of their group.
 _MAY_WAIT = {"JoinGroup", "SyncGroup"}
@@ -237,6 +240,9 @@ class Scenario:
         api, target = request.api, request.target
         resolved = [side.resolve(request.fields) for side in self.sides]
         connections = [side.connection(target) for side in self.sides]
+        if api in _READS_THE_CLOCK:
+            # If two records shared a millisecond on one side only, the highest timestamp would have different offsets.
+            time.sleep(0.001)
         for connection, fields in zip(connections, resolved):
             # The id of a new member starts with the client id, and so gets the same alias on both sides.
             connection.send(api, request.version, fields, f"{self.prefix}{self._count:03}" if api == "JoinGroup" else "client")
