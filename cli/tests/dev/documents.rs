@@ -175,13 +175,8 @@ fn readme_and_then_the_guide_run_in_one_home_and_leave_nothing_behind() {
 }
 
 #[test]
-#[expect(clippy::print_stderr, reason = "a test cannot mark itself as skipped")]
-fn readme_runs_in_interactive_zsh() {
-    if std::process::Command::new("zsh").arg("--version").output().is_err() {
-        eprintln!("skipped: zsh is not installed");
-        return;
-    }
-
+#[ignore = "needs zsh"]
+fn installed_zsh_runs_the_readme_interactively() {
     let user = User::new();
     let (code, output) = Session::type_into_zsh(&user, "kr dev list # comment").finish();
     assert_eq!(code, Some(2), "this shell must pass a comment on as arguments\n{output}");

@@ -5,9 +5,10 @@ use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
+use kr_test_support::process::{self, Signal, is_alive};
 use serde_json::Value;
 
-use super::run::{clusters, is_alive};
+use super::run::clusters;
 use super::{User, signal, text, within, words};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -81,16 +82,14 @@ fn end_of_input_leaves_no_file_and_no_command() {
 #[test]
 fn cluster_is_removed_after_its_owner_is_killed() {
     // In the first case, this test keeps the input open, as a forked child of the owner would.
-    for target in ["", "-"] {
+    for send in [process::signal, process::signal_group] {
         let user = User::new();
         let mut owner = Command::new("sh");
         owner.args(["-c", &format!("{KR} dev fixture start -n 1; exit 1")]).process_group(0);
         let mut fixture = Fixture::of(owner.env_clear().env("HOME", user.home.path()));
-        let pid = fixture.line["name"].as_str().unwrap().trim_start_matches("run-").to_owned();
-        let killed =
-            Command::new("kill").args(["-KILL", "--", &format!("{target}{}", fixture.child.id())]).status();
-        assert!(killed.unwrap().success());
-        assert!(within(TIMEOUT, || !is_alive(&pid)));
+        let pid = fixture.line["name"].as_str().unwrap().trim_start_matches("run-").parse().unwrap();
+        send(Signal::KILL, fixture.child.id().into());
+        assert!(within(TIMEOUT, || !is_alive(pid)));
         assert_eq!(files(&user), "");
         fixture.child.wait().unwrap();
     }

@@ -73,6 +73,7 @@ use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
 use kr_test_support::machine;
+use kr_test_support::process::{self, Signal};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -186,9 +187,19 @@ fn first_item(document: &str) -> Value {
     document["items"][0].clone()
 }
 
+/// Sends a signal, which is named as in the options of `kill`.
 fn signal(name: &str, pid: u64) {
-    let status = Command::new("kill").args([name, &pid.to_string()]).status().expect("kill runs");
-    assert!(status.success());
+    let signal = match name {
+        "-CONT" => Signal::CONT,
+        "-HUP" => Signal::HUP,
+        "-INT" => Signal::INT,
+        "-KILL" => Signal::KILL,
+        "-QUIT" => Signal::QUIT,
+        "-STOP" => Signal::STOP,
+        "-TERM" => Signal::TERM,
+        _ => panic!("unknown signal {name}"),
+    };
+    process::signal(signal, pid);
 }
 
 #[test]
@@ -510,9 +521,7 @@ fn within(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
 fn down_removes_the_files_of_a_killed_ephemeral_cluster() {
     let user = User::new();
     let up = user.item(&["dev", "up", "-d", "-n", "1", "--port", "0", "--ephemeral"]);
-    let pid = up["pid"].as_u64().expect("the value is a number").to_string();
-    let killed = Command::new("kill").args(["-9", &pid]).status().expect("kill runs");
-    assert!(killed.success());
+    signal("-KILL", up["pid"].as_u64().expect("the value is a number"));
     // The status is an error if the process dies while it is asked.
     let is_down =
         || text(&user.kr(&["dev", "status", "-o", "jsonpath=$.items[0].state"]).stdout).trim() == "down";

@@ -78,11 +78,8 @@ fn forwarded_port_works_with_the_address_map() {
 }
 
 #[test]
-fn variables_of_a_cluster_file_are_expanded() {
-    if Command::new("envsubst").arg("--version").output().is_err() {
-        // macOS has no gettext.
-        return;
-    }
+#[ignore = "needs envsubst"]
+fn installed_envsubst_expands_variables_of_a_cluster_file() {
     let user = user_with_file("{name: ${STAGE}.orders, partitions: ${PARTITIONS}}");
     user.done(&words("dev up -d -n 1 --port 0"));
 

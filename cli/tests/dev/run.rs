@@ -5,6 +5,8 @@ use std::os::unix::process::CommandExt;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::Duration;
 
+use kr_test_support::process::{self, is_alive};
+
 use super::{User, signal, text, within};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -32,6 +34,11 @@ impl Run {
         line.trim_end().to_owned()
     }
 
+    /// Reads a line that contains a process id.
+    fn pid(&mut self) -> u64 {
+        self.line().parse().expect("the line is a process id")
+    }
+
     fn signal(&self, name: &str) {
         signal(name, self.child.id().into());
     }
@@ -57,18 +64,6 @@ pub(super) fn clusters(user: &User) -> Vec<String> {
     let entries = std::fs::read_dir(user.home.path().join(".local/share/kr/clusters"));
     let names = entries.into_iter().flatten().map(|entry| entry.expect("a name").file_name());
     names.map(|name| name.to_string_lossy().into_owned()).collect()
-}
-
-pub(super) fn is_alive(pid: &str) -> bool {
-    // A zombie process does not count as alive.
-    ps(&["-o", "state="], pid).starts_with(|state| state != 'Z')
-}
-
-/// Returns the output of `ps` for one process. macOS has no `/proc`.
-fn ps(options: &[&str], pid: &str) -> String {
-    text(&Command::new("ps").args(options).args(["-p", pid]).output().expect("ps runs").stdout)
-        .trim()
-        .to_owned()
 }
 
 #[test]
@@ -125,11 +120,11 @@ fn run_waits_for_a_command_that_ignores_signals() {
 fn run_ends_with_its_command_but_keeps_background_processes() {
     let user = User::new();
     let mut run = Run::start(&user, "echo ready; sleep 600 </dev/null >/dev/null 2>&1 & echo $!; exit 5");
-    let background = run.line();
+    let background = run.pid();
     assert_eq!(run.end(), (Some(5), String::new()));
     assert!(clusters(&user).is_empty());
-    assert!(is_alive(&background));
-    signal("-KILL", background.parse().expect("the value is a process id"));
+    assert!(is_alive(background));
+    signal("-KILL", background);
 }
 
 #[test]
@@ -140,12 +135,12 @@ fn workers_of_a_killed_command_are_ended() {
     for end in ["kill -KILL $$", "exit 137"] {
         let mut run =
             Run::start(&user, &format!("echo ready; sleep 600 >/dev/null 2>&1 & echo $!; read line; {end}"));
-        let worker = run.line();
-        let is_started = || ps(&["-o", "command="], &worker).starts_with("sleep");
+        let worker = run.pid();
+        let is_started = || process::command_line(worker).starts_with("sleep");
         assert!(within(TIMEOUT, is_started));
         drop(run.child.stdin.take());
         assert_eq!(run.end().0, Some(137));
-        assert!(within(TIMEOUT, || !is_alive(&worker)));
+        assert!(within(TIMEOUT, || !is_alive(worker)));
     }
 }
 
@@ -167,19 +162,19 @@ fn next_run_removes_only_the_leftovers_of_killed_runs() {
     let script = "sleep 600 </dev/null >/dev/null 2>&1 & echo ready; echo $!; echo $$; wait";
     let mut living = Run::start(&user, script);
     let mut killed = Run::start(&user, script);
-    let (kept, left) = ([living.line(), living.line()], [killed.line(), killed.line()]);
+    let (kept, left) = ([living.pid(), living.pid()], [killed.pid(), killed.pid()]);
     killed.signal("-KILL");
     killed.child.wait().expect("the process ends");
-    assert!(left.iter().all(|pid| is_alive(pid)), "the command has lost its parent");
+    assert!(left.iter().all(|pid| is_alive(*pid)), "the command has lost its parent");
     assert_eq!(clusters(&user).len(), 2);
 
     assert_eq!(text(&user.kr(&["dev", "run", "-n", "1", "--", "echo", "next"]).stdout), "next\n");
-    assert!(within(TIMEOUT, || left.iter().all(|pid| !is_alive(pid))), "its processes were stopped");
+    assert!(within(TIMEOUT, || left.iter().all(|pid| !is_alive(*pid))), "its processes were stopped");
     assert_eq!(clusters(&user), [format!("run-{}", living.child.id())]);
-    assert!(kept.iter().all(|pid| is_alive(pid)), "the other run continues");
+    assert!(kept.iter().all(|pid| is_alive(*pid)), "the other run continues");
     living.signal("-TERM");
     assert_eq!(living.end().0, Some(143));
-    assert!(within(TIMEOUT, || kept.iter().all(|pid| !is_alive(pid))));
+    assert!(within(TIMEOUT, || kept.iter().all(|pid| !is_alive(*pid))));
 }
 
 #[test]
@@ -221,10 +216,9 @@ fn background_cluster_started_by_the_command_survives_the_run() {
     let script = format!("{kr} dev up -d -n 1 --port 0 --name kept -o json");
     let output = user.kr(&["dev", "run", "-n", "1", "--", "sh", "-c", &script]);
     assert!(output.status.success(), "{output:?}");
-    let pid = super::first_item(&text(&output.stdout))["pid"].to_string();
-    let environment = ps(&["eww", "-o", "command="], &pid);
+    let pid = super::first_item(&text(&output.stdout))["pid"].as_u64().expect("the value is a process id");
+    let environment = process::environment(pid);
     assert!(environment.contains("HOME="), "{environment}");
     assert!(!environment.contains("KR_DEV_RUN="), "the next run would remove it as a leftover");
-    let status = Command::new("kill").args(["-0", &pid]).status().expect("kill runs");
-    assert!(status.success());
+    assert!(is_alive(pid));
 }

@@ -3,6 +3,8 @@
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+use kr_test_support::process;
+
 use super::{User, text};
 
 const KR: &str = env!("CARGO_BIN_EXE_kr");
@@ -203,8 +205,7 @@ fn secret_of_set_is_not_on_the_command_line_and_may_be_a_reference() {
     let users = format!("{OWN_USERS}=a.B required user_a=\"typed-in\" user_b=\"file:{}\";", file.display());
     let ready = up(&user, &[&OWN_SETTINGS[..], &["-n", "1", "--set", &users]].concat());
 
-    let process = ["-ww", "-o", "args=", "-p", &ready["pid"].to_string()].map(str::to_owned);
-    let arguments = text(&std::process::Command::new("ps").args(process).output().unwrap().stdout);
+    let arguments = process::command_line(ready["pid"].as_u64().unwrap());
     assert!(arguments.contains("supervise") && !arguments.contains("typed-in"), "{arguments}");
     let state = Path::new(ready["data_dir"].as_str().unwrap()).join("cluster.json");
     assert_eq!(state.metadata().unwrap().permissions().mode() & 0o077, 0);

@@ -41,7 +41,7 @@ fn prepared() -> Offline {
 fn script(cluster: &Offline) -> Command {
     let mut shell = Command::new("/bin/sh");
     shell.args(["-c", "exec 2>&1 3>&1 sh m/upgrade.sh services"]).current_dir(cluster.path("")).env_clear();
-    shell.env("PATH", "/usr/bin:/bin").env("HOME", cluster.path(""));
+    shell.env("PATH", std::env::var_os("PATH").unwrap_or_default()).env("HOME", cluster.path(""));
     shell.env("COMPOSE", format!("sh {}", cluster.path("mock")));
     shell
 }

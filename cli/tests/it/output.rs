@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
 
+use kr_test_support::process::{self, Signal};
 use kr_wire::compression::Codec;
 use serde_json::Value;
 
@@ -116,8 +117,7 @@ fn program(cluster: &FakeCluster) -> Command {
 
 /// Interrupts a process like Ctrl-C. Returns its exit code and standard error.
 fn interrupt(child: Child) -> (Option<i32>, String) {
-    let pid = child.id().to_string();
-    assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
+    process::signal(Signal::INT, child.id().into());
     let output = child.wait_with_output().unwrap();
     (output.status.code(), String::from_utf8(output.stderr).unwrap())
 }

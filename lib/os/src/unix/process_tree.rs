@@ -179,23 +179,41 @@ mod tests {
         }
     }
 
-    #[test]
-    fn both_searches_find_only_the_processes_with_the_variable() {
-        let value = format!("of-{}", std::process::id());
+    fn assert_finds_only_the_worker(name: &str, search: fn(&str) -> Vec<u32>) {
+        let value = format!("{name}-{}", std::process::id());
         let mut workers = [start_worker(&value), start_worker(&format!("{value}0x"))];
 
-        let variable = format!("{WORKER_VARIABLE}={value}");
-        assert_eq!(with_variable(&variable), [workers[0].id()]);
-        assert_eq!(with_variable_by_ps(&variable), [workers[0].id()]);
+        assert_eq!(search(&format!("{WORKER_VARIABLE}={value}")), [workers[0].id()]);
         for worker in &mut workers {
             // Waiting closes the input.
             worker.wait().unwrap();
         }
     }
 
+    fn own_link() -> Link {
+        (std::process::id(), std::os::unix::process::parent_id())
+    }
+
     #[test]
-    fn both_listings_have_this_process_with_its_parent() {
-        let own = (std::process::id(), std::os::unix::process::parent_id());
-        assert!(links().contains(&own) && links_by_ps().contains(&own));
+    fn search_finds_only_the_processes_with_the_variable() {
+        assert_finds_only_the_worker("native", with_variable);
+    }
+
+    #[test]
+    fn listing_has_this_process_with_its_parent() {
+        assert!(links().contains(&own_link()));
+    }
+
+    // The next two tests run the code for macOS on Linux too.
+    #[test]
+    #[ignore = "needs ps"]
+    fn installed_ps_finds_only_the_processes_with_the_variable() {
+        assert_finds_only_the_worker("ps", with_variable_by_ps);
+    }
+
+    #[test]
+    #[ignore = "needs ps"]
+    fn installed_ps_lists_this_process_with_its_parent() {
+        assert!(links_by_ps().contains(&own_link()));
     }
 }

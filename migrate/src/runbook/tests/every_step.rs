@@ -53,7 +53,7 @@ impl Run {
             .args(["-c", script, "sh", step])
             .current_dir(&directory)
             .env_clear()
-            .env("PATH", "/usr/bin:/bin");
+            .env("PATH", std::env::var_os("PATH").unwrap_or_default());
         let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("there is a shell");
         let mut answers = shell.stdin.take().expect("it is piped");
         let (installed, allowed) = Default::default();

@@ -42,7 +42,8 @@ pub(super) fn run_step(runbook: &Runbook, step: &str, functions: &str, files: &[
     }
     let mut shell = Command::new("/bin/sh");
     shell.args(["-c", &script, "sh", step]).current_dir(&directory).env_clear();
-    let ran = shell.env("PATH", ".:/usr/bin:/bin").output().expect("there is a shell");
+    let path = format!(".:{}", std::env::var("PATH").unwrap_or_default());
+    let ran = shell.env("PATH", path).output().expect("there is a shell");
     let lines = |name: &str| {
         let text = fs::read_to_string(directory.path().join(name)).expect("it was written above");
         text.lines().map(str::to_owned).collect()
