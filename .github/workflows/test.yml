@@ -26,7 +26,7 @@ jobs:
       fail-fast: false
       matrix:
         # The weekly jobs and the jobs below are together `.ci/run --full`.
-        parts: ${{ fromJSON(github.event_name == 'schedule' && '["--quick macos rust-clients random", "nights simulator mutants", "matrices", "interop"]' || '[""]') }}
+        parts: ${{ fromJSON(github.event_name == 'schedule' && '["--quick other-programs macos rust-clients random", "nights simulator mutants", "matrices", "interop"]' || '[""]') }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
@@ -43,8 +43,8 @@ jobs:
       - run: >-
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
           --target aarch64-apple-darwin,aarch64-unknown-linux-gnu
-      # Without zsh, one test of the README is skipped.
-      - run: sudo apt-get update && sudo apt-get install --yes zsh
+      # The part `other-programs` needs these.
+      - run: sudo apt-get update && sudo apt-get install --yes gettext-base zsh
       - run: .ci/run ${{ matrix.parts }}
         env:
           KR_INTEROP_SUDO: 1
@@ -65,6 +65,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: cargo test --workspace --locked --no-fail-fast
+      - run: cargo test --workspace --locked -- --ignored ::installed_zsh
 
   windows-packages:
     runs-on: ubuntu-24.04
