@@ -54,6 +54,7 @@ mod selection;
 mod slow;
 mod snapshots;
 mod stalls;
+mod targets;
 mod throttle_cleanup;
 mod throttled_move;
 mod topic_formats;

@@ -1,0 +1,195 @@
+//! Model of "Which cluster a command uses" in `docs/admin/configuration.md`. It shares no code with `kr`.
+
+use super::case::{Case, Cluster, Command, ConfigFile, Context, CopyEnd, Options, Trust};
+
+/// Origin of an address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    Context,
+    Option(&'static str),
+    CommandConfig,
+    Variable(&'static str),
+}
+
+/// Brokers or a schema registry, with the origin of the address.
+#[derive(Clone, Copy, Debug)]
+pub struct Endpoint {
+    pub cluster: Cluster,
+    pub source: Source,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Target {
+    pub brokers: Endpoint,
+    pub registry: Option<Endpoint>,
+    /// Context whose rules apply, with its name.
+    pub context: Option<(&'static str, Context)>,
+    /// True if a `.kr.toml` would select the context, had it not changed since it was accepted.
+    pub is_fallback: bool,
+}
+
+impl Target {
+    pub fn is_dev(&self) -> bool {
+        self.brokers.source == Source::Context && self.context.is_some_and(|(_, context)| context.is_dev)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    ConflictingOptions,
+    NoRegistry,
+    ChangedProject,
+    ReadOnly,
+    NoTuiDeletes,
+}
+
+impl Refusal {
+    /// Returns true if the command line is wrong, so that a dry run fails too.
+    pub fn is_usage_error(self) -> bool {
+        matches!(self, Self::ConflictingOptions | Self::NoRegistry)
+    }
+}
+
+#[derive(Debug)]
+pub struct Prediction {
+    pub target: Target,
+    /// Cluster that a copy reads.
+    pub copied_from: Option<Target>,
+    /// All reasons to refuse the change. `kr` may report any of them.
+    pub refusals: Vec<Refusal>,
+}
+
+impl Prediction {
+    pub fn is_usage_error(&self) -> bool {
+        self.refusals.iter().any(|refusal| refusal.is_usage_error())
+    }
+
+    /// Returns the registries of a copy, if both of its ends have one and they differ.
+    pub fn schema_copy(&self) -> Option<SchemaCopy> {
+        let from = self.copied_from?.registry?.cluster;
+        let to = self.target.registry?.cluster;
+        (from != to).then_some(SchemaCopy { from, to })
+    }
+}
+
+pub struct SchemaCopy {
+    pub from: Cluster,
+    pub to: Cluster,
+}
+
+/// Predicts a command other than `kr dev run`, which has a cluster of its own.
+pub fn predict(case: &Case) -> Prediction {
+    let selected = resolve(case, &case.options);
+    let (target, copied_from) = match case.command {
+        Command::CopyTo(end) => (resolve_copy_end(case, end), Some(selected)),
+        Command::CopyFrom(end) => (selected, Some(resolve_copy_end(case, end))),
+        _ => (selected, None),
+    };
+
+    let context = target.context.map(|(_, context)| context);
+    let may_delete_in_tui = target.is_dev() || context.is_some_and(|context| context.has_tui_deletes);
+    let rules = [
+        (Refusal::ConflictingOptions, has_conflicting_options(case)),
+        (Refusal::NoRegistry, case.command.changes_only_schemas() && target.registry.is_none()),
+        (Refusal::ChangedProject, target.is_fallback),
+        (Refusal::ReadOnly, context.is_some_and(|context| context.is_read_only)),
+        (Refusal::NoTuiDeletes, case.command == Command::Tui && !may_delete_in_tui),
+    ];
+    let refusals = rules.into_iter().filter_map(|(refusal, applies)| applies.then_some(refusal)).collect();
+    Prediction { target, copied_from, refusals }
+}
+
+fn has_conflicting_options(case: &Case) -> bool {
+    let options = &case.options;
+    let Some(name) = options.context else { return false };
+    if options.second_context.is_some_and(|second| second != name) {
+        return true;
+    }
+
+    let own = find_context(case, name).brokers;
+    options.bootstrap_server.is_none() && property_brokers(options).is_some_and(|given| given.cluster != own)
+}
+
+fn resolve(case: &Case, options: &Options) -> Target {
+    let variables = &case.variables;
+    let of_option = options.context.map(|name| find_context(case, name));
+    let given_brokers = endpoint(options.bootstrap_server, Source::Option("--bootstrap-server"))
+        .or(endpoint(of_option.map(|context| context.brokers), Source::Context))
+        .or(property_brokers(options))
+        .or(endpoint(variables.kr_bootstrap_servers, Source::Variable("KR_BOOTSTRAP_SERVERS")))
+        .or(endpoint(variables.kr_bootstrap, Source::Variable("KR_BOOTSTRAP")));
+
+    let named = options.context.or(variables.kr_context);
+    let name = if given_brokers.is_some() { named } else { named.or(current_context(case)) };
+    let context = name.map(|name| find_context(case, name));
+
+    let last_resort = Endpoint {
+        cluster: variables.kafka_bootstrap_servers,
+        source: Source::Variable("KAFKA_BOOTSTRAP_SERVERS"),
+    };
+    let own_brokers = context.map(|context| context.brokers);
+    let brokers = given_brokers.or(endpoint(own_brokers, Source::Context)).unwrap_or(last_resort);
+
+    let own_registry = context.and_then(|context| context.registry);
+    let registry = endpoint(options.registry, Source::Option("--schema-registry-url"))
+        .or(endpoint(of_option.and_then(|context| context.registry), Source::Context))
+        .or(endpoint(variables.kr_schema_registry_url, Source::Variable("KR_SCHEMA_REGISTRY_URL")))
+        .or(endpoint(own_registry, Source::Context));
+
+    let is_fallback = project_file(case, Trust::ChangedSinceAccepted).is_some_and(|project| match named {
+        Some(name) => project.contexts.contains_key(name),
+        None => given_brokers.is_none(),
+    });
+    Target {
+        brokers: unless_own(brokers, own_brokers),
+        registry: registry.map(|registry| unless_own(registry, own_registry)),
+        context: name.zip(context),
+        is_fallback,
+    }
+}
+
+/// Resolves `--to` or `--from`. Variables apply to it, but the options of the selected cluster do not.
+fn resolve_copy_end(case: &Case, end: CopyEnd) -> Target {
+    match end {
+        CopyEnd::Context(name) => resolve(case, &Options { context: Some(name), ..Options::default() }),
+        CopyEnd::Address(cluster) => {
+            let mut narrowed = case.clone();
+            narrowed.variables.kr_context.take_if(|name| find_context(case, name).brokers != cluster);
+            resolve(&narrowed, &Options { bootstrap_server: Some(cluster), ..Options::default() })
+        }
+    }
+}
+
+fn property_brokers(options: &Options) -> Option<Endpoint> {
+    let of_file = options.command_config.map(|(cluster, _)| cluster);
+    endpoint(options.property, Source::Option("-X")).or(endpoint(of_file, Source::CommandConfig))
+}
+
+fn endpoint(cluster: Option<Cluster>, source: Source) -> Option<Endpoint> {
+    cluster.map(|cluster| Endpoint { cluster, source })
+}
+
+/// Makes the context the source of an address that equals its own, because that replaces nothing.
+fn unless_own(given: Endpoint, own: Option<Cluster>) -> Endpoint {
+    if own == Some(given.cluster) { Endpoint { source: Source::Context, ..given } } else { given }
+}
+
+fn find_context(case: &Case, name: &str) -> Context {
+    *files_in_effect(case).find_map(|file| file.contexts.get(name)).expect("cases name only defined contexts")
+}
+
+fn current_context(case: &Case) -> Option<&'static str> {
+    files_in_effect(case).find_map(|file| file.current)
+}
+
+/// Returns the configuration files. The first one overrides the second.
+fn files_in_effect(case: &Case) -> impl Iterator<Item = &ConfigFile> {
+    let main_file = case.options.config.as_ref().unwrap_or(&case.personal);
+    project_file(case, Trust::Accepted).into_iter().chain([main_file])
+}
+
+/// Returns the `.kr.toml` if it is in this state. With `--config`, it does not count.
+fn project_file(case: &Case, state: Trust) -> Option<&ConfigFile> {
+    let (file, trust) = case.project.as_ref()?;
+    (*trust == state && case.options.config.is_none()).then_some(file)
+}
