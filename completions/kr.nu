@@ -1936,7 +1936,7 @@ module completions {
   # Add a context
   export extern "kr context add" [
     --read-only: string@"nu-complete kr context add read_only" # Refuse all changes to this cluster; --read-only=false allows them again
-    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
+    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *; adds to the protected ones
     --confirm: string@"nu-complete kr context add confirm" # Confirm changes with yes, or by typing the name of the target
     --max-blast: string       # Maximum number of targets that one command may change
     --tui-deletes: string@"nu-complete kr context add tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
@@ -2019,7 +2019,7 @@ module completions {
   # Change a context with options, or in an editor
   export extern "kr context edit" [
     --read-only: string@"nu-complete kr context edit read_only" # Refuse all changes to this cluster; --read-only=false allows them again
-    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *
+    --protect: string         # Require the name of the target to be typed before these operations, such as topic.delete, topic or *; adds to the protected ones
     --confirm: string@"nu-complete kr context edit confirm" # Confirm changes with yes, or by typing the name of the target
     --max-blast: string       # Maximum number of targets that one command may change
     --tui-deletes: string@"nu-complete kr context edit tui_deletes" # Allow `kr tui` to delete topics and groups; --tui-deletes=false forbids it again
@@ -2123,7 +2123,7 @@ module completions {
   export extern "kr context import" [
     --name: string            # Name of the new context, if the file describes one cluster [default: the name in the file, or the file name]
     --secrets-to: path        # Copy each secret to a file in this directory, instead of referring to FILE
-    --replace                 # Overwrite existing contexts
+    --replace                 # Replace the brokers and client properties of existing contexts; their safety rules stay
     --use                     # Also make the file's current context the current one here
     --dry-run                 # Show what would be added, without adding anything
     --output(-o): string@"nu-complete kr context import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT

@@ -97,6 +97,26 @@ pub struct GlobalArgs {
     /// Disable colors
     #[arg(long = "no-color", global = true, alias = "no-colour")]
     pub no_color: bool,
+
+    /// Part of the context of `$KR_CONTEXT` that applies to `bootstrap`.
+    #[arg(skip)]
+    pub shell_context: ShellContext,
+
+    /// Option that has set `bootstrap`, if that is not `-b`.
+    #[arg(skip)]
+    pub bootstrap_option: Option<&'static str>,
+}
+
+/// Part of the context of `$KR_CONTEXT` that applies to an address which is not its own.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ShellContext {
+    /// All settings, as for `-b`.
+    #[default]
+    Whole,
+    /// Credentials and safety rules, but neither the schema registry nor the workers.
+    WithoutServices,
+    /// Nothing, because the context stands for another cluster of the same command.
+    Nothing,
 }
 
 /// Option that sets a client property of the tunnel.

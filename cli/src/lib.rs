@@ -51,7 +51,7 @@ use output::{ViewOptions, schemas, watch_option};
 use parse::guess::{self, Guess, Surroundings, has_foreign_value};
 use parse::piped_names::{self, ExpandedLine};
 use parse::tree::Parsed;
-use parse::{mistyped_secret, output_schema, pasted_comment, tree};
+use parse::{mistyped_secret, output_schema, pasted_comment, repeated_options, tree};
 use syntax::help;
 
 pub use error::{CliError, Exit};
@@ -113,10 +113,16 @@ fn run_parsed(
         Err(error) => return finish_parse(&error, &args, surroundings, &mut io),
     };
 
+    let (path, _) = args::innermost(&matches);
+    let overridden = match repeated_options::check(&args, path.split(' ').count(), &cli.global) {
+        Ok(warnings) => warnings,
+        Err(error) => return error::report(error, &mut io),
+    };
+
     // The time zone applies until this guard is dropped.
     let _zone = zone::choose(cli.global.utc);
     // A fixture must start whatever the user has configured.
-    let empty_environment = (args::innermost(&matches).0 == "dev fixture start").then(Environment::default);
+    let empty_environment = (path == "dev fixture start").then(Environment::default);
     let config = match Config::load(&cli.global, empty_environment.as_ref().unwrap_or(&environment)) {
         Ok(config) => config,
         Err(mut error) => {
@@ -134,6 +140,7 @@ fn run_parsed(
     if selects_nothing {
         return show_nothing(&matches, &mut context).unwrap_or_else(|error| context.report_error(&error));
     }
+    overridden.iter().for_each(|warning| context.warn(&format!("warning: {warning}")));
     warn_of_unknown_zone(&mut context);
     carry_out(cli.command, &matches, context)
 }

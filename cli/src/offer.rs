@@ -7,7 +7,7 @@ use clap::ArgMatches;
 
 use crate::args::{GlobalArgs, innermost};
 use crate::commands::dev;
-use crate::config::Config;
+use crate::config::{Config, reads_pipe};
 use crate::context::Context;
 use crate::context::program::Program;
 use crate::declaration::{Declaration, Selects};
@@ -42,7 +42,7 @@ impl Offer {
         // A context may really be named like a number.
         if let Ok((cli, _)) = parsed
             && has_foreign_value(&cli.global)
-            && Config::load(&cli.global, environment).is_ok()
+            && (reads_pipe(&cli.global, environment) || Config::load(&cli.global, environment).is_ok())
         {
             return None;
         }
@@ -123,8 +123,8 @@ fn describe_dev_cluster(
 
 /// Loads the configuration, unless the command could then not load it again.
 fn load_config(global: &GlobalArgs, environment: &Environment) -> Result<Config, CliError> {
-    if global.command_config.as_ref().is_some_and(|file| !file.is_file()) {
-        return Err(CliError::usage("--command-config may be a pipe, which can be read only once"));
+    if reads_pipe(global, environment) {
+        return Err(CliError::usage("a pipe with settings can be read only once"));
     }
     Config::load(global, environment)
 }

@@ -5,6 +5,7 @@
 
 use std::time::Instant;
 
+use kr_client::safety::Operation;
 use kr_ops::error::Kind;
 
 use crate::context::Context;
@@ -23,47 +24,39 @@ pub struct Question<'a> {
     pub without_person: &'static str,
 }
 
-/// Returns the context or the address of the selected cluster, unless there is no other that the user could have meant.
-pub(super) fn place(context: &Context) -> Option<String> {
+/// Returns the target of a change with these operations, unless there is no other that the user could have meant.
+pub(super) fn place(context: &Context, operations: &[Operation]) -> Option<String> {
     let config = &context.config;
+    let place = config.place(operations);
     let has_others = config.store.contexts.keys().any(|name| Some(name.as_str()) != config.context_name());
-    has_others.then(|| match config.context_name() {
-        Some(name) => format!("in context \"{name}\""),
-        None => format!("at {}", config.bootstrap.value.join(",")),
-    })
+    let is_replaced = place.context.is_some() && !place.servers.is_empty();
+    (has_others || is_replaced).then(|| place.to_string())
 }
 
 /// Adds the [`place`] of a change to its refusal.
-pub fn with_place(mut error: CliError, context: &Context) -> CliError {
+pub fn with_place(mut error: CliError, context: &Context, operations: &[Operation]) -> CliError {
     let is_named = context
         .config
         .context_name()
         .is_some_and(|name| error.message.contains(&format!("context \"{name}\"")));
-    if let Some(place) = place(context).filter(|_| error.kind == Kind::Refused && !is_named) {
+    if let Some(place) = place(context, operations).filter(|_| error.kind == Kind::Refused && !is_named) {
         error.message = format!("{place}: {}", error.message);
     }
     error
 }
 
-/// Describes the context and the server that a change is sent to. `service` has the name and the URLs of a service.
-pub(super) fn destination(cluster_id: Option<&str>, service: Option<&str>, context: &Context) -> String {
-    let target = match (context.config.context_name(), service) {
-        (Some(name), _) => format!("in context \"{name}\""),
-        (None, Some(_)) => "without a context".to_owned(),
-        (None, None) => format!("at {}", context.config.bootstrap.value.join(",")),
-    };
-    let server = match service {
-        Some(service) => service.to_owned(),
-        None => format!("cluster {}", cluster_id.unwrap_or("unknown")),
-    };
-
-    let mut target = escape(&target).into_owned();
+/// Describes the target of a change for its question. `server` identifies the cluster or the service.
+pub(super) fn destination(server: &str, operations: &[Operation], context: &Context) -> String {
+    let place = context.config.place(operations);
+    let mut target = escape(&place.to_string()).into_owned();
     if let Some(color) = context.config.color
         && context.is_coloured()
     {
         target = color.paint(&target);
     }
-    format!(" {target} ({})", escape(&server))
+
+    let names_service = place.servers.iter().any(|server| server.service.is_some());
+    if names_service { format!(" {target}") } else { format!(" {target} ({})", escape(server)) }
 }
 
 /// Asks for confirmation of a change to local files, unless `yes` is true. Returns an error if the user declines.

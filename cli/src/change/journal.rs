@@ -20,7 +20,11 @@ pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliE
     }
 
     context.config.check_context()?;
-    let name = if global.bootstrap.is_empty() { global.context.as_ref() } else { None };
+    // The name does not identify a context that the clusters of several data directories share.
+    let is_shared = |name: &String| {
+        context.config.store.contexts.get(name).is_some_and(|entry| entry.data_dirs.len() > 1)
+    };
+    let name = global.context.as_ref().filter(|name| global.bootstrap.is_empty() && !is_shared(name));
     let all = entries.len();
     let servers = &context.config.bootstrap.value;
     entries.retain(|entry| {

@@ -61,7 +61,7 @@ pub async fn review(context: &mut Context, intent: Intent) -> Result<Reviewed, C
     }
     if let Err(refusal) = checked {
         context.review = Some(document(reviewed.review()));
-        return Err(confirm::with_place(refusal, context));
+        return Err(confirm::with_place(refusal, context, &reviewed.review().operations));
     }
     throttles::warn_if_ignored(context, reviewed.intent()).await?;
     Ok(reviewed)
@@ -117,7 +117,8 @@ fn print_verdict(context: &mut Context, review: &Review) {
         review.effects.iter().enumerate().filter(is_shown).map(|(_, text)| text).collect();
 
     let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
-    let place = confirm::place(context).map(|place| format!(" {place}")).unwrap_or_default();
+    let place =
+        confirm::place(context, &review.operations).map(|place| format!(" {place}")).unwrap_or_default();
     context.note(&format!("would {}{place}{needs}:", review.action));
     let hidden = EFFECTS_MAX..effects.len().saturating_sub(EFFECTS_MAX);
     for (index, effect) in effects.iter().enumerate() {
@@ -159,7 +160,7 @@ pub async fn send<T>(
     // A target that could not be read may need the change.
     if changes_nothing(reviewed.review())
         && report.failures.is_empty()
-        && let Some(place) = confirm::place(context)
+        && let Some(place) = confirm::place(context, &reviewed.review().operations)
     {
         context.note(&format!("{place}: nothing to change"));
     }

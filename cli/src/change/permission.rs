@@ -29,7 +29,12 @@ pub(super) async fn check_and_confirm(
     reviewed: &Reviewed,
     change: &ChangeArgs,
 ) -> Result<Option<PermittedChange>, CliError> {
-    permit(context, reviewed, change).await.map_err(|error| with_place(error, context))
+    let operations = &reviewed.review().operations;
+    match context.config.check_project(operations) {
+        Err(refusal) if change.dry_run => context.warn(&format!("warning: {}", refusal.message)),
+        checked => checked?,
+    }
+    permit(context, reviewed, change).await.map_err(|error| with_place(error, context, operations))
 }
 
 async fn permit(
@@ -81,8 +86,8 @@ async fn permit(
     // The user should know what the preview could not see before answering.
     context.print_incomplete();
     if is_asked {
-        ask(context, review, cluster_id.as_deref(), service_name(&servers).as_deref())?;
-    } else if let Some(place) = place(context) {
+        ask(context, review, &server_name(&servers, cluster_id.as_deref()))?;
+    } else if let Some(place) = place(context, &review.operations) {
         context.note(&format!("{place}: {}", review.action));
     }
     if let Some(shown) = shown.get() {
@@ -126,11 +131,13 @@ async fn cluster_id(servers: &Servers) -> Option<String> {
     }
 }
 
-/// Names the service, for the question.
-fn service_name(servers: &Servers) -> Option<String> {
-    let registry =
-        servers.registry.as_ref().map(|registry| format!("schema registry {}", registry.urls().join(",")));
-    registry.or_else(|| Some(format!("Kafka Connect {}", servers.connect.as_ref()?.urls().join(","))))
+/// Names the service, or else the cluster, for the question.
+fn server_name(servers: &Servers, cluster_id: Option<&str>) -> String {
+    match (&servers.registry, &servers.connect) {
+        (Some(registry), _) => format!("schema registry {}", registry.urls().join(",")),
+        (None, Some(connect)) => format!("Kafka Connect {}", connect.urls().join(",")),
+        (None, None) => format!("cluster {}", cluster_id.unwrap_or("unknown")),
+    }
 }
 
 /// Returns an error if the context expects another cluster, or allows only smaller changes.
@@ -206,12 +213,7 @@ fn name_in_dialog(
 }
 
 /// Asks for confirmation. Fails without a terminal.
-fn ask(
-    context: &mut Context,
-    review: &Review,
-    cluster_id: Option<&str>,
-    service: Option<&str>,
-) -> Result<(), CliError> {
+fn ask(context: &mut Context, review: &Review, server: &str) -> Result<(), CliError> {
     let name_to_type = requires_name(context, review).then(|| target_name(context, review));
     let question = Question {
         action: &review.action,
@@ -219,5 +221,5 @@ fn ask(
         type_to_agree: name_to_type.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };
-    confirm_for(&destination(cluster_id, service, context), context, &question)
+    confirm_for(&destination(server, &review.operations, context), context, &question)
 }

@@ -74,7 +74,11 @@ impl TypedCommand {
             name.unwrap_or_else(|| default_dev_cluster(&global, environment))
         });
         let global = match &dev_cluster {
-            Some(name) if global.bootstrap.is_empty() => admin_of(name, &global, environment),
+            Some(name) if global.bootstrap.is_empty() => {
+                let plain = GlobalArgs { config: global.config.clone(), ..GlobalArgs::default() };
+                let store = Config::load(&plain, environment).map(|config| config.store).unwrap_or_default();
+                admin_of(name, &global, &store, environment)
+            }
             _ => global,
         };
 

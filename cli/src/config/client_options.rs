@@ -8,7 +8,7 @@ use kr_ops::error::Kind;
 
 use super::paths::PathBase;
 use super::providers::{self, Providers};
-use super::{Config, MissingCluster, Property, SecretResolver, jvm, property_file, split};
+use super::{Config, MissingCluster, Property, Safety, SecretResolver, jvm, property_file, split};
 use crate::error::CliError;
 use crate::process::environment::Environment;
 
@@ -147,6 +147,7 @@ pub(super) fn set_property(
     lookup: &mut SecretResolver<'_>,
 ) -> Result<Option<String>, CliError> {
     let Some(known) = properties::find(key) else {
+        Safety::refuse_as_property(key)?;
         let name = property_file::shown_key(key, &value.value);
         return Ok(Some(format!("unknown client property \"{name}\"")));
     };

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use kr_devcluster::{ADMIN, ClusterDir, Login, is_valid_name};
 
-use super::{Config, property_file, split};
-use crate::args::GlobalArgs;
+use super::{Store, property_file, split};
+use crate::args::{GlobalArgs, ShellContext};
 use crate::process::environment::Environment;
 
 /// Variable with the name of the cluster for a shell or a command, set by `kr dev env` and `kr dev run`.
@@ -35,12 +35,17 @@ pub(super) fn properties(environment: &Environment, brokers: &[String]) -> Vec<(
 
 /// Returns the options that connect to a dev cluster as its administrator: its context, or else its brokers and the
 /// client file. The cluster of `kr dev run` has no context, and a project can hide one.
-pub(crate) fn admin_of(name: &str, global: &GlobalArgs, environment: &Environment) -> GlobalArgs {
+pub(crate) fn admin_of(
+    name: &str,
+    global: &GlobalArgs,
+    store: &Store,
+    environment: &Environment,
+) -> GlobalArgs {
     let plain = GlobalArgs { config: global.config.clone(), ..GlobalArgs::default() };
     let root = environment.clusters_dir().and_then(|root| std::path::absolute(root).ok());
     let cluster_dir = if is_valid_name(name) { root.map(|root| ClusterDir::of(&root, name)) } else { None };
     let state = cluster_dir.as_ref().and_then(|cluster_dir| cluster_dir.state().ok()?);
-    let contexts = Config::load(&plain, environment).map(|config| config.store.contexts).unwrap_or_default();
+    let contexts = &store.contexts;
 
     let Some((cluster_dir, state)) = cluster_dir.zip(state) else {
         // This is the context that the cluster will get.
@@ -61,5 +66,10 @@ pub(crate) fn admin_of(name: &str, global: &GlobalArgs, environment: &Environmen
 
     let login = Login::read(&cluster_dir, &state, ADMIN).ok().flatten();
     let file = login.and_then(|login| login.variables().into_iter().find(|(name, _)| *name == VARIABLE));
-    GlobalArgs { bootstrap, command_config: file.map(|(_, path)| path.into()), ..plain }
+    GlobalArgs {
+        bootstrap,
+        command_config: file.map(|(_, path)| path.into()),
+        shell_context: ShellContext::Nothing,
+        ..plain
+    }
 }

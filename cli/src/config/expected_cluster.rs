@@ -15,28 +15,27 @@ use crate::process::environment::Environment;
 impl Config {
     /// Returns the cluster that the bootstrap servers must lead to.
     pub(super) fn expected_cluster(&self, environment: &Environment) -> ExpectedCluster {
-        let Some(root) = environment.clusters_dir() else { return ExpectedCluster::default() };
-        let selected = self.selected_dev_cluster(&root, environment);
-        ExpectedCluster::with_dev_clusters(Arc::new(move || current_ids(&root)), selected)
+        let selected = self.dev_cluster.clone().or_else(|| self.dev_cluster_of_variables(environment));
+        let root = selected.as_ref().map(|directory| directory.root().to_owned());
+        let Some(root) = root.or_else(|| environment.clusters_dir()) else {
+            return ExpectedCluster::default();
+        };
+        let name = selected.as_ref().map(ClusterDir::name);
+        ExpectedCluster::with_dev_clusters(Arc::new(move || current_ids(&root)), name)
     }
 
-    /// Returns the name of the dev cluster whose context or variables have set the bootstrap servers.
-    fn selected_dev_cluster(&self, root: &Path, environment: &Environment) -> Option<String> {
-        let names = match (&self.bootstrap.source, &self.context) {
-            (ValueSource::Context { name, .. }, Some(context)) if context.value.is_dev => {
-                vec![name.as_str(), context.value.cluster()]
-            }
-            (ValueSource::Variable(_), _) => vec![environment.var(dev_login::NAME_VARIABLE)?],
-            _ => return None,
-        };
+    /// Returns the dev cluster whose variables have set the bootstrap servers.
+    pub(super) fn dev_cluster_of_variables(&self, environment: &Environment) -> Option<ClusterDir> {
+        let name = environment.var(dev_login::NAME_VARIABLE).filter(|name| is_valid_name(name))?;
+        if !matches!(self.bootstrap.source, ValueSource::Variable(_)) || !self.controllers.is_empty() {
+            return None;
+        }
 
         // A cluster with the same name but other addresses is not meant: there may be several data directories.
-        let mut states = names
-            .into_iter()
-            .filter(|name| is_valid_name(name))
-            .filter_map(|name| ClusterDir::of(root, name).state().ok()?);
+        let directory = ClusterDir::of(&std::path::absolute(environment.clusters_dir()?).ok()?, name);
+        let state = directory.state().ok()??;
         let is_selected = |server: &String| self.bootstrap.value.contains(server);
-        states.find(|state| split(&state.bootstrap()).iter().any(is_selected)).map(|state| state.name)
+        split(&state.bootstrap()).iter().any(is_selected).then_some(directory)
     }
 }
 

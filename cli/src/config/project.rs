@@ -24,10 +24,50 @@ pub struct ProjectFile {
     text: String,
 }
 
+/// File of a project that the user has accepted, but that is no longer used.
+#[derive(Clone, Debug)]
+pub(super) struct ChangedProject {
+    /// Path of the file.
+    pub file: PathBuf,
+    /// Contexts of the accepted text and of the present one, as far as they are valid.
+    versions: Vec<Store>,
+}
+
+impl ChangedProject {
+    /// Finds the nearest file that was ever accepted. It has changed, is unreadable, or is hidden by a new one.
+    pub fn find(environment: &Environment) -> Option<Self> {
+        let accepted = accepted_texts(environment);
+        let file = candidates(environment).find(|file| file.exists() && accepted.contains_key(&key(file)))?;
+
+        let present = find_project_file(environment).ok().flatten().map(|found| found.text);
+        let texts = accepted.get(&key(&file)).into_iter().chain(&present);
+        let versions = texts.filter_map(|text| Store::of_text(text, &file).ok()).collect();
+        Some(Self { file, versions })
+    }
+
+    /// Returns true if a version of the file makes another context the current one.
+    pub fn selects_other_than(&self, context: Option<&str>) -> bool {
+        self.versions.iter().any(|store| store.current.is_some() && store.current.as_deref() != context)
+    }
+
+    /// Returns true if a version of the file replaces the user's context with this name.
+    pub fn defines(&self, context: &str) -> bool {
+        let mut entries = self.versions.iter().filter_map(|store| store.contexts.get(context));
+        entries.any(|entry| !entry.bootstrap_servers.is_empty())
+    }
+}
+
+/// Returns the possible paths of the file, from the current directory up to the root of the repository.
+fn candidates(environment: &Environment) -> impl Iterator<Item = PathBuf> {
+    let dirs = std::iter::successors(environment.current_dir(), |dir| {
+        if dir.join(".git").exists() { None } else { dir.parent() }
+    });
+    dirs.map(|dir| dir.join(PROJECT_FILE))
+}
+
 /// Finds the file in the current directory or its parents, up to the root of the repository.
 pub fn find_project_file(environment: &Environment) -> Result<Option<ProjectFile>, CliError> {
-    for dir in environment.current_dir().into_iter().flat_map(Path::ancestors) {
-        let file = dir.join(PROJECT_FILE);
+    for file in candidates(environment) {
         match kr_text::file::read_toml(&file) {
             Ok(text) => return Ok(Some(ProjectFile { file, text })),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
@@ -36,9 +76,6 @@ pub fn find_project_file(environment: &Environment) -> Result<Option<ProjectFile
                 return Err(CliError::new(Kind::Config, message).caused_by(error));
             }
         }
-        if dir.join(".git").exists() {
-            break;
-        }
     }
     Ok(None)
 }
@@ -46,8 +83,14 @@ pub fn find_project_file(environment: &Environment) -> Result<Option<ProjectFile
 impl ProjectFile {
     /// Returns true if the current content was accepted.
     pub fn is_trusted(&self, environment: &Environment) -> bool {
-        let known = register(environment).map(|register| trusted(&register));
-        known.is_some_and(|known| known.get(&self.key()) == Some(&self.text))
+        accepted_texts(environment).get(&key(&self.file)) == Some(&self.text)
+    }
+
+    /// Returns the warning that the file is ignored.
+    pub(super) fn warning(&self, environment: &Environment) -> String {
+        let has_changed = accepted_texts(environment).contains_key(&key(&self.file));
+        let why = if has_changed { "has changed since you accepted it" } else { "you have not accepted" };
+        format!("ignoring {}, which {why}; read it, then run `kr context trust`", self.file.display())
     }
 
     /// Accepts the current content.
@@ -59,7 +102,7 @@ impl ProjectFile {
         })?;
 
         let mut known = trusted(&register);
-        known.insert(self.key(), self.text.clone());
+        known.insert(key(&self.file), self.text.clone());
         let text = serde_json::to_string_pretty(&known).map_err(CliError::json)?;
         secrets::store(&register, &text)
     }
@@ -83,10 +126,14 @@ impl ProjectFile {
     pub fn text(&self) -> &str {
         &self.text
     }
+}
 
-    fn key(&self) -> String {
-        canonical(&self.file).unwrap_or_else(|_| self.file.clone()).display().to_string()
-    }
+fn key(file: &Path) -> String {
+    canonical(file).unwrap_or_else(|_| file.to_owned()).display().to_string()
+}
+
+fn accepted_texts(environment: &Environment) -> BTreeMap<String, String> {
+    register(environment).map(|register| trusted(&register)).unwrap_or_default()
 }
 
 fn register(environment: &Environment) -> Option<PathBuf> {

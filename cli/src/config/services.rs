@@ -54,6 +54,28 @@ impl Config {
         self.service_urls(service).filter(applies).last().filter(|url| !url.value.trim().is_empty())
     }
 
+    /// Returns true if the selected URLs of a service are those of the context.
+    pub(super) fn has_service_of_context(&self, service: Service) -> bool {
+        let Some(selected) = self.service_url(service) else { return false };
+        let is_selected = |url: &str| url.trim_end_matches('/') == selected.value.trim_end_matches('/');
+        self.service_urls(service).any(|url| is_of_context(&url.source) && is_selected(&url.value))
+    }
+
+    /// Returns the properties of the context for which another source has a different value, each with that source.
+    pub fn overridden_properties(&self) -> Vec<(&str, &ValueSource)> {
+        let effective =
+            |key: &str| match Service::ALL.into_iter().find(|service| service.url_property() == key) {
+                Some(service) => self.service_url(service),
+                None => self.properties().filter(|(name, _)| *name == key).last().map(|(_, value)| value),
+            };
+        let of_context = self.properties().filter(|(_, own)| is_of_context(&own.source));
+        of_context
+            .filter_map(|(key, own)| {
+                Some((key, &effective(key).filter(|other| other.value != own.value)?.source))
+            })
+            .collect()
+    }
+
     /// Returns true if a schema registry is configured.
     pub fn has_registry(&self) -> bool {
         self.service_url(Service::Registry).is_some()

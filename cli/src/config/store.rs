@@ -1,7 +1,7 @@
 //! Reads and modifies the configuration file without affecting the parts written by the user.
 //!
 //! Changes preserve comments and order, and the file is replaced atomically. Contexts created by `kr dev` are marked
-//! with `managed_by`. `kr dev` never changes or removes other contexts.
+//! with `managed_by`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind::{NotADirectory, NotFound};
@@ -11,15 +11,15 @@ use std::time::Duration;
 use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
 use kr_health::{Data, Expectations};
-use kr_maps::CollectMap;
 use kr_ops::error::Kind;
 use kr_os::lock::UpdateLock;
 use kr_os::path::canonical;
 use kr_records::topic_format::TopicFormats;
 use kr_text::duration::parse_with_unit;
-use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
+use toml_edit::{DocumentMut, Item, Table, TableLike, Value, value};
 
-use super::{Safety, secrets, topic_formats};
+use super::dev_context::{DATA_DIRS_KEY, DevBinding};
+use super::{Safety, secrets, split, topic_formats};
 use crate::error::{CliError, ownership_hint};
 use crate::process::environment::Environment;
 
@@ -27,7 +27,7 @@ use crate::process::environment::Environment;
 pub const PROJECT_FILE: &str = ".kr.toml";
 
 /// Value of `managed_by` for contexts of development clusters.
-const DEV: &str = "kr dev";
+pub(super) const DEV: &str = "kr dev";
 
 /// Keys of the expectations and formats. A user may set them even in the context of a development cluster.
 pub const USER_KEYS: [&str; 5] =
@@ -45,6 +45,10 @@ pub struct ContextEntry {
     pub bootstrap_servers: Vec<String>,
     /// Owner of the entry; `None` if a user wrote it.
     pub managed_by: Option<String>,
+    /// Data directories whose development clusters share the context; empty for the default directory alone.
+    pub data_dirs: Vec<PathBuf>,
+    /// Development cluster that the context stands for in this process.
+    pub dev: DevBinding,
     /// Kafka client properties.
     pub properties: BTreeMap<String, String>,
     /// Safety rules.
@@ -124,15 +128,6 @@ pub struct Store {
     document: DocumentMut,
 }
 
-/// Result of [`register_dev_context`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Registered {
-    /// Name of the context: that of the cluster, or `dev-NAME` if the user already has a context with this name.
-    pub context: String,
-    /// True if it is the default context.
-    pub is_current: bool,
-}
-
 /// Returns the path of the file: `--config`, `$KR_CONFIG` or `~/.config/kr/config.toml`. `None` without a home
 /// directory.
 pub fn path(flag: Option<&Path>, environment: &Environment) -> Option<PathBuf> {
@@ -143,59 +138,6 @@ pub fn path(flag: Option<&Path>, environment: &Environment) -> Option<PathBuf> {
         Some(path) => Some(PathBuf::from(path)),
         None => Some(environment.config_dir()?.join("config.toml")),
     }
-}
-
-/// Creates or updates the context of a development cluster. It becomes the default if there is none.
-pub fn register_dev_context(
-    environment: &Environment,
-    flag: Option<&Path>,
-    name: &str,
-    bootstrap: &[String],
-    properties: &[(&str, String)],
-) -> Result<Registered, CliError> {
-    let file = path(flag, environment).ok_or_else(no_home)?;
-    let (mut store, lock) = Store::read_locked(&file)?;
-    let is_foreign =
-        |store: &Store, name: &str| store.contexts.get(name).is_some_and(|entry| !entry.is_dev());
-    let context = if is_foreign(&store, name) { format!("dev-{name}") } else { name.to_owned() };
-    if is_foreign(&store, &context) {
-        return Err(CliError::new(
-            Kind::Config,
-            format!("contexts \"{name}\" and \"{context}\" already exist and do not belong to a dev cluster"),
-        ));
-    }
-    store.set_dev_context(&context, bootstrap, properties)?;
-    if store.current.is_none() {
-        store.set_current(&context);
-    }
-    let is_current = store.current.as_deref() == Some(&context);
-    store.write(&file, lock)?;
-    Ok(Registered { context, is_current })
-}
-
-/// Removes the context of a deleted development cluster.
-pub fn forget_dev_context(
-    environment: &Environment,
-    flag: Option<&Path>,
-    name: &str,
-) -> Result<(), CliError> {
-    let Some(file) = path(flag, environment) else { return Ok(()) };
-    if matches!(file.try_exists(), Ok(false)) {
-        return Ok(());
-    }
-
-    let (mut store, lock) = Store::read_locked(&file)?;
-    for context in [name.to_owned(), format!("dev-{name}")] {
-        if store.contexts.get(&context).is_some_and(ContextEntry::is_dev) {
-            store.remove(&context);
-            return store.write(&file, lock);
-        }
-    }
-    Ok(())
-}
-
-fn no_home() -> CliError {
-    CliError::new(Kind::Config, "cannot find the configuration: neither $KR_CONFIG nor $HOME is set")
 }
 
 /// Returns true if a file seems to hold the properties of a Kafka client or broker.
@@ -383,45 +325,6 @@ impl Store {
         secrets::write_private(&file, self.document.to_string()).map_err(failed)
     }
 
-    fn set_dev_context(
-        &mut self,
-        name: &str,
-        bootstrap: &[String],
-        properties: &[(&str, String)],
-    ) -> Result<(), CliError> {
-        let earlier = self.contexts.remove(name).unwrap_or_default();
-        let of_user = earlier.properties.iter().filter(|(key, _)| is_connect_property(key));
-        let mut properties = properties.to_vec();
-        properties.extend(of_user.map(|(key, text)| (key.as_str(), text.clone())));
-
-        let mut entry = Table::new();
-        entry["bootstrap_servers"] = value(bootstrap.iter().collect::<Array>());
-        entry["managed_by"] = value(DEV);
-        if !properties.is_empty() {
-            entry["properties"] =
-                Item::Table(properties.iter().map(|(key, text)| (*key, Value::from(text))).collect());
-        }
-
-        let tables = self.all_tables()?;
-        for key in USER_KEYS {
-            if let Some(kept) = tables.get(name).and_then(|earlier| earlier.get(key)) {
-                entry[key] = kept.clone();
-            }
-        }
-        tables.insert(name, Item::Table(entry));
-
-        let entry = ContextEntry {
-            expectations: earlier.expectations,
-            topic_formats: earlier.topic_formats,
-            bootstrap_servers: bootstrap.to_vec(),
-            managed_by: Some(DEV.to_owned()),
-            properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect_map(),
-            ..ContextEntry::default()
-        };
-        self.contexts.insert(name.to_owned(), entry);
-        Ok(())
-    }
-
     /// Removes a context. If it was the default one, there is no default any more.
     pub fn remove(&mut self, name: &str) {
         self.contexts.remove(name);
@@ -443,6 +346,7 @@ fn parse_entry(item: &Item) -> Result<ContextEntry, String> {
         match key {
             "bootstrap_servers" => entry.bootstrap_servers = servers(item)?,
             "managed_by" => entry.managed_by = item.as_str().map(str::to_owned),
+            DATA_DIRS_KEY => entry.data_dirs = patterns(key, item)?.into_iter().map(PathBuf::from).collect(),
             "properties" => {
                 let table = item.as_table_like().ok_or("`properties` is not a table")?;
                 for (key, item) in table.iter() {
@@ -534,7 +438,7 @@ fn protected(item: &Item) -> Result<Vec<String>, String> {
 /// Parses a list of strings, or a comma-separated string.
 fn servers(item: &Item) -> Result<Vec<String>, String> {
     if let Some(text) = item.as_str() {
-        return Ok(super::split(text));
+        return Ok(split(text));
     }
     let array = item.as_array().ok_or("`bootstrap_servers` must be a string or a list")?;
     array
@@ -559,53 +463,6 @@ fn scalar(value: &Value) -> String {
 mod tests {
     use super::*;
 
-    fn home() -> (tempfile::TempDir, Environment, PathBuf) {
-        let dir = tempfile::tempdir().unwrap();
-        let environment = Environment::of([("HOME".to_owned(), dir.path().display().to_string())]);
-        let file = dir.path().join(".config/kr/config.toml");
-        (dir, environment, file)
-    }
-
-    #[test]
-    fn first_dev_cluster_becomes_current() {
-        let (_dir, environment, file) = home();
-        let servers = ["127.0.0.1:9092".to_owned()];
-        let registered = register_dev_context(&environment, None, "dev", &servers, &[]).unwrap();
-        assert_eq!(registered, Registered { context: "dev".to_owned(), is_current: true });
-        let other = register_dev_context(&environment, None, "two", &servers, &[]).unwrap();
-        assert!(!other.is_current);
-        insta::assert_snapshot!(std::fs::read_to_string(&file).unwrap(), @r#"
-        current = "dev"
-
-        [contexts.dev]
-        bootstrap_servers = ["127.0.0.1:9092"]
-        managed_by = "kr dev"
-
-        [contexts.two]
-        bootstrap_servers = ["127.0.0.1:9092"]
-        managed_by = "kr dev"
-        "#);
-        forget_dev_context(&environment, None, "dev").unwrap();
-        let store = Store::read(&file, true).unwrap();
-        assert_eq!(store.current, None);
-        assert_eq!(store.contexts.keys().collect::<Vec<_>>(), ["two"]);
-    }
-
-    #[test]
-    fn manual_changes_are_preserved() {
-        let (_dir, environment, file) = home();
-        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-        let written = "# mine\ncurrent = \"prod\" # careful\n\n[contexts.prod]\nbootstrap_servers = \"p:1\"\n\n\
-            [contexts.dev]\nbootstrap_servers = [\"real-dev:9092\"]\n";
-        std::fs::write(&file, written).unwrap();
-        let registered = register_dev_context(&environment, None, "dev", &["l:1".to_owned()], &[]).unwrap();
-        assert_eq!(registered, Registered { context: "dev-dev".to_owned(), is_current: false });
-        let now = std::fs::read_to_string(&file).unwrap();
-        assert!(now.starts_with(written), "{now}");
-        forget_dev_context(&environment, None, "dev").unwrap();
-        assert_eq!(std::fs::read_to_string(&file).unwrap(), written);
-    }
-
     #[test]
     fn invalid_file_is_reported_with_the_reason() {
         for (text, why) in [
@@ -617,23 +474,5 @@ mod tests {
             let error = Store::of_text(text, Path::new("config.toml")).unwrap_err();
             assert_eq!(error.message, format!("cannot use the configuration config.toml: {why}"));
         }
-    }
-
-    #[test]
-    fn clusters_that_start_and_end_together_lose_no_context() {
-        let (_dir, environment, file) = &home();
-        std::thread::scope(|scope| {
-            for number in 0..8 {
-                scope.spawn(move || {
-                    for name in [format!("deleted-{number}"), format!("kept-{number}")] {
-                        register_dev_context(environment, None, &name, &["l:1".to_owned()], &[]).unwrap();
-                    }
-                    forget_dev_context(environment, None, &format!("deleted-{number}")).unwrap();
-                });
-            }
-        });
-
-        let names: Vec<_> = Store::read(file, true).unwrap().contexts.into_keys().collect();
-        assert_eq!(names, (0..8).map(|number| format!("kept-{number}")).collect::<Vec<_>>());
     }
 }

@@ -44,7 +44,7 @@ fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<Str
     hints.extend(proxy_hint.or_else(|| match &config.context {
         // A cluster that rejects a login is running.
         _ if error.is_failed_login() => None,
-        Some(context) if context.value.is_dev => Some(format!(
+        Some(context) if context.value.is_dev && config.named_server(None).is_none() => Some(format!(
             "if the cluster is stopped, start it with `kr dev up --name {0}`; `kr dev status --name {0}` shows its nodes",
             context.value.cluster()
         )),

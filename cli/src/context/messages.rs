@@ -12,7 +12,7 @@ impl Context {
     /// Returns the cluster that suggested commands must act on.
     pub(crate) fn hint_target(&self) -> Target {
         match self.dev_cluster.get() {
-            Some(name) => Target::of_dev_cluster(name, &self.global, &self.environment),
+            Some(name) => Target::of_dev_cluster(name, &self.global, &self.config, &self.environment),
             None => Target::of(&self.global, &self.config, &self.environment)
                 .with_migration(self.migration_folder.as_deref()),
         }

@@ -204,10 +204,10 @@ impl Context {
 
     /// Returns a client for reading another cluster, given by the name of its context or the HOST:PORT of a broker.
     pub async fn client_of(&mut self, name: &str) -> Result<Client, CliError> {
-        let GlobalArgs { bootstrap, context, .. } = self.options_for(name);
+        let GlobalArgs { bootstrap, context, .. } = self.options_for(name, None);
         let global =
             GlobalArgs { bootstrap, bootstrap_controllers: Vec::new(), context, ..self.global.clone() };
-        let config = Config::load(&global, &self.environment)?;
+        let config = self.config.select(&global, &self.environment)?;
         let mut options = self.options_of(&config)?;
         options.guard = Arc::new(Guard::strict(true));
         let connected = Box::pin(self.connect_within(options, global.timeout.unwrap_or_default())).await;
@@ -249,7 +249,7 @@ impl Context {
                     bootstrap_controllers: controllers.to_vec(),
                     ..self.global.clone()
                 };
-                Config::load(&global, &self.environment)?
+                self.config.select(&global, &self.environment)?
             }
         };
 
@@ -331,6 +331,9 @@ impl Context {
                     "use --schema-registry-url URL, or store it with `kr context edit {name} --schema-registry-url URL`"
                 )
             }
+            None if self.config.dev_cluster.is_some() => {
+                "start the cluster with --schema-registry".to_owned()
+            }
             None => "use --schema-registry-url URL, or set schema.registry.url in the client file".to_owned(),
         };
         Err(CliError::new(Kind::Config, "no schema registry is configured").hint(advice))
@@ -362,6 +365,9 @@ impl Context {
     /// Returns the client for producing, consuming or joining a group. These operations need no confirmation, but are
     /// rejected in a context that is read-only or expects another cluster.
     pub async fn client_for(&mut self, operations: &[Operation]) -> Result<Client, CliError> {
+        if !operations.is_empty() {
+            self.config.check_project(operations)?;
+        }
         let client = self.client().await?;
         let mismatch = self.config.safety.unexpected_cluster(client.view().cluster_id.as_deref());
         if let Some((operation, mismatch)) = operations.first().zip(mismatch) {
@@ -381,6 +387,12 @@ impl Context {
         if !bootstrap.is_empty() || !bootstrap_controllers.is_empty() || context.is_some() {
             self.note("warning: the selected cluster is not used: this command needs no connection");
         }
+    }
+
+    /// Reads the configuration again, after this command has changed it.
+    pub(crate) fn reload_config(&mut self) -> Result<(), CliError> {
+        self.config = self.config.reload(&self.global, &self.environment)?;
+        Ok(())
     }
 
     /// Returns the journal, or `None` without a home directory.

@@ -6,6 +6,7 @@ use kr_ops::observer::{Event, warn_each};
 use kr_ops::review::Review;
 use kr_tui::change::ChangeReview;
 
+use crate::config::place::Place;
 use crate::context::Context;
 
 /// Dialog that waits for the review of a dry run.
@@ -31,9 +32,9 @@ impl ReviewDialog {
 
         let effects =
             review.effects.iter().enumerate().filter(|(index, _)| !review.row_effects.contains(index));
-        let place = match context.config.context_name() {
-            Some(name) => format!("in context {name}"),
-            None => format!("at {}", context.config.bootstrap.value.join(",")),
+        let place = match context.config.place(&review.operations) {
+            Place { context: Some(name), servers } if servers.is_empty() => format!("in context {name}"),
+            place => place.to_string(),
         };
         self.review.get_or_init(|| ChangeReview {
             action: review.action.clone(),

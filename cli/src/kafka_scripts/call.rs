@@ -11,7 +11,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use super::consent::Consent;
 use super::options::ScriptOptions;
 use crate::args::GlobalArgs;
-use crate::config::{Config, ValueSource, split};
+use crate::config::{ValueSource, split};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::output::Format;
@@ -114,11 +114,9 @@ impl Call {
         let has_zookeeper = options.flag("zookeeper z");
         options.finish()?;
 
-        let config = Config::load(&global, &self.context.environment)?;
+        let config = self.context.config.select(&global, &self.context.environment)?;
         // In the container of the broker, ZooKeeper stands for the cluster of that container.
-        let means_own_cluster = self.is_link
-            && has_zookeeper
-            && config.context.as_ref().is_some_and(|chosen| chosen.value.is_dev);
+        let means_own_cluster = self.is_link && has_zookeeper && config.dev_cluster.is_some();
         // An empty address, or that of ZooKeeper, must not lead to the current context.
         let means_context = !self.is_link && !names_cluster && !has_zookeeper;
         if !has_address && !means_own_cluster && !means_context {

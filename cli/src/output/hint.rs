@@ -86,10 +86,15 @@ impl Target {
     }
 
     /// Returns the target of a verb of `kr dev`. Other commands log in as the administrator, whatever the shell selects.
-    pub(crate) fn of_dev_cluster(name: &str, global: &GlobalArgs, environment: &Environment) -> Self {
+    pub(crate) fn of_dev_cluster(
+        name: &str,
+        global: &GlobalArgs,
+        config: &Config,
+        environment: &Environment,
+    ) -> Self {
         Self {
             config: config_option(global),
-            cluster: cluster_options(&admin_of(name, global, environment)),
+            cluster: cluster_options(&admin_of(name, global, &config.store, environment)),
             dev: name_option(name, environment),
             migration: None,
         }

@@ -6,4 +6,5 @@ pub(crate) mod mistyped_secret;
 pub(crate) mod output_schema;
 pub(crate) mod pasted_comment;
 pub(crate) mod piped_names;
+pub(crate) mod repeated_options;
 pub mod tree;

@@ -166,7 +166,7 @@ fn hide_unused_options(command: Command, path: &str, globals: &[Arg]) -> Command
 
 /// Other names of `--context`, as used by rpk, kcl and kaf. They are accepted if the command has no option with that
 /// name.
-const OTHER_NAMES: [&str; 2] = ["profile", "cluster"];
+pub(super) const OTHER_NAMES: [&str; 2] = ["profile", "cluster"];
 
 fn with_other_names_of_context(root: Command, is_needed: impl Fn(&Command) -> bool) -> Command {
     let context = root.get_arguments().find(|arg| arg.get_id() == "context").cloned();

@@ -89,8 +89,9 @@ fn stopped_dev_cluster_has_a_hint_how_to_start_it() {
     let dir = tempfile::tempdir().unwrap();
     let home = [("HOME".to_owned(), dir.path().display().to_string())];
     let address = CLOSED_ADDRESS.to_string();
-    let environment = kr::Environment::of(home.clone());
-    kr::config::register_dev_context(&environment, None, "two", std::slice::from_ref(&address), &[]).unwrap();
+    let config =
+        format!("current = 'two'\n[contexts.two]\nbootstrap_servers = '{address}'\nmanaged_by = 'kr dev'");
+    kr::config::secrets::store(&dir.path().join(".config/kr/config.toml"), &config).unwrap();
     let ran = run_in(Setting { environment: home.to_vec(), ..Setting::clean() }, &["topic", "list"]);
     let page = ran
         .page()

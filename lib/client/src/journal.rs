@@ -45,6 +45,9 @@ pub struct ChangeStart {
     pub context: Option<String>,
     /// Bootstrap servers.
     pub bootstrap: Vec<String>,
+    /// Changed servers that are not those of the context, each with the source of its address.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub servers: Vec<String>,
     /// Id of the cluster.
     pub cluster_id: Option<String>,
     /// Verb and object: `delete 2 topics`.
@@ -234,6 +237,7 @@ mod tests {
             user: Some("ops".to_owned()),
             context: None,
             bootstrap: vec!["127.0.0.1:9092".to_owned()],
+            servers: Vec::new(),
             cluster_id: Some("c".to_owned()),
             action: action.to_owned(),
             operations: vec!["topic.create".to_owned()],

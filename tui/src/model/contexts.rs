@@ -1,5 +1,16 @@
 //! Contexts of the configuration, and the dialog that selects one of them.
 
+/// Schema registry or Connect worker that replaces that of the context.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReplacedService {
+    /// Short name of the service: `registry`.
+    pub noun: &'static str,
+    /// URLs without credentials.
+    pub address: String,
+    /// Option, variable or file that has set the URLs.
+    pub source: String,
+}
+
 /// Colour of a context.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ContextColor {

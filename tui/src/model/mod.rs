@@ -261,6 +261,10 @@ pub struct StrayText {
 pub struct Settings {
     /// Displayed name of the cluster: its context or address.
     pub cluster: String,
+    /// Option, variable or file that has set the address in place of a context.
+    pub cluster_source: Option<String>,
+    /// Services that are not those of the context.
+    pub replaced_services: Vec<contexts::ReplacedService>,
     /// True if it is a development cluster.
     pub is_dev: bool,
     /// True if changes are not allowed.

@@ -19,6 +19,7 @@ use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
 use crate::model::Model;
+use crate::model::contexts::ReplacedService;
 use crate::model::page_age::{oldest_data_time, page_age};
 use crate::theme::{Part, Tone};
 
@@ -93,7 +94,10 @@ impl HeaderTexts {
             room.grow(columns_of(&full_name).min(NAME_WIDTH_BEFORE_CLOCK).saturating_sub(name_width));
         let clock_forms = clock_texts(model);
         let mut clock = room.take(clock_forms.last().cloned());
-        let restrictions = room.take_while_fitting(restrictions(model));
+        let mut restrictions = room.take_while_fitting(restrictions(model));
+        restrictions.extend(
+            model.settings.replaced_services.iter().filter_map(|service| room.take(service_texts(service))),
+        );
 
         // What remains goes to the long forms.
         name_width += room.grow(columns_of(&full_name) - name_width);
@@ -213,6 +217,11 @@ fn clock_texts(model: &Model) -> Vec<String> {
     }
 }
 
+/// Returns the forms of the note about a replaced service, longest first.
+fn service_texts(ReplacedService { noun, address, source }: &ReplacedService) -> [String; 3] {
+    [format!("{noun} {address} (from {source})"), format!("{noun} {address}"), format!("other {noun}")]
+}
+
 /// Describes what limits this session.
 fn restrictions(model: &Model) -> Vec<String> {
     let throttled = model.live.traffic.throttled;
@@ -227,6 +236,9 @@ fn is_event(model: &Model) -> bool {
 
 fn name(model: &Model) -> String {
     let mut name = model.settings.cluster.clone();
+    if let Some(source) = &model.settings.cluster_source {
+        name.push_str(&format!(" (from {source})"));
+    }
     if model.settings.is_dev {
         name.push_str(" [DEV]");
     }

@@ -1,5 +1,6 @@
 //! `kr context use` and `current`: select and show the default context.
 
+use super::overrides;
 use crate::commands::prelude::*;
 use crate::config::Store;
 
@@ -40,11 +41,19 @@ pub fn select(args: &UseArgs, context: &mut Context) -> Result<Exit, CliError> {
     let file = super::user_file(context)?;
     let (mut store, lock) = Store::read_locked(&file)?;
     if !context.config.store.contexts.contains_key(&args.name) {
-        return Err(context.config.store.unknown(&args.name, &file));
+        let error = context.config.store.unknown(&args.name, &file);
+        return Err(context.config.warnings.iter().cloned().fold(error, CliError::hint));
     }
     store.set_current(&args.name);
     store.write(&file, lock)?;
-    context.note(&format!("using context \"{}\"", args.name));
+
+    let warnings = overrides::of_selection(&args.name, context);
+    if warnings.is_empty() {
+        context.note(&format!("using context \"{}\"", args.name));
+    } else {
+        context.note(&format!("saved \"{}\" as your current context", args.name));
+    }
+    overrides::warn(warnings, context);
     Ok(Exit::DONE)
 }
 

@@ -6,19 +6,19 @@
 use std::path::{Path, PathBuf};
 
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
-use kr_os::path::canonical;
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
-use super::by_hand;
-use super::expectations::ExpectationArgs;
+use super::expectations::{ExpectationArgs, add_patterns};
 use super::topic_format::StoredFormatArgs;
+use super::{by_hand, overrides};
 use crate::commands::prelude::*;
-use crate::config::import::{self, SecretDestination, secret_file};
+use crate::config::import::{self, SecretDestination};
 use crate::config::paths::PathBase;
 use crate::config::property_file::Syntax;
-use crate::config::secrets::{self, SecretReference};
+use crate::config::secret_files::SecretFiles;
+use crate::config::secrets::SecretReference;
 use crate::config::store::{USER_KEYS, is_connect_property};
-use crate::config::{Color, Store, topic_formats};
+use crate::config::{Color, Store, is_brokers_of_rpk, topic_formats};
 use crate::error::unanswered;
 
 declare!("context add" | "context edit", selects: ConfigFile, needs: []);
@@ -40,7 +40,7 @@ pub struct SafetyArgs {
     /// Refuse all changes to this cluster; --read-only=false allows them again
     #[arg(long, num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     read_only: Option<bool>,
-    /// Require the name of the target to be typed before these operations, such as topic.delete, topic or *
+    /// Require the name of the target to be typed before these operations, such as topic.delete, topic or *; adds to the protected ones
     #[arg(long, value_name = "OPERATION", value_delimiter = ',', add = Names::Operations)]
     protect: Vec<String>,
     /// Confirm changes with yes, or by typing the name of the target
@@ -113,13 +113,14 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     // Another command may have changed the file while the user typed.
     let (mut store, lock) = Store::read_locked(&file)?;
     check_unused(&args.name, &store, &file)?;
-    let given = GlobalSettings::of(&args.name, &args.safety, context)?;
+    let mut secrets = SecretFiles::new(&store, &context.config.store);
+    let given = GlobalSettings::of(&args.name, &args.safety, &mut secrets, context)?;
     if given.servers.is_empty() {
         return Err(CliError::usage("specify the brokers of the context").hint("use -b HOST:PORT"));
     }
 
     let password =
-        password.map(|secret| store_password(&secret, &args.safety, &args.name, &file)).transpose()?;
+        password.map(|secret| plan_password(&secret, &args.safety, &args.name, &file, &mut secrets));
     let table = store.table(&args.name)?;
     given.enter(table, password);
     enter_safety(table, &args.safety)?;
@@ -130,32 +131,55 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
     finish(&mut store, &file)?;
     args.format.check_result(&store, &args.name, context)?;
-    store.write(&file, lock)?;
+    secrets.write_with(&store, &file, lock)?;
+
     context.note(&format!("added context \"{}\" to {}", args.name, file.display()));
+    overrides::warn(overrides::of_new_context(&args.name, args.select, &store, context), context);
     warn_of_streams(&args.safety.protect, context);
     Ok(Exit::DONE)
 }
 
-/// Changes a context with the options. If they change nothing, opens it in the editor at a terminal, and otherwise fails.
+/// Changes a context with the options. Without any, opens it in the editor at a terminal, and otherwise fails.
 pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.format.check_usage(&args.unset)?;
     let file = super::user_file(context)?;
-    check_editable(args, &Store::read(&file, false)?, &file, context)?;
+    let mut store = Store::read(&file, false)?;
+    check_editable(args, &store, &file, context)?;
+
+    let has_changed = if has_options(args, context) {
+        edit_with_options(args, &file, context)?
+    } else if context.io.is_interactive() {
+        by_hand::edit(&args.name, &mut store, &file, context)?
+    } else {
+        return Err(CliError::usage("specify what to change")
+            .hint(format!("use options such as -X KEY=VALUE, or edit {}", file.display())));
+    };
+
+    if has_changed {
+        context.note(&format!("changed context \"{}\" in {}", args.name, file.display()));
+    } else {
+        context.note(&format!("context \"{}\" is unchanged", args.name));
+    }
+    overrides::warn(overrides::of_settings(&args.name, &store, context), context);
+    warn_of_streams(&args.safety.protect, context);
+    Ok(Exit::DONE)
+}
+
+/// Saves the options in a context. Returns false if it has these settings already.
+fn edit_with_options(args: &EditArgs, file: &Path, context: &mut Context) -> Result<bool, CliError> {
     let password = read_password(&args.safety, context)?;
 
     // Another command may have changed the file while the user typed.
-    let (mut store, lock) = Store::read_locked(&file)?;
-    check_editable(args, &store, &file, context)?;
-    let settings = GlobalSettings::of(&args.name, &args.safety, context)?;
-
+    let (mut store, lock) = Store::read_locked(file)?;
+    check_editable(args, &store, file, context)?;
+    let mut secrets = SecretFiles::new(&store, &context.config.store);
+    let settings = GlobalSettings::of(&args.name, &args.safety, &mut secrets, context)?;
     let password =
-        password.map(|secret| store_password(&secret, &args.safety, &args.name, &file)).transpose()?;
+        password.map(|secret| plan_password(&secret, &args.safety, &args.name, file, &mut secrets));
+
     let before = store.text();
     let table = store.table(&args.name)?;
-    settings.enter(table, password);
-    enter_safety(table, &args.safety)?;
-    args.expectations.enter(table);
-    args.format.enter(table, &file, context);
+    // Keys are removed first, so that `--unset protected --protect acl` replaces the list.
     for key in &args.unset {
         let is_removed = match &args.format.topic {
             Some(pattern) => topic_formats::unset(table, pattern, key),
@@ -165,31 +189,33 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
-
-    let is_unchanged = store.text() == before;
-    let names_workers = settings.properties.iter().any(|(key, _)| is_connect_property(key));
-    if is_unchanged && (names_workers || args.format.topic.is_some() || !args.expectations.is_empty()) {
-        context.note(&format!("context \"{}\" is unchanged", args.name));
-        return Ok(Exit::DONE);
-    }
-    if is_unchanged && context.io.is_interactive() {
-        drop(lock);
-        if !by_hand::edit(&args.name, &mut store, &file, context)? {
-            context.note(&format!("context \"{}\" is unchanged", args.name));
-            return Ok(Exit::DONE);
-        }
-    } else if is_unchanged {
-        return Err(CliError::usage("specify what to change")
-            .hint(format!("use options such as -X KEY=VALUE, or edit {}", file.display())));
-    } else {
-        finish(&mut store, &file)?;
-        args.format.check_result(&store, &args.name, context)?;
-        store.write(&file, lock)?;
+    settings.enter(table, password);
+    enter_safety(table, &args.safety)?;
+    args.expectations.enter(table);
+    args.format.enter(table, file, context);
+    if store.text() == before && secrets.is_empty() {
+        return Ok(false);
     }
 
-    context.note(&format!("changed context \"{}\" in {}", args.name, file.display()));
-    warn_of_streams(&args.safety.protect, context);
-    Ok(Exit::DONE)
+    finish(&mut store, file)?;
+    args.format.check_result(&store, &args.name, context)?;
+    secrets.write_with(&store, file, lock).map(|()| true)
+}
+
+/// Returns true if the command line names something to change.
+fn has_options(args: &EditArgs, context: &Context) -> bool {
+    let global = &context.global;
+    let changes_rules =
+        args.safety != SafetyArgs { secrets_to: args.safety.secrets_to.clone(), ..SafetyArgs::default() };
+    let changes_connection = !global.bootstrap.is_empty()
+        || global.command_config.is_some()
+        || global.sasl_password_stdin
+        || !properties_of_options(context).is_empty();
+    changes_rules
+        || changes_connection
+        || args.format.topic.is_some()
+        || !args.expectations.is_empty()
+        || !args.unset.is_empty()
 }
 
 fn check_unused(name: &str, store: &Store, file: &Path) -> Result<(), CliError> {
@@ -250,16 +276,21 @@ struct GlobalSettings {
 
 impl GlobalSettings {
     /// Collects the servers and properties of `--command-config`, `-X`, the tunnel and service options, and `-b`. With
-    /// `--secrets-to`, also copies the secrets of the file.
-    fn of(name: &str, args: &SafetyArgs, context: &mut Context) -> Result<Self, CliError> {
+    /// `--secrets-to`, also adds the secrets of the file to `secrets`.
+    fn of(
+        name: &str,
+        args: &SafetyArgs,
+        secrets: &mut SecretFiles,
+        context: &mut Context,
+    ) -> Result<Self, CliError> {
         let mut servers = Vec::new();
         let mut pairs = Vec::new();
         if let Some(file) = context.global.command_config.clone() {
             let text = context.config.command_config.expose();
+            import::refuse_safety_rules(text)?;
             let imported = import::of_properties(&file, text, Syntax::of(text), &context.environment);
             let destination = SecretDestination::of(args.secrets_to.as_deref(), &file);
-            let is_dry_run = false;
-            pairs = import::place_secrets(&imported, name, &destination, is_dry_run)?;
+            pairs = import::place_secrets(&imported, name, &destination, secrets)?;
             for note in &imported.notes {
                 context.note(&format!("context \"{name}\": {note}"));
             }
@@ -299,7 +330,8 @@ fn properties_of_options(context: &Context) -> Vec<(String, String)> {
 
     let mut pairs = Vec::new();
     // Config::load has already rejected invalid pairs and plain secrets.
-    for (key, value) in context.global.properties.iter().filter_map(|flag| flag.split_once('=')) {
+    let flags = context.global.properties.iter().filter(|flag| !is_brokers_of_rpk(flag));
+    for (key, value) in flags.filter_map(|flag| flag.split_once('=')) {
         let key = key.trim();
         let value = SecretReference::with_paths(key, value, &absolute_if_found);
         pairs.push((key.to_owned(), base.absolute(key, &value)));
@@ -351,7 +383,7 @@ fn enter_safety(table: &mut dyn TableLike, args: &SafetyArgs) -> Result<(), CliE
             return Err(CliError::usage(format!("\"{rule}\" is not an operation"))
                 .hint(format!("use one of: {}", all.join(", "))));
         }
-        table.insert("protected", value(args.protect.iter().collect::<Array>()));
+        add_patterns(table, "protected", &args.protect);
     }
     if let Some(confirm) = &args.confirm {
         table.insert("confirm", value(confirm));
@@ -386,19 +418,18 @@ fn read_password(args: &SafetyArgs, context: &mut Context) -> Result<Option<Stri
     context.io.ask.secret("password").map(Some).map_err(unanswered)
 }
 
-/// Stores a password, and returns the property that refers to its file.
-fn store_password(
+/// Chooses the file of a password, and returns the property that refers to it.
+fn plan_password(
     secret: &str,
     args: &SafetyArgs,
     name: &str,
     file: &Path,
-) -> Result<(String, String), CliError> {
+    secrets: &mut SecretFiles,
+) -> (String, String) {
     const KEY: &str = "sasl.password";
     let beside = file.parent().unwrap_or(Path::new(".")).join("secrets");
-    let target = args.secrets_to.clone().unwrap_or(beside).join(secret_file(name, KEY));
-    secrets::store(&target, secret)?;
-    let target = canonical(&target).unwrap_or(target);
-    Ok((KEY.to_owned(), format!("file:{}", target.display())))
+    let target = secrets.plan(args.secrets_to.as_ref().unwrap_or(&beside), name, KEY, secret);
+    (KEY.to_owned(), format!("file:{}", target.display()))
 }
 
 /// Parses the new configuration again, so that an invalid file is never written.

@@ -57,7 +57,8 @@ impl ExpectationArgs {
     }
 }
 
-fn add_patterns(table: &mut dyn TableLike, key: &str, patterns: &[String]) {
+/// Adds to a list in the table of a context those patterns that it does not have yet.
+pub(super) fn add_patterns(table: &mut dyn TableLike, key: &str, patterns: &[String]) {
     for pattern in patterns {
         let list = table.entry(key).or_insert_with(|| value(Array::new()));
         if let Some(list) = list.as_array_mut()

@@ -2,12 +2,15 @@
 
 use std::path::PathBuf;
 
+use kr_text::list::comma_separated;
 use toml_edit::{Array, value};
 
 use super::edit::enter_properties;
+use super::overrides;
 use crate::commands::prelude::*;
 use crate::config::import::{self, ImportFormat, ImportedContext, SecretDestination};
-use crate::config::{Store, topic_formats};
+use crate::config::secret_files::SecretFiles;
+use crate::config::{ContextEntry, Store, topic_formats};
 
 declare!("context import", selects: ConfigFile, needs: []);
 
@@ -32,7 +35,7 @@ pub struct ImportArgs {
     /// Copy each secret to a file in this directory, instead of referring to FILE
     #[arg(long, value_name = "DIR")]
     secrets_to: Option<PathBuf>,
-    /// Overwrite existing contexts
+    /// Replace the brokers and client properties of existing contexts; their safety rules stay
     #[arg(long)]
     replace: bool,
     /// Also make the file's current context the current one here
@@ -96,10 +99,13 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     };
 
     let destination = SecretDestination::of(args.secrets_to.as_deref(), &args.file);
-    let names = checked_names(&store, &found, &destination, args)?;
+    let names = checked_names(&store, &found, args)?;
+    let mut secrets = SecretFiles::new(&store, &context.config.store);
     let mut report = Report { applied: Some(!args.dry_run), ..Report::default() };
     for (name, imported) in names.into_iter().zip(&found) {
-        let properties = import::place_secrets(imported, &name, &destination, args.dry_run)?;
+        let properties = import::place_secrets(imported, &name, &destination, &mut secrets)?;
+        let mut notes = imported.notes.clone();
+        notes.extend(store.contexts.get(&name).and_then(|entry| removed_properties(entry, &properties)));
         add_to_store(&mut store, &name, imported, properties)?;
         if imported.is_current && (args.select || store.current.is_none()) {
             store.set_current(&name);
@@ -109,19 +115,23 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
             bootstrap_servers: imported.servers.clone(),
             properties: imported.properties.iter().map(|(key, _)| key.clone()).collect(),
             secrets: imported.secrets.iter().map(|secret| secret.property.clone()).collect(),
-            notes: imported.notes.clone(),
+            notes,
         });
     }
 
     // Parsing the new text validates it, also in a dry run.
     let validated = Store::of_text(&store.text(), &file)?;
     if let Some(lock) = lock {
-        validated.write(&file, lock)?;
+        secrets.write_with(&validated, &file, lock)?;
     }
 
     for row in &report.items {
         for note in &row.notes {
             context.note(&format!("context \"{}\": {note}", row.name));
+        }
+        if !args.dry_run {
+            let is_selected = args.select && validated.current.as_ref() == Some(&row.name);
+            overrides::warn(overrides::of_new_context(&row.name, is_selected, &validated, context), context);
         }
     }
     let has_secrets = found.iter().any(|imported| !imported.secrets.is_empty());
@@ -133,11 +143,10 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     context.show(&report)
 }
 
-/// Returns the names of the new contexts. All of them are checked before the first secret is written.
+/// Returns the names of the new contexts.
 fn checked_names(
     store: &Store,
     found: &[ImportedContext],
-    to: &SecretDestination,
     args: &ImportArgs,
 ) -> Result<Vec<String>, CliError> {
     let mut names = Vec::new();
@@ -149,7 +158,6 @@ fn checked_names(
             return Err(CliError::new(Kind::Config, message));
         }
         check(store, &name, imported, args)?;
-        import::place_secrets(imported, &name, to, true)?;
         names.push(name);
     }
     Ok(names)
@@ -183,21 +191,29 @@ fn check(store: &Store, name: &str, imported: &ImportedContext, args: &ImportArg
         && (!args.replace || entry.is_dev())
     {
         let error = CliError::new(Kind::Config, format!("context \"{name}\" already exists"));
-        return Err(error.hint("choose another name with --name, or overwrite it with --replace"));
+        let otherwise = if entry.is_dev() { "" } else { ", or overwrite it with --replace" };
+        return Err(error.hint(format!("choose another name with --name{otherwise}")));
     }
     Ok(())
 }
 
+/// Returns a note with the properties of a replaced context that the file does not have.
+fn removed_properties(replaced: &ContextEntry, imported: &[(String, String)]) -> Option<String> {
+    let is_removed = |key: &&String| imported.iter().all(|(other, _)| other != *key);
+    let removed = comma_separated(replaced.properties.keys().filter(is_removed));
+    (!removed.is_empty())
+        .then(|| format!("--replace removes the properties that the file does not have: {removed}"))
+}
+
+/// Sets the brokers, properties and format of a context. Its other settings stay.
 fn add_to_store(
     store: &mut Store,
     name: &str,
     imported: &ImportedContext,
     properties: Vec<(String, String)>,
 ) -> Result<(), CliError> {
-    if store.contexts.contains_key(name) {
-        store.remove(name);
-    }
     let table = store.table(name)?;
+    table.remove("properties");
     table.insert("bootstrap_servers", value(imported.servers.iter().collect::<Array>()));
     enter_properties(table, properties);
     topic_formats::enter(table, "*", &imported.format);

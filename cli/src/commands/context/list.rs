@@ -1,5 +1,6 @@
 //! `kr context list`: lists the contexts of all configuration files that apply here.
 
+use super::overrides;
 use crate::commands::prelude::*;
 
 declare!("context list", selects: ConfigFile, needs: []);
@@ -55,5 +56,8 @@ pub fn run(context: &mut Context) -> Result<Exit, CliError> {
         file: entry.file.display().to_string(),
     });
     let report = Report::of(rows.collect());
-    context.show(&report)
+    let warnings = store.current.as_ref().map(|current| overrides::of_selection(current, context));
+    let exit = context.show(&report)?;
+    overrides::warn(warnings.unwrap_or_default(), context);
+    Ok(exit)
 }

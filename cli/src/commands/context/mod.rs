@@ -8,6 +8,7 @@ mod expectations;
 mod export;
 mod import;
 mod list;
+mod overrides;
 mod remove;
 mod rename;
 mod show;
@@ -18,7 +19,6 @@ mod tunnel_advice;
 use std::path::PathBuf;
 
 use crate::commands::prelude::*;
-use crate::config::Config;
 
 /// Verbs of `kr context`.
 #[derive(Debug, Subcommand)]
@@ -141,6 +141,6 @@ fn choose(name: Option<&str>, context: &mut Context) -> Result<(), CliError> {
         return Err(CliError::usage(format!("the argument \"{name}\" and -c name different contexts")));
     }
     context.global.context = Some(name.to_owned());
-    context.config = Config::load(&context.global, &context.environment)?;
+    context.config = context.config.select(&context.global, &context.environment)?;
     Ok(())
 }

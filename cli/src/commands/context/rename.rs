@@ -1,5 +1,6 @@
 //! `kr context rename`: renames a context.
 
+use super::overrides;
 use crate::commands::prelude::*;
 use crate::config::Store;
 
@@ -32,5 +33,6 @@ pub fn run(args: &RenameArgs, context: &mut Context) -> Result<Exit, CliError> {
     store.rename(&args.from, &args.to);
     store.write(&file, lock)?;
     context.note(&format!("renamed context \"{}\" to \"{}\"", args.from, args.to));
+    overrides::warn(overrides::of_settings(&args.to, &store, context), context);
     Ok(Exit::DONE)
 }

@@ -63,7 +63,7 @@ impl ContextDescription {
             protected: entry.safety.protected.clone(),
             confirm: if entry.safety.type_name { "type-name" } else { "ask" }.to_owned(),
             max_blast: entry.safety.max_blast,
-            tui_deletes: entry.safety.tui_deletes || entry.is_dev(),
+            tui_deletes: entry.safety.tui_deletes || entry.dev.directory().is_some(),
             expect_cluster_id: entry.safety.expect_cluster_id.clone(),
             color: entry.color.map(|color| color.name().to_owned()),
             managed_by: entry.managed_by.clone(),

@@ -16,6 +16,7 @@ use kr_ops::observer::Observer;
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::rate::{Rate, parse_rate};
 
+use crate::args::GlobalArgs;
 use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
@@ -204,7 +205,11 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
     }
     if args.from.is_some() || args.to.is_some() {
         let name = args.from.as_deref().unwrap_or("the source");
-        let target = args.to.as_deref().map_or(selected, |to| context.options_for(to));
+        let of_source = context.config.context_name().filter(|_| args.from_archive.is_none());
+        let target = args.to.as_deref().map_or(selected, |to| GlobalArgs {
+            bootstrap_option: Some("--to"),
+            ..context.options_for(to, of_source)
+        });
         context
             .switch_cluster(target, name)
             .map_err(|error| error.hint("--to names the target cluster, and --as the target topic"))?;

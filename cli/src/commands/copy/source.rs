@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::Listing;
+use kr_client::options::service::Service;
 use kr_copy::archive::{Archive, starts_like_archive};
 use kr_copy::{GroupChoice, MatchedTopics, SCHEMAS_TOPIC, Selection, Source, TopicState};
 use kr_kafka::topic_name;
@@ -18,7 +19,9 @@ use kr_text::shell::option;
 use kr_text::wildcard;
 
 use super::CopyArgs;
+use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
+use crate::config::ValueSource;
 use crate::inputs::record_options::{filter, window};
 
 /// Time for which a copy waits for open transactions, unless `--timeout` sets another. Kafka Streams commits every 100 ms.
@@ -101,7 +104,9 @@ async fn of_cluster(
         return Err(CliError::usage("name a topic: `kr copy TOPIC`").hint("--regex '.*' selects all topics"));
     }
     if let Some(from) = &args.from {
-        context.switch_cluster(context.options_for(from), "")?;
+        let of_target = args.to.as_deref().or(context.config.context_name());
+        let source = context.options_for(from, of_target.filter(|_| args.to_archive.is_none()));
+        context.switch_cluster(GlobalArgs { bootstrap_option: Some("--from"), ..source }, "")?;
     }
 
     let client = context.client().await?;
@@ -139,6 +144,9 @@ async fn of_cluster(
 
     let needs_registry = !args.no_schemas || args.condition.is_some();
     let registry = if needs_registry { context.registry()? } else { None };
+    if needs_registry {
+        warn_of_replaced_registry(context);
+    }
     let mut source = Source::of_cluster((&client, registry), topics, selection, context).await?;
     if args.all_groups
         && let Some(hidden) = client.hidden(Listing::Groups).await
@@ -155,6 +163,17 @@ async fn of_cluster(
         .failures
         .extend(hidden.map(|hidden| hidden_failure(&hidden).hint("name the topics instead of a pattern")));
     Ok(source)
+}
+
+/// Warns if a variable replaces the registry of the source's context. The review names only the target.
+fn warn_of_replaced_registry(context: &mut Context) {
+    let config = &context.config;
+    if let Some(name) = config.context_name()
+        && let Some(registry) = config.named_server(Some(Service::Registry))
+        && matches!(registry.source, Some(ValueSource::Variable(_)))
+    {
+        context.warn(&format!("warning: the schemas of context \"{name}\" are looked up in {registry}"));
+    }
 }
 
 /// Warns about the topics that Kafka or its tools use for their own state.

@@ -121,7 +121,10 @@ fn current_cluster(context: &Context) -> Result<String, CliError> {
 fn naming(explicit_name: Option<&str>, context: &Context) -> Result<Naming, CliError> {
     Ok(match explicit_name {
         Some(_) => Naming::Explicit,
-        None => Naming::Implied([DEFAULT_NAME.to_owned(), current_cluster(context)?].into()),
+        None => {
+            context.config.check_project(&[])?;
+            Naming::Implied([DEFAULT_NAME.to_owned(), current_cluster(context)?].into())
+        }
     })
 }
 

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use kr_devcluster::{ADMIN, ClusterDir, Login, State, UpError, registry_variables};
+use kr_maps::CollectMap;
 use kr_text::shell::Shell;
 
 use super::clusters::{NAME_VARIABLE, WhichArgs, existing};
 use crate::commands::prelude::*;
+use crate::config::{CONTEXT_VARIABLE, dev_login, selecting_variables, split};
 use crate::context::dev_clusters::up_error;
 
 declare!("dev env", selects: DevCluster, needs: []);
@@ -30,7 +32,7 @@ pub struct EnvArgs {
 struct Variables {
     name: String,
     running: bool,
-    variables: BTreeMap<&'static str, String>,
+    variables: BTreeMap<String, String>,
     client_properties: ClientProperties,
 }
 
@@ -82,12 +84,14 @@ impl Item for Variables {
 published!(Variables, "dev env");
 
 /// Returns the variables with which clients connect to a cluster, as this user or as the administrator.
+///
+/// Variables of the shell that select another context or service are empty, which cancels them.
 pub(super) fn variables(
     cluster_dir: &ClusterDir,
     state: &State,
     user: Option<&str>,
     context: &Context,
-) -> Result<BTreeMap<&'static str, String>, CliError> {
+) -> Result<BTreeMap<String, String>, CliError> {
     let bootstrap = state.bootstrap();
     let mut variables = BTreeMap::from([
         ("KR_BOOTSTRAP", bootstrap.clone()),
@@ -107,7 +111,32 @@ pub(super) fn variables(
         None if user.is_some() => return Err(up_error(UpError::NotSecured { name: state.name.clone() })),
         None => {}
     }
-    Ok(variables)
+
+    let cancelled = cancelled_variables(state, context).map(|name| (name, String::new()));
+    Ok(cancelled.chain(variables.into_iter().map(|(name, value)| (name.to_owned(), value))).collect_map())
+}
+
+/// Returns the variables of the shell with which `kr` would reach the services of another cluster.
+fn cancelled_variables(state: &State, context: &Context) -> impl Iterator<Item = String> {
+    let servers = split(&state.bootstrap());
+    let is_own_context = move |name: &str| {
+        context
+            .config
+            .store
+            .contexts
+            .get(name)
+            .is_some_and(|entry| entry.is_dev() && entry.bootstrap_servers == servers)
+    };
+    // Applications read this variable. It is the user's own choice, unless it came with the file of another dev cluster.
+    let of_other_cluster =
+        context.environment.var(dev_login::VARIABLE).map(|_| "SCHEMA_REGISTRY_URL".to_owned());
+
+    selecting_variables().chain(of_other_cluster).filter(move |variable| {
+        match context.environment.var(variable) {
+            Some(value) => variable != CONTEXT_VARIABLE || !is_own_context(value),
+            None => false,
+        }
+    })
 }
 
 /// Appends an option to those of Java, unless they end with it. The last value of a system property applies.

@@ -7,13 +7,13 @@ use kr_text::shell::{Shell, word};
 use super::ready::ReadyCluster;
 use super::selection::clusters_at;
 use crate::args::GlobalArgs;
-use crate::config::{Config, ValueSource, project, split};
+use crate::config::{CONTEXT_VARIABLE, Config, ValueSource, project, split};
 use crate::context::Context;
 
 /// Warns unless a command without options would use this cluster.
 pub(super) fn warn_of_other_target(ready: &ReadyCluster, context: &mut Context) {
     let global = GlobalArgs { config: context.global.config.clone(), ..GlobalArgs::default() };
-    let Ok(next) = Config::load(&global, &context.environment) else { return };
+    let Ok(next) = context.config.select(&global, &context.environment) else { return };
     let has_address =
         clusters_at(&next.bootstrap.value, context).is_ok_and(|names| names.contains(&ready.name));
     let is_secure = next.properties().any(|(key, protocol)| {
@@ -60,7 +60,7 @@ fn switch_command(ready: &ReadyCluster, next: &Config, context: &Context) -> Str
     let project_selects =
         project.and_then(|file| file.store().ok()).is_some_and(|store| store.current.is_some());
     match &context.global.config {
-        _ if is_set("KR_CONTEXT") || project_selects => Shell::current().export("KR_CONTEXT", name),
+        _ if is_set(CONTEXT_VARIABLE) || project_selects => Shell::current().export(CONTEXT_VARIABLE, name),
         Some(file) => format!("kr context use {} --config {}", word(name), word(&file.to_string_lossy())),
         None => format!("kr context use {}", word(name)),
     }

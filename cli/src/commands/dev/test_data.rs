@@ -112,9 +112,8 @@ async fn write_records(client: &Client, records: &RecordFile, context: &mut Cont
     );
     words.extend([OsString::from("--"), records.topic.clone().into(), records.path.clone().into()]);
 
-    let mut config = context.config.clone();
-    // The current context may be that of another cluster.
-    config.safety.read_only = false;
+    // The current context may be that of another cluster, and its rules do not apply to this one.
+    let config = context.config.without_rules();
     match run_nested(words, (config, Some(client.options().clone())), context).await? {
         Exit::DONE => Ok(()),
         _ => Err(CliError::failed(format!("cannot write all records of {}", records.path.display()))),
@@ -133,8 +132,8 @@ pub(super) async fn load_archives(
         words.extend(progress.exists().then(|| OsString::from("--no-groups")));
         let path = std::path::absolute(archive).unwrap_or_else(|_| archive.clone());
         words.extend(["--from-archive".into(), path.into(), "--progress-dir".into(), progress.into()]);
-        let admin = admin_of(&state.name, &context.global, &context.environment);
-        let config = Config::load(
+        let admin = admin_of(&state.name, &context.global, &context.config.store, &context.environment);
+        let config = context.config.select(
             &GlobalArgs { schema_registry_url: state.registry_url(), ..admin },
             &context.environment,
         )?;

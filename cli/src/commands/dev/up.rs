@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{ADMIN, ClusterDir, Login, Spec, State, address_map};
+use kr_devcluster::{ClusterDir, Spec, State};
 use kr_text::duration::parse_duration;
 
 use super::cluster_file::{ClusterFiles, FileArgs};
@@ -20,6 +20,7 @@ use super::set_option::warn_of_visible_secrets;
 use super::shape_args::{NETWORK, ShapeArgs};
 use super::status::warn_of_offline_partitions;
 use crate::commands::prelude::*;
+use crate::config::dev_context::DevConnection;
 use crate::config::register_dev_context;
 use crate::context::dev_clusters::{remove_leftovers, up_error};
 use crate::declaration::EverydayOptions;
@@ -237,14 +238,11 @@ pub(super) fn register_context(
     state: &State,
     context: &mut Context,
 ) -> Result<Option<String>, CliError> {
-    let servers: Vec<String> = state.bootstrap().split(',').map(str::to_owned).collect();
-    let login = Login::read(cluster_dir, state, ADMIN).map_err(up_error)?;
-    let mut properties = login.as_ref().map(Login::context_properties).unwrap_or_default();
-    properties.extend(state.registry_url().map(|url| ("schema.registry.url", url)));
-    properties.extend(address_map(state));
+    let connection = DevConnection::read(cluster_dir, state).map_err(up_error)?;
     let flag = context.global.config.as_deref();
-    match register_dev_context(&context.environment, flag, &state.name, &servers, &properties) {
-        Ok(registered) => Ok(Some(registered.context)),
+    let registered = register_dev_context(&context.environment, flag, &state.name, &connection);
+    match registered.and_then(|name| context.reload_config().map(|()| name)) {
+        Ok(name) => Ok(Some(name)),
         // The cluster works without a context.
         Err(error) => {
             context.warn(&format!("warning: cannot register a context for the cluster: {error}"));

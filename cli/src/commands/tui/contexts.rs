@@ -7,7 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::Client;
+use kr_client::options::service::Service;
 use kr_client::safety::Guard;
+use kr_devcluster::ClusterDir;
 use kr_lab::UserCluster;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
@@ -15,13 +17,12 @@ use kr_text::shell::option;
 use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::app::session::{ClusterAccess, Contexts};
 use kr_tui::model::Settings;
-use kr_tui::model::contexts::{ContextColor, ContextSummary};
+use kr_tui::model::contexts::{ContextColor, ContextSummary, ReplacedService};
 
 use crate::args::GlobalArgs;
 use crate::change::command_runner::{CommandRunner, new_runtime};
 use crate::config::{Color, Config, ContextEntry, Safety};
 use crate::context::Context;
-use crate::context::dev_clusters::cluster_directory;
 use crate::context::program::Program;
 use crate::error::CliError;
 use crate::process::environment::Environment;
@@ -30,11 +31,12 @@ use crate::process::io::Io;
 /// Maximum time for the first response of another cluster.
 const CONNECT_WAIT: Duration = Duration::from_secs(10);
 
-/// Contexts of the configuration files, which are read again for each request.
+/// Contexts of the configuration files. These are read again for a switch, so that a new safety rule applies.
 pub(super) struct ConfiguredContexts {
     program: Program,
     /// Global options without those that select a cluster or log in to it.
     global: GlobalArgs,
+    config: Config,
     environment: Environment,
     /// True for `--read-only`, which applies to every context.
     is_read_only: bool,
@@ -58,7 +60,14 @@ impl ConfiguredContexts {
             utc: given.utc,
             ..GlobalArgs::default()
         };
-        Ok(Self { program: context.program, global, environment, is_read_only, first })
+        Ok(Self {
+            program: context.program,
+            global,
+            config: context.config.clone(),
+            environment,
+            is_read_only,
+            first,
+        })
     }
 
     fn open(&self, name: &str) -> Result<ClusterAccess, CliError> {
@@ -66,7 +75,7 @@ impl ConfiguredContexts {
             return Ok(self.first.clone());
         }
         let global = GlobalArgs { context: Some(name.to_owned()), ..self.global.clone() };
-        let config = Config::load(&global, &self.environment)?;
+        let config = self.config.reload(&global, &self.environment)?;
         let io = Io::behind_screen();
         let mut context = Context::new(self.program, global, config, self.environment.clone(), io);
         context.unanswered = self.first.client.unanswered.clone();
@@ -81,14 +90,15 @@ impl ConfiguredContexts {
 
 impl Contexts for ConfiguredContexts {
     fn list(&self) -> Result<Vec<ContextSummary>, String> {
-        let store = Config::load(&self.global, &self.environment).map_err(|error| describe(&error))?.store;
+        let store =
+            self.config.reload(&self.global, &self.environment).map_err(|error| describe(&error))?.store;
         let summary = |(name, entry): (&String, &ContextEntry)| ContextSummary {
             name: name.clone(),
             servers: entry.shown_servers().join(","),
             color: color(entry.color, &entry.safety),
             is_protected: is_protected(&entry.safety),
             is_read_only: self.is_read_only || entry.safety.read_only,
-            is_dev: entry.is_dev(),
+            is_dev: entry.dev.directory().is_some(),
         };
         let Settings { cluster, color, is_protected, is_read_only, is_dev, .. } = self.first.settings.clone();
         let servers =
@@ -129,24 +139,30 @@ fn access(
     config.safety.read_only |= is_read_only;
     client.guard = Arc::new(Guard::strict(config.safety.read_only));
 
-    let chosen = config.context.as_ref().map(|context| &context.value);
-    let dev_name = chosen.filter(|chosen| chosen.is_dev).map(|chosen| chosen.cluster().to_owned());
-    let servers = if client.controllers { &global.bootstrap_controllers } else { &config.bootstrap.value };
+    let dev_name = config.dev_cluster.as_ref().map(ClusterDir::name);
+    let brokers = config.named_server(None);
     let settings = Settings {
-        cluster: chosen.map_or_else(|| servers.join(","), |chosen| chosen.name.clone()),
+        cluster: match &brokers {
+            Some(brokers) => brokers.address.clone(),
+            None => config.context_name().unwrap_or_default().to_owned(),
+        },
+        cluster_source: brokers.and_then(|brokers| brokers.source).map(|source| source.to_string()),
+        replaced_services: replaced_services(&config),
         is_dev: dev_name.is_some(),
         is_read_only: config.safety.read_only,
         may_delete: config.safety.tui_deletes || dev_name.is_some(),
         has_lab: dev_name.is_some(),
-        dev_name: dev_name.clone().unwrap_or_default(),
+        dev_name: dev_name.unwrap_or_default(),
         cli_options: context.hint_target().options().trim_start().to_owned(),
         color: color(config.color, &config.safety),
         is_protected: is_protected(&config.safety),
         expectations: Arc::clone(&config.expectations),
     };
 
-    let dev_cluster = dev_name.and_then(|name| cluster_directory(context, &name).ok()).map(|directory| {
-        UserCluster { directory, client: client.clone(), cli_options: settings.cli_options.clone() }
+    let dev_cluster = config.dev_cluster.clone().map(|directory| UserCluster {
+        directory,
+        client: client.clone(),
+        cli_options: settings.cli_options.clone(),
     });
     let environment = context.environment.clone();
     // An invalid registry setting is kept as an error message, so that the UI still starts.
@@ -165,6 +181,19 @@ fn access(
         latest_preview: Default::default(),
     };
     Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })
+}
+
+/// Returns the services that replace those of the context.
+fn replaced_services(config: &Config) -> Vec<ReplacedService> {
+    let replaced = |service: Service| {
+        let server = config.named_server(Some(service)).filter(|_| config.context.is_some())?;
+        Some(ReplacedService {
+            noun: service.noun(),
+            address: server.address,
+            source: server.source?.to_string(),
+        })
+    };
+    Service::ALL.into_iter().filter_map(replaced).collect()
 }
 
 fn is_protected(safety: &Safety) -> bool {

@@ -19,7 +19,8 @@ use serde_json::Value;
 use self::property_files::Extent;
 use super::paths::PathBase;
 use super::property_file::{self, Syntax};
-use super::secrets;
+use super::secret_files::SecretFiles;
+use super::{Safety, secrets};
 use crate::error::CliError;
 use crate::process::environment::Environment;
 
@@ -96,7 +97,9 @@ pub fn read(
 ) -> Result<Vec<ImportedContext>, CliError> {
     let read_properties = |syntax| -> Result<_, CliError> {
         let base = PathBase { environment, beside: file.parent() };
-        Ok(vec![property_files::read(&property_file::read(file)?, syntax, base, Extent::WithFormat)])
+        let text = property_file::read(file)?;
+        refuse_safety_rules(&text)?;
+        Ok(vec![property_files::read(&text, syntax, base, Extent::WithFormat)])
     };
     let read_document: fn(&Value, &str) -> Vec<ImportedContext> = match format {
         ImportFormat::Java => return read_properties(Syntax::Java),
@@ -144,6 +147,11 @@ fn locate_schemas(imported: &mut ImportedContext, base: PathBase<'_>) {
     }
 }
 
+/// Returns an error if a properties file has a safety rule, which the context would not get.
+pub fn refuse_safety_rules(text: &str) -> Result<(), CliError> {
+    property_file::parse(text).iter().try_for_each(|(key, _)| Safety::refuse_as_property(key))
+}
+
 /// Returns the connection settings in the text of a properties file.
 pub fn of_properties(file: &Path, text: &str, syntax: Syntax, environment: &Environment) -> ImportedContext {
     property_files::read(text, syntax, PathBase { environment, beside: file.parent() }, Extent::Connection)
@@ -172,13 +180,13 @@ impl SecretDestination {
     }
 }
 
-/// Returns the properties of a context with references to its secrets. If separate files were requested, writes them,
-/// except in a dry run.
+/// Returns the properties of a context with references to its secrets. If separate files were requested, they are
+/// added to `files`.
 pub fn place_secrets(
     imported: &ImportedContext,
     name: &str,
     to: &SecretDestination,
-    is_dry_run: bool,
+    files: &mut SecretFiles,
 ) -> Result<Vec<(String, String)>, CliError> {
     let mut properties = imported.properties.clone();
     for secret in &imported.secrets {
@@ -194,7 +202,6 @@ pub fn place_secrets(
                 );
             }
             (SecretDestination::Directory(dir), _) => {
-                let file = dir.join(secret_file(name, key));
                 // Only a secret property can refer to a whole file. Others can refer only to a key of a properties file.
                 let (content, fragment) = if properties::is_secret(key) {
                     (secret.value.clone(), String::new())
@@ -202,10 +209,7 @@ pub fn place_secrets(
                     (format!("{key}={}\n", super::export::escaped(&secret.value)), format!("#{key}"))
                 };
 
-                if !is_dry_run {
-                    secrets::store(&file, &content)?;
-                }
-                format!("file:{}{fragment}", canonical(&file).unwrap_or(file).display())
+                format!("file:{}{fragment}", files.plan(dir, name, key, &content).display())
             }
         };
         properties.push((secret.property.clone(), reference));
@@ -216,12 +220,4 @@ pub fn place_secrets(
 /// Returns false for a pipe, and for a path in which `#` would be read as the start of the key.
 fn can_refer_to(file: &Path) -> bool {
     canonical(file).is_ok_and(|file| file.is_file() && !file.to_string_lossy().contains('#'))
-}
-
-/// Returns the file name of a secret. Special characters in the context's name are replaced.
-pub fn secret_file(context: &str, property: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
-    let context: String = context.chars().map(|c| if is_plain(c) { c } else { '_' }).collect();
-    let suffix = if kr_os::path::is_reserved(&context) { "_" } else { "" };
-    format!("{context}{suffix}.{property}")
 }

@@ -37,6 +37,8 @@ pub struct ChangeRow {
     loses_records: bool,
     /// Id of the change that undid this one.
     undone_by: Option<String>,
+    /// Changed servers that are not those of the context, each with the source of its address.
+    servers: Vec<String>,
 }
 
 impl From<JournalEntry> for ChangeRow {
@@ -64,6 +66,7 @@ impl From<JournalEntry> for ChangeRow {
             operations: entry.begun.operations,
             targets: entry.begun.targets,
             undone_by: entry.undone_by,
+            servers: entry.begun.servers,
         }
     }
 }
@@ -92,7 +95,9 @@ impl Item for ChangeRow {
                 (None, false) => "-".to_owned(),
             })
         }),
+        ("SERVERS", |row| Cell::list(&row.servers)),
     ];
+    const OPTIONAL_COLUMNS: &[&str] = &["SERVERS"];
     const IF_EMPTY: &str = "no changes were made from this machine";
 }
 

@@ -188,6 +188,7 @@ mod tests {
             user: None,
             context: None,
             bootstrap: Vec::new(),
+            servers: Vec::new(),
             cluster_id: Some(cluster.to_owned()),
             action: String::new(),
             operations: Vec::new(),

@@ -60,9 +60,11 @@ pub fn check_cluster(entry: &JournalEntry, here: Option<String>) -> Result<(), O
     match (&entry.begun.cluster_id, &here) {
         (Some(there), Some(here)) if there != here => {
             let message = format!("{} was made on cluster {there}, but this is {here}", entry.id);
+            let servers = entry.begun.bootstrap.join(",");
             let hint = match &entry.begun.context {
-                Some(name) => format!("select its context: {}", shell::option("--context", name)),
-                None => format!("it was made with -b {}", entry.begun.bootstrap.join(",")),
+                // The context may lead elsewhere by now, or its addresses may have been replaced.
+                Some(name) => format!("it was made with {} at {servers}", shell::option("--context", name)),
+                None => format!("it was made with -b {servers}"),
             };
             Err(OpsError::new(Kind::Refused, message)
                 .hint(hint)

@@ -17,7 +17,6 @@ use super::properties::{open_node, read_nodes};
 use super::sample;
 use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
-use crate::config::Config;
 
 /// Options that only `kr migrate prepare` can change, because the files of the nodes depend on them.
 const OF_NODE_FILES: [Input; 3] = [Input::Properties, Input::Voters, Input::ControllerDir];
@@ -197,6 +196,6 @@ pub(super) fn select_brokers(options: &GlobalArgs, context: &mut Context) -> Res
     if options.command_config.as_ref().is_some_and(|file| file.exists() && !file.is_file()) {
         return Err(CliError::usage("--command-config must be a file if you specify a migration folder"));
     }
-    context.config = Config::load(&context.global, &context.environment)?;
+    context.config = context.config.select(&context.global, &context.environment)?;
     Ok(())
 }
