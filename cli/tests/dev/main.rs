@@ -5,6 +5,7 @@ mod cluster_file;
 mod container;
 mod contents;
 mod copy;
+mod data_directories;
 mod deletions;
 mod denials;
 mod diagnosis;

@@ -7,6 +7,7 @@ mod changes;
 mod config;
 mod connect;
 mod consume_produce;
+mod context_effects;
 mod contexts;
 mod contract;
 mod conventions;

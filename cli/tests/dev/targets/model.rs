@@ -81,8 +81,8 @@ pub struct SchemaCopy {
 pub fn predict(case: &Case) -> Prediction {
     let selected = resolve(case, &case.options);
     let (target, copied_from) = match case.command {
-        Command::CopyTo(end) => (resolve_copy_end(case, end), Some(selected)),
-        Command::CopyFrom(end) => (selected, Some(resolve_copy_end(case, end))),
+        Command::CopyTo(end) => (resolve_copy_end(case, end, &selected), Some(selected)),
+        Command::CopyFrom(end) => (selected, Some(resolve_copy_end(case, end, &selected))),
         _ => (selected, None),
     };
 
@@ -149,13 +149,27 @@ fn resolve(case: &Case, options: &Options) -> Target {
 }
 
 /// Resolves `--to` or `--from`. Variables apply to it, but the options of the selected cluster do not.
-fn resolve_copy_end(case: &Case, end: CopyEnd) -> Target {
+fn resolve_copy_end(case: &Case, end: CopyEnd, other_end: &Target) -> Target {
     match end {
         CopyEnd::Context(name) => resolve(case, &Options { context: Some(name), ..Options::default() }),
         CopyEnd::Address(cluster) => {
             let mut narrowed = case.clone();
-            narrowed.variables.kr_context.take_if(|name| find_context(case, name).brokers != cluster);
-            resolve(&narrowed, &Options { bootstrap_server: Some(cluster), ..Options::default() })
+            let of_other_cluster =
+                case.variables.kr_context.filter(|name| find_context(case, name).brokers != cluster);
+            if of_other_cluster.is_some() && of_other_cluster == other_end.context.map(|(name, _)| name) {
+                narrowed.variables.kr_context = None;
+            }
+
+            let mut target =
+                resolve(&narrowed, &Options { bootstrap_server: Some(cluster), ..Options::default() });
+            if target.brokers.source != Source::Context {
+                target.brokers.source = Source::Option("--to");
+            }
+            if of_other_cluster.is_some() {
+                let variable = Source::Variable("KR_SCHEMA_REGISTRY_URL");
+                target.registry = endpoint(case.variables.kr_schema_registry_url, variable);
+            }
+            target
         }
     }
 }

@@ -1,0 +1,197 @@
+//! Tests that context commands change only what was given and report their real effect, and of contradictory options.
+
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+
+use kr_test_support::machine::CLOSED_ADDRESS;
+
+/// User in a project, whose root is the home directory.
+struct Shell {
+    home: tempfile::TempDir,
+}
+
+/// Exit code, with standard output and standard error in one text.
+type Outcome = (i32, String);
+
+impl Shell {
+    fn new() -> Self {
+        let shell = Self { home: tempfile::tempdir().unwrap() };
+        shell.write(".git", "");
+        shell
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        let file = self.home.path().join(name);
+        std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+        std::fs::write(file, text).unwrap();
+    }
+
+    /// Runs a line that may start with variables, and may end with ` <<< INPUT`. `CLOSED` is an address without a server.
+    fn run(&self, line: &str) -> Outcome {
+        let line = line.replace("CLOSED", &CLOSED_ADDRESS.to_string());
+        let (line, input) = line.split_once(" <<< ").unwrap_or((&line, ""));
+        let variables = line.split(' ').map_while(|word| word.split_once('='));
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kr"));
+        command.env_clear().env("HOME", self.home.path()).current_dir(self.home.path());
+        command.args(line.split(' ').skip(variables.clone().count())).envs(variables);
+
+        let mut child =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+        // A command that fails early does not read its input.
+        let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
+        let output = child.wait_with_output().unwrap();
+        (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    }
+
+    fn done(&self, line: &str) -> String {
+        let (code, said) = self.run(line);
+        assert_eq!(code, 0, "{line}: {said}");
+        said
+    }
+
+    fn field(&self, context: &str, field: &str) -> serde_json::Value {
+        let document: serde_json::Value =
+            serde_json::from_str(&self.done(&format!("context show {context} -o json"))).unwrap();
+        document["items"][0][field].clone()
+    }
+
+    fn password(&self, context: &str) -> String {
+        let properties = self.field(context, "properties");
+        std::fs::read_to_string(properties["sasl.password"].as_str().unwrap().strip_prefix("file:").unwrap())
+            .unwrap()
+    }
+}
+
+#[test]
+fn context_commands_name_what_overrides_them() {
+    let shell = Shell::new();
+    shell.done("context add prod -b p:1 --schema-registry-url http://p:2");
+    shell.done("context add staging -b s:1");
+    assert_eq!(shell.done("KR_CONTEXT=prod context use prod"), "using context \"prod\"\n");
+
+    for (line, source) in [
+        ("KR_CONTEXT=staging context use prod", "\"staging\", which $KR_CONTEXT selects"),
+        ("KR_BOOTSTRAP=x:1 context use prod", "x:1, which $KR_BOOTSTRAP selects"),
+        ("KR_BOOTSTRAP=x:1 context edit prod --read-only", "x:1, which $KR_BOOTSTRAP selects"),
+        ("KR_SCHEMA_REGISTRY_URL=http://x:2 context use prod", "$KR_SCHEMA_REGISTRY_URL overrides"),
+        ("KR_CLIENT_ID=a context edit staging -X client.id=b", "$KR_CLIENT_ID overrides client.id"),
+        ("KR_CONTEXT=prod context add new -b n:1 --use", "$KR_CONTEXT selects"),
+    ] {
+        assert!(shell.done(line).contains(source), "{line}");
+    }
+    assert!(!shell.done("KR_BOOTSTRAP=x:1 context edit staging --read-only").contains("warning"));
+
+    shell.write(
+        ".kr.toml",
+        "current = 'prod'\ncontexts.prod.bootstrap_servers = 't:1'\ncontexts.team.bootstrap_servers = 't:1'",
+    );
+    shell.done("context trust --yes");
+    for line in ["context use staging", "context edit prod --max-blast 1", "context add team -b x:1"] {
+        assert!(shell.done(line).contains(".kr.toml"), "{line}");
+    }
+    assert!(!shell.done("context edit staging --max-blast 1").contains("warning"));
+}
+
+#[test]
+fn safety_rules_stay_unless_they_are_unset() {
+    let shell = Shell::new();
+    shell.done("context add prod -b p:1 -X client.id=ops --protect topic.delete --read-only");
+    shell.done("context edit prod --protect acl");
+    assert!(shell.done("context edit prod --protect acl").contains("is unchanged"));
+
+    shell.write("client.properties", "bootstrap.servers=q:1\n");
+    let said = shell.done("context import java client.properties --name prod --replace");
+    assert!(said.contains("does not have: client.id"), "{said}");
+    assert_eq!(shell.field("prod", "bootstrap_servers"), serde_json::json!(["q:1"]));
+    assert_eq!(shell.field("prod", "protected"), serde_json::json!(["topic.delete", "acl"]));
+    assert_eq!(shell.field("prod", "read_only"), true);
+
+    shell.done("context edit prod --unset protected --protect group");
+    assert_eq!(shell.field("prod", "protected"), serde_json::json!(["group"]));
+}
+
+#[test]
+fn password_belongs_to_one_context_and_survives_a_failed_edit() {
+    let shell = Shell::new();
+    shell.done("context add a.b -b p:1 --sasl-password-stdin <<< one");
+    shell.done("context add a_b -b p:1 --sasl-password-stdin <<< two");
+    shell.done("context rename a.b old");
+    shell.done("context add a.b -b p:1 --sasl-password-stdin <<< three");
+    shell.write(".config/kr/other.toml", "");
+    shell.done("--config .config/kr/other.toml context add a_b -b p:1 --sasl-password-stdin <<< four");
+    let passwords = || ["old", "a_b", "a.b"].map(|name| shell.password(name));
+    assert_eq!(passwords(), ["one", "two", "three"]);
+
+    assert_eq!(shell.run("context edit a_b --sasl-password-stdin --protect nonsense <<< five").0, 2);
+    assert_eq!(passwords(), ["one", "two", "three"]);
+
+    shell.done("context edit a_b --sasl-password-stdin <<< five");
+    assert_eq!(passwords(), ["one", "five", "three"]);
+}
+
+#[test]
+fn safety_rule_among_client_properties_is_an_error() {
+    let shell = Shell::new();
+    let config = format!(
+        "[contexts.a]\nbootstrap_servers = '{CLOSED_ADDRESS}'\n[contexts.a.properties]\nread_only = true\n"
+    );
+    shell.write(".config/kr/config.toml", &config);
+    shell.write("client.properties", "max-blast=1\n");
+
+    for line in [
+        "-c a topic delete t --yes",
+        "-b CLOSED -X protected=topic topic delete t --yes",
+        "-b CLOSED --command-config client.properties topic delete t --yes",
+        "context add b -b x:1 -X read_only=true",
+        "context add b -b x:1 --command-config client.properties",
+    ] {
+        let (code, said) = shell.run(line);
+        assert!(code == 2 && said.contains("is a safety rule"), "{line}: {said}");
+    }
+
+    shell.done("context edit a --unset read_only --read-only");
+    assert_eq!(shell.run("-c a topic list").0, 4, "only the connection fails");
+}
+
+#[test]
+fn options_before_and_after_the_command_must_agree() {
+    let shell = Shell::new();
+    shell.done("context add a -b CLOSED");
+    shell.done("context add b -b CLOSED");
+
+    for line in
+        ["-c a context current -c b", "--profile a context -c b current", "-ca context -c b current -c a"]
+    {
+        let (code, said) = shell.run(line);
+        assert!(code == 2 && said.contains("-c names two contexts"), "{line}: {said}");
+    }
+    assert_eq!(shell.done("-c b context current -c b"), "b\n");
+    assert!(shell.done("-b x:1 context current -c b -b y:1").contains("-b before the command has no effect"));
+
+    assert_eq!(shell.run("topic list -b CLOSED -X brokers=CLOSED").0, 4, "only the connection fails");
+    assert_eq!(shell.run("topic list -b CLOSED -X brokers=other:1").0, 2);
+}
+
+#[test]
+fn changed_project_file_stops_only_the_changes_that_it_would_redirect() {
+    let shell = Shell::new();
+    shell.done("context add prod -b CLOSED");
+    let exit_code = |options: &str| shell.run(&format!("produce t{options} <<< x")).0;
+    let accept_and_change = |text: &str| {
+        shell.write(".kr.toml", text);
+        shell.done("context trust --yes");
+        shell.write(".kr.toml", &format!("{text}\n# a comment"));
+    };
+    let (refused, unreachable) = (6, 4);
+
+    accept_and_change("contexts.team.bootstrap_servers = 't:1'");
+    assert_eq!(exit_code(""), unreachable, "the file never selected the cluster");
+
+    accept_and_change("current = 'team'\ncontexts.team.bootstrap_servers = 't:1'");
+    assert_eq!(["", " -c prod", " -b CLOSED"].map(exit_code), [refused, unreachable, unreachable]);
+    assert_eq!(shell.run("topic list").0, unreachable);
+
+    accept_and_change("contexts.prod.bootstrap_servers = 't:1'");
+    assert_eq!(["", " -c prod", " -b CLOSED"].map(exit_code), [refused, refused, unreachable]);
+    assert_eq!(exit_code(" -c prod -b CLOSED"), refused, "the rules of the project's context would be lost");
+}
