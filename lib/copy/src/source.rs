@@ -59,6 +59,8 @@ pub struct Source {
     shortcomings: Vec<Difference>,
     /// Offset before which a truncation can no longer be ruled out, by partition.
     pub(crate) unchecked: BTreeMap<TopicPartition, i64>,
+    /// Ends of ranges that the cluster has listed, by partition.
+    listed_ends: BTreeMap<TopicPartition, Offset>,
     /// The selection, whose filter is in the converter.
     pub(crate) selection: Selection,
     origin: Origin,
@@ -95,6 +97,7 @@ impl Source {
             incomplete: BTreeSet::new(),
             shortcomings: Vec::new(),
             unchecked: BTreeMap::new(),
+            listed_ends: BTreeMap::new(),
             selection,
             origin,
         }
@@ -285,6 +288,7 @@ impl Source {
         self.wait_for_transactions(client, &plans, &mut located, observer).await;
 
         for (partition, span) in located {
+            self.listed_ends.extend(span.listed_end.map(|end| (partition.clone(), end)));
             let end = span.range.until.unwrap_or(span.range.from).0;
             let Some(topic) = self.contents.topics.get_mut(&*partition.topic) else { continue };
             topic.offsets.insert(partition.partition.0, span.range.from.0.min(end)..end);
@@ -472,10 +476,11 @@ impl Source {
     pub(crate) fn read(&mut self, ranges: Ranges, purpose: Purpose) -> Result<Reader<'_>, OpsError> {
         self.converter.purpose = purpose;
         let (input, gaps) = match &self.origin {
-            Origin::Cluster(client) => (
-                Input::Cluster(Box::new(consumer_of(client, &ranges, IsolationLevel::ReadCommitted))),
-                Vec::new(),
-            ),
+            Origin::Cluster(client) => {
+                let mut consumer = consumer_of(client, &ranges, IsolationLevel::ReadCommitted);
+                consumer.check_listed_ends(&self.listed_ends);
+                (Input::Cluster(Box::new(consumer)), Vec::new())
+            }
             Origin::Archive(archive) => {
                 let stored = archive.contents.ranges();
                 let gaps = ranges.iter().filter_map(|(partition, range)| {

@@ -9,6 +9,7 @@ use kr_wire::ids::{NodeId, Offset};
 use tokio::time::Instant;
 
 use super::delay::RetryDelay;
+use super::listed_end::ListedEnd;
 use super::ranges::{LocatedRange, OffsetRange, ReadPlan, StartAt, StopBefore};
 use super::{Consumer, PartitionReader, ReadNotice, RequestResult};
 use crate::admin::{RetryLimit, TopicPartition};
@@ -110,6 +111,10 @@ impl Consumer {
     }
 
     fn add_plan(&mut self, plan: ReadPlan, resume: Option<Resume>) {
+        if !matches!(resume, Some(Resume::OutOfRange(_))) {
+            self.listed_ends.remove(&plan.topic_partition);
+        }
+
         let delay = RetryDelay::since(Instant::now());
         self.locating.insert(
             plan.topic_partition.clone(),
@@ -119,6 +124,16 @@ impl Consumer {
 
     fn start_reading(&mut self, locating: &UnlocatedPartition, located: LocatedRange) {
         let partition = &locating.plan.topic_partition;
+        if let Some(end) = located.listed_end {
+            let listed = match locating.plan.stop {
+                None => ListedEnd::Movable { end, stop: None },
+                Some(StopBefore::Offset(stop)) => ListedEnd::Movable { end, stop: Some(stop) },
+                // The time was searched only before the end, so later records may be too new.
+                Some(StopBefore::Timestamp(_)) => ListedEnd::Fixed(end),
+            };
+            self.listed_ends.insert(partition.clone(), listed);
+        }
+
         let open_transaction = located.open_transaction();
         let log_end = located.log_end;
         let bounds = format!("the log starts at {} and ends at {log_end}", located.log_start);

@@ -14,6 +14,7 @@ mod by_time;
 mod chunk;
 mod decode;
 mod delay;
+mod listed_end;
 mod locating;
 mod notice;
 mod ranges;
@@ -39,6 +40,7 @@ use crate::routing::METADATA_MAX_AGE;
 use crate::task_set::TaskSet;
 
 use delay::{FailureOutcome, RetryDelay};
+use listed_end::ListedEnd;
 use locating::UnlocatedPartition;
 
 pub use crate::fetch::ConsumerOptions;
@@ -161,6 +163,8 @@ pub struct Consumer {
     positions: BTreeMap<TopicPartition, Offset>,
     /// Offset at which reading has started, for each planned partition that starts inside its log.
     starts: BTreeMap<TopicPartition, Offset>,
+    /// Ends of ranges that a broker has listed.
+    listed_ends: BTreeMap<TopicPartition, ListedEnd>,
     /// Last known number of partitions of the topics whose growth is reported.
     watched: BTreeMap<Arc<str>, usize>,
     flights: TaskSet<RequestResult>,
@@ -189,6 +193,7 @@ impl Consumer {
             locating: BTreeMap::new(),
             positions: BTreeMap::new(),
             starts: BTreeMap::new(),
+            listed_ends: BTreeMap::new(),
             watched: BTreeMap::new(),
             flights: TaskSet::new(),
             busy: BTreeSet::new(),
@@ -209,11 +214,19 @@ impl Consumer {
         self.ready_bytes = 0;
         self.locating.clear();
         self.starts.clear();
+        self.listed_ends.clear();
         self.positions = spans.iter().map(|span| (span.topic_partition.clone(), span.from)).collect_map();
         self.readings = spans
             .into_iter()
             .map(|span| (span.topic_partition.clone(), PartitionReader::of(span)))
             .collect_map();
+    }
+
+    /// Declares the [`LocatedRange::listed_end`] of assigned partitions. A partition is lost if its range ends there, and
+    /// that is inside a batch.
+    pub fn check_listed_ends(&mut self, ends: &BTreeMap<TopicPartition, Offset>) {
+        self.listed_ends
+            .extend(ends.iter().map(|(partition, end)| (partition.clone(), ListedEnd::Fixed(*end))));
     }
 
     /// Stops reading a partition. Records that were already fetched are dropped.

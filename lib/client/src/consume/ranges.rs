@@ -81,6 +81,8 @@ pub struct LocatedRange {
     pub log_end: Offset,
     /// Requested offsets at which the range ends early, because the transaction at the first one is open.
     hidden: Range<Offset>,
+    /// End of the range if it is the end offset that the broker has listed, and not a requested position.
+    pub listed_end: Option<Offset>,
 }
 
 impl LocatedRange {
@@ -310,7 +312,8 @@ pub(super) fn span(
     let log_end = high_watermark.map_or(end, |high_watermark| high_watermark.max(end));
     let wanted_end = if plan.to_the_end { stop.map_or(log_end, |stop| stop.min(log_end)) } else { end };
     let range = OffsetRange { topic_partition: plan.topic_partition.clone(), from, until };
-    LocatedRange { range, log_start: begin, log_end, hidden: end..wanted_end }
+    let listed_end = (plan.to_the_end && stop.is_none_or(|stop| end < stop)).then_some(end);
+    LocatedRange { range, log_start: begin, log_end, hidden: end..wanted_end, listed_end }
 }
 
 #[cfg(test)]

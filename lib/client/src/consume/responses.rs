@@ -133,6 +133,13 @@ impl Consumer {
         sent: IsolationLevel,
     ) {
         let Some(reading) = self.readings.get_mut(topic_partition) else { return };
+        if let (Some(listed), Some(until)) = (self.listed_ends.get(topic_partition), reading.until) {
+            match listed.check(topic_partition, until, bytes) {
+                Ok(until) => reading.until = Some(until),
+                Err(error) => return self.lose(topic_partition, error),
+            }
+        }
+
         let from = reading.next;
         let part = decode::FetchedPart {
             topic_partition,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
-use kr_client::consume::ReadNotice;
+use kr_client::consume::{ReadNotice, StopBefore};
 use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorCode, GroupConsumer, GroupEvent, GroupOptions,
     Options, ReadEvent, ReadPlan, StartAt,
@@ -82,6 +82,47 @@ async fn read_available(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec<(
         }
     }
     (read, lost)
+}
+
+/// Starts a cluster with the offsets 0 to 3 in one batch, which lists 1 as the end offset.
+fn cluster_with_end_inside_a_batch() -> FakeCluster {
+    let cluster = FakeCluster::start(1);
+    cluster.state().add_topic("t", 1);
+    cluster.state().partition("t", 0).append(&batch(&["a", "b", "c", "d"], Codec::None)).unwrap();
+    cluster.twist(|seen, mut frame| {
+        if seen.header.api_key == kr_wire::api::ApiKey::ListOffsets as i16
+            && let Some(index) = frame.windows(8).rposition(|bytes| bytes == 4i64.to_be_bytes())
+        {
+            frame[index..index + 8].copy_from_slice(&1i64.to_be_bytes());
+        }
+        Reply::Raw(frame)
+    });
+    cluster
+}
+
+#[tokio::test]
+async fn batch_with_the_listed_end_is_finished_up_to_a_requested_stop() {
+    let cluster = cluster_with_end_inside_a_batch();
+    let client = connect(&cluster).await;
+
+    for (stop, expected) in [(None, &[0, 1, 2, 3][..]), (Some(3), &[0, 1, 2]), (Some(1), &[0])] {
+        let mut consumer = Consumer::new(&client, ConsumerOptions::default());
+        consumer.add(vec![ReadPlan { stop: stop.map(Offset).map(StopBefore::Offset), ..whole(0, true) }]);
+        assert_eq!(drain(&mut consumer).await.unwrap()[&0], expected);
+    }
+}
+
+#[tokio::test]
+async fn assigned_range_may_cut_a_batch_unless_its_end_was_listed() {
+    let cluster = cluster_with_end_inside_a_batch();
+    let client = connect(&cluster).await;
+    let starts = [(topic_partition(0), StartAt::Earliest)];
+    assert_eq!(drain(&mut consumer(&client, &starts, true).await).await.unwrap()[&0], [0]);
+
+    let mut checked = consumer(&client, &starts, true).await;
+    checked.check_listed_ends(&BTreeMap::from([(topic_partition(0), Offset(1))]));
+    let error = drain(&mut checked).await.unwrap_err().to_string();
+    assert!(error.contains("lists 1 as the end offset, but has records up to offset 3"), "{error}");
 }
 
 #[tokio::test]
