@@ -109,10 +109,11 @@ impl Registration {
         let part = &mut self.parts[index];
         let id = registry.register(&part.subject, &source, self.normalize).await?;
         // Servers before 8.0 answer only with the id.
-        let found = registry
-            .lookup(&part.subject, &source, self.normalize)
-            .await
-            .map_err(Error::with_unknown_outcome)?;
+        let found = match registry.lookup(&part.subject, &source, self.normalize).await {
+            // The registry has taken the schema for an existing version, so it has added none.
+            Err(error) if error.kind() == ErrorKind::InvalidContent => return Err(error),
+            found => found.map_err(Error::with_unknown_outcome)?,
+        };
         let lost = || {
             let message = format!(
                 "the registry has accepted schema {id}, but does not list it in \"{}\" yet",

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_http::{Call, Error, ErrorKind, Method, segment};
-use kr_schema::Schema;
+use kr_schema::{Import, Schema};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
@@ -129,6 +129,8 @@ impl Registry {
     }
 
     /// Returns the version of a subject that has this schema. `normalize` ignores order where it has no meaning.
+    ///
+    /// Fails with [`ErrorKind::InvalidContent`] if the registry returns a version whose imports differ.
     pub async fn lookup(
         &self,
         subject: &str,
@@ -136,8 +138,7 @@ impl Registry {
         normalize: bool,
     ) -> Result<Option<SubjectVersion>, Error> {
         let query = if normalize { "?normalize=true" } else { "" };
-        let call = Call::with_body(Method::POST, format!("/subjects/{}{query}", segment(subject)), source);
-        found(self.call(call, &format!("look the schema up in \"{subject}\"")).await)
+        self.lookup_with_query(subject, source, query).await
     }
 
     /// Like [`Self::lookup`], but also finds a soft-deleted version, whose id consumers can still resolve.
@@ -146,9 +147,45 @@ impl Registry {
         subject: &str,
         source: &SchemaSource,
     ) -> Result<Option<SubjectVersion>, Error> {
-        let call =
-            Call::with_body(Method::POST, format!("/subjects/{}?deleted=true", segment(subject)), source);
-        found(self.call(call, &format!("look the schema up in \"{subject}\"")).await)
+        self.lookup_with_query(subject, source, "?deleted=true").await
+    }
+
+    async fn lookup_with_query(
+        &self,
+        subject: &str,
+        source: &SchemaSource,
+        query: &str,
+    ) -> Result<Option<SubjectVersion>, Error> {
+        let call = Call::with_body(Method::POST, format!("/subjects/{}{query}", segment(subject)), source);
+        let version = found(self.call(call, &format!("look the schema up in \"{subject}\"")).await)?;
+        if let Some(version) = &version {
+            self.check_imports(source, version).await?;
+        }
+        Ok(version)
+    }
+
+    /// Fails if a version imports other schemas than the one that was looked up. Apicurio 2.3 compares only the text.
+    async fn check_imports(&self, sent: &SchemaSource, version: &SubjectVersion) -> Result<(), Error> {
+        let sent = sent.references_from(&version.subject);
+        let returned = version.source.qualified_references();
+        if returned.is_empty() || sent.iter().all(|reference| returned.contains(reference)) {
+            return Ok(());
+        }
+
+        // Different references can name the same schema.
+        let wanted = self.imports(&sent).await?;
+        let stored = self.imports(&returned).await?;
+        let differs = |import: &&Import| {
+            stored.iter().any(|other| other.name == import.name && other.text != import.text)
+        };
+        let Some(Import { name, .. }) = wanted.iter().find(differs) else { return Ok(()) };
+
+        let message = format!(
+            "the registry treats the schema as {}@{}, which imports another version of {name}",
+            version.subject, version.version
+        );
+        Err(Error::new(ErrorKind::InvalidContent, message)
+            .with_hint("this registry ignores references when it compares schemas; upgrade it, or change the text of the schema"))
     }
 
     /// Returns the newest version of a subject with the text of a local schema, whatever subjects its references name.

@@ -111,8 +111,12 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
     let reviewed = change::review(context, Change::RegisterSchemas(subjects).into()).await?;
     change::make(context, &reviewed, &args.change, Report::of(rows), async |context, report| {
         let mut changes = Vec::new();
+        let mut imports = Vec::new();
         for index in new_indexes {
-            let added = registration.register(&registry, index).await?;
+            let registered = registration.register(&registry, index).await;
+            let added = registered.map_err(|error| with_registered_imports(error.into(), &imports))?;
+            imports.push(format!("{}@{}", added.subject, added.version));
+
             let row = &mut report.items[index];
             row.version = Some(added.version);
             row.id = Some(added.id);
@@ -131,6 +135,14 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
         Ok(None)
     })
     .await
+}
+
+/// Names the imports that stay registered after a failure.
+fn with_registered_imports(error: CliError, imports: &[String]) -> CliError {
+    if imports.is_empty() {
+        return error;
+    }
+    error.hint(format!("these imports were registered: {}; remove them with `kr undo`", imports.join(", ")))
 }
 
 /// Returns an error if the registry would reject one of the files.

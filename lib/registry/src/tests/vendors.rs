@@ -134,3 +134,27 @@ async fn id_and_its_references_come_from_the_context_of_the_subject() {
         schema.encode(json.as_bytes(), &Default::default(), Default::default(), &mut Vec::new()).unwrap();
     }
 }
+
+#[tokio::test]
+async fn lookup_fails_only_if_the_returned_version_imports_another_schema() {
+    let fixed = |size| json!({ "schema": json!({ "type": "fixed", "name": "F", "size": size }).to_string() });
+    let reference = |version| json!({ "name": "F", "subject": "f", "version": version });
+    let server = Scripted::start(move |request| match request.lines().next().unwrap() {
+        "POST /subjects/s" => ok(
+            json!({ "subject": "s", "version": 1, "id": 9, "schema": "[ \"F\" ]", "references": [reference(1)] }),
+        ),
+        "GET /subjects/f/versions/2?deleted=true" => ok(fixed(2)),
+        _ => ok(fixed(1)),
+    });
+    let registry = client(&server.url, "");
+    let lookup = async |version| {
+        let references = vec![serde_json::from_value(reference(version)).unwrap()];
+        registry.lookup("s", &SchemaSource::new(Format::Avro, references, "[\"F\"]".into()), false).await
+    };
+
+    assert_eq!(lookup(1).await.unwrap().unwrap().id, 9);
+    assert_eq!(server.requests().len(), 1);
+    assert_eq!(lookup(3).await.unwrap().unwrap().id, 9);
+    let error = lookup(2).await.unwrap_err().to_string();
+    assert!(error.contains("s@1, which imports another version of F"), "{error}");
+}
