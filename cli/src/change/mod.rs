@@ -210,7 +210,7 @@ fn start<'a>(
         let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed, change).await? else {
             return kr_ops::send::validate(&client, reviewed.intent()).await;
         };
-        context.open_change = open_journal_entry(context, review, cluster_id);
+        context.open_change = open_journal_entry(context, reviewed, cluster_id);
         send_confirmed(context, &client, reviewed).await
     })
 }
@@ -253,8 +253,7 @@ pub async fn send_to_dev_cluster(
     let reviewed = Reviewed::of(&state, Intent { is_unsafe: true, ..intent });
     if !is_new && !reviewed.review().targets.is_empty() {
         print_harm(context, reviewed.review());
-        context.open_change =
-            open_journal_entry(context, reviewed.review(), cluster_identity(client, &context.environment));
+        context.open_change = open_journal_entry(context, &reviewed, cluster_identity(client, &context.environment));
     }
     let mut sent = send_confirmed(context, client, &reviewed).await?;
     let outcome = if sent.failures.is_empty() { Outcome::Done } else { Outcome::Partly };

@@ -5,7 +5,7 @@
 use jiff::Timestamp;
 use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
 use kr_client::undo::UndoData;
-use kr_ops::review::{Review, Risk};
+use kr_ops::review::{Reviewed, Risk};
 use kr_text::causes::with_causes;
 
 use super::Context;
@@ -55,11 +55,12 @@ impl JournalEntry {
 /// change is more important than the journal.
 pub fn open_journal_entry(
     context: &mut Context,
-    review: &Review,
+    reviewed: &Reviewed,
     cluster_id: Option<String>,
 ) -> Option<JournalEntry> {
     signals::expect_cleanup();
     let journal = context.journal()?;
+    let review = reviewed.review();
     let begun = ChangeStart {
         at: Timestamp::now().to_string(),
         user: context.environment.var("USER").or(context.environment.var("USERNAME")).map(str::to_owned),
@@ -70,6 +71,7 @@ pub fn open_journal_entry(
         action: review.action.clone(),
         operations: review.operations.iter().map(|operation| operation.name().to_owned()).collect(),
         targets: review.targets.clone(),
+        topic_ids: reviewed.identities().journaled_topic_ids(),
     };
     match journal.begin(begun) {
         Ok(id) => Some(JournalEntry { journal, id, risk: review.risk, so_far: None, in_flight: None }),

@@ -64,6 +64,7 @@ mod trace;
 #[path = "../it/typing.rs"]
 mod typing;
 mod uncommitted;
+mod undo_identities;
 mod waiting;
 mod way_back;
 

@@ -292,6 +292,44 @@ fn soft_deletion_is_undone_with_its_ids_and_its_level() {
 }
 
 #[test]
+fn undo_restores_all_deleted_versions_in_their_order() {
+    for names in ["orders-value@1 orders-value@2", "orders-value@2 orders-value@1"] {
+        let project = Project::new();
+        project.items(&format!("schema delete {names} --yes"));
+        project.items("undo last");
+        assert_eq!(project.versions(), "orders-value@3=1 orders-value@4=2", "{names}");
+    }
+}
+
+#[test]
+fn undo_reports_a_deleted_version_that_was_not_the_latest() {
+    let project = Project::new();
+    project.registry.register("orders-value", Format::Avro, &order(""), &[]);
+    project.items("schema delete orders-value@1 orders-value@3 --yes");
+
+    project.expect("undo last", 1, "cannot restore orders-value@1");
+    assert_eq!(project.versions(), "orders-value@2=2 orders-value@4=3");
+}
+
+#[test]
+fn failed_registration_names_the_imports_that_it_has_registered() {
+    let project = Project::new();
+    project.write("acme/unit.proto", "syntax = \"proto3\"; message Unit {}");
+    project.write(
+        "acme/bill.proto",
+        "syntax = \"proto3\"; import \"unit.proto\"; message Bill { Unit unit = 1; }",
+    );
+    project.registry.call("PUT", "/mode/bills", &json!({ "mode": "READONLY" }));
+
+    project.expect(
+        "schema register bills ~/acme/bill.proto",
+        1,
+        "these imports were registered: unit.proto@1;",
+    );
+    assert!(!project.run("schema register bills ~/acme/bill.proto").page().contains("these imports"));
+}
+
+#[test]
 fn level_is_restored_only_on_its_registry_and_only_if_it_is_unchanged() {
     let project = Project::new();
     project.expect("schema compatibility set NONE", 2, "use --default");

@@ -56,6 +56,9 @@ pub struct ChangeStart {
     pub operations: Vec<String>,
     /// Names of the changed objects.
     pub targets: Vec<String>,
+    /// Ids of the topics that the change concerns, by name. Earlier releases and clusters before Kafka 2.8 have none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub topic_ids: BTreeMap<String, String>,
 }
 
 /// End of a change.
@@ -242,6 +245,7 @@ mod tests {
             action: action.to_owned(),
             operations: vec!["topic.create".to_owned()],
             targets: vec!["orders".to_owned()],
+            topic_ids: BTreeMap::new(),
         }
     }
 

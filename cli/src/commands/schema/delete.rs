@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use kr_client::undo::{RegistryChange, UndoData};
+use kr_maps::CollectMap;
 use kr_ops::change::DeletedSchemas;
 use kr_registry::{Deleted, Error, Registry, Version};
 use kr_schema::Level;
@@ -140,31 +141,40 @@ impl SchemaDeleteRow {
         }
         Ok(())
     }
+}
 
-    /// Returns the data for an undo, which registers the schemas again. That makes them the latest versions, so it is
-    /// right only if they were.
-    fn changes(&self) -> Vec<RegistryChange> {
-        if self.permanent || !self.live.ends_with(&self.versions) {
-            return Vec::new();
+/// Returns the data to undo deletions. The versions of a subject stand together, in the place of its last deletion.
+fn undo_of(rows: &[SchemaDeleteRow]) -> Vec<RegistryChange> {
+    let mut changes = Vec::new();
+    for (index, row) in rows.iter().enumerate() {
+        let is_last = rows[index + 1..].iter().all(|later| later.subject != row.subject);
+        if is_last && !row.permanent {
+            changes.extend(undo_of_subject(row, rows));
         }
+    }
+    changes
+}
 
-        let subject = || self.subject.clone();
-        let deleted = self.versions.iter().zip(&self.ids).rev();
-        let deleted = deleted.map(|(version, id)| RegistryChange::Deleted {
-            subject: subject(),
-            version: *version,
-            id: *id,
-        });
+/// Returns the data to undo all deletions in the subject of `row`. An undo registers the schemas again. That makes them the
+/// latest versions, so it is right only for those that were.
+fn undo_of_subject(row: &SchemaDeleteRow, rows: &[SchemaDeleteRow]) -> Vec<RegistryChange> {
+    let of_subject = rows.iter().filter(|other| other.subject == row.subject);
+    let deleted_ids = of_subject.flat_map(|other| other.versions.iter().zip(&other.ids)).collect_map();
+    let deleted = |version: &i32| {
+        let id = **deleted_ids.get(version)?;
+        Some(RegistryChange::Deleted { subject: row.subject.clone(), version: *version, id })
+    };
+    let mut changes: Vec<RegistryChange> = row.live.iter().rev().map_while(deleted).collect();
 
-        let deletes_all_versions = self.live == self.versions;
-        let lost_level = if deletes_all_versions { self.level } else { None };
-        let level = lost_level.map(|level| RegistryChange::Level {
-            subject: Some(subject()),
+    let deletes_all_versions = changes.len() == row.live.len();
+    if deletes_all_versions && let Some(level) = row.level {
+        changes.push(RegistryChange::Level {
+            subject: Some(row.subject.clone()),
             before: Some(level.name().to_owned()),
             after: None,
         });
-        deleted.chain(level).collect()
     }
+    changes
 }
 
 /// Runs `kr schema delete`.
@@ -193,17 +203,13 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
             .await?;
 
     change::make(context, &reviewed, &args.change, report, async |context, report| {
-        let mut changes = Vec::new();
         for row in std::mem::take(&mut report.items) {
             match row.send(&registry).await {
                 Ok(()) => {
-                    changes.extend(row.changes());
-                    // Undo data is recorded after each deletion instead of returned, so that it survives an interrupt.
-                    record_completed_part(
-                        context,
-                        UndoData::Registry { urls: registry.urls(), changes: changes.clone() },
-                    );
                     report.items.push(row);
+                    // Undo data is recorded after each deletion instead of returned, so that it survives an interrupt.
+                    let changes = undo_of(&report.items);
+                    record_completed_part(context, UndoData::Registry { urls: registry.urls(), changes });
                 }
                 Err(error) => report.failures.push(failure(&row.target, error)?),
             }

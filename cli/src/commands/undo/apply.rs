@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_client::Client;
 use kr_client::journal::JournalEntry;
 use kr_client::journal::Outcome;
 use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
@@ -13,8 +14,9 @@ use kr_ops::undo::connector_secrets::SuppliedSecrets;
 use kr_ops::undo::connectors::ConnectorUndo;
 use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data_of};
 use kr_ops::undo::leftovers::{self, Leftovers};
+use kr_ops::undo::undo_plan::UndoPlan;
 use kr_ops::undo::value::RestoredValue;
-use kr_ops::undo::{connectors, intent, parts, registry};
+use kr_ops::undo::{connectors, intent, parts, registry, replaced};
 use kr_registry::Registry;
 use kr_text::size::parse_bytes;
 
@@ -118,7 +120,20 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
-    print(Report::of(parts::values(&parts::read(&client, &undo).await?)), context)
+    let parts = read_parts(&client, &entry, &undo, context).await?;
+    print(Report::of(parts::values(&parts)), context)
+}
+
+/// Compares the values and the identities in the cluster with those that a change has left.
+async fn read_parts(
+    client: &Client,
+    entry: &JournalEntry,
+    undo: &UndoData,
+    context: &mut Context,
+) -> Result<Vec<(UndoData, UndoPlan)>, CliError> {
+    let mut parts = parts::read(client, undo).await?;
+    replaced::mark(client, entry, &entries(context)?, &mut parts, context).await?;
+    Ok(parts)
 }
 
 /// Runs `kr undo`: restores the values that a change in the journal has replaced.
@@ -182,7 +197,7 @@ async fn apply_to_cluster(
 ) -> Result<Exit, CliError> {
     check_cluster(entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
-    let parts = parts::read(&client, undo).await?;
+    let parts = read_parts(&client, entry, undo, context).await?;
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
     if !args.anyway {
@@ -267,12 +282,14 @@ async fn apply_to_registry(
     if !args.anyway {
         check_unchanged(entry, &items)?;
     }
+    let irreversible = registry::leftovers(selected, entry, changes).await?;
     let reviewed = change::review(context, intent::of_registry(entry, changes)).await?;
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
     change::carry_out(context, &reviewed, &args.change, &mut report, async |_, report| {
         registry::send(selected, changes, report).await.map(|()| None)
     })
     .await?;
+    report.failures.extend(irreversible);
     print(report, context)
 }
 

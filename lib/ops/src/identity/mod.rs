@@ -6,7 +6,7 @@
 mod read;
 mod replicas;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::{QuotaValues, Reassignment, ScramCredential, TopicPartition};
@@ -80,6 +80,43 @@ impl Identities {
                 }
             }
         }
+    }
+
+    /// Adds the ids of the topics whose committed offsets change, which a plan may not have described. A topic that cannot
+    /// be described gets none, and an undo then relies on the journal.
+    pub(crate) async fn add_topics_of_offsets(&mut self, client: &Client, changes: &[Change]) {
+        let mut names = BTreeSet::new();
+        for change in changes {
+            match change {
+                Change::CreateGroups(_) | Change::SetOffsets(_) => names.extend(change.topics()),
+                Change::DeleteGroups(groups) => {
+                    names.extend(
+                        groups.iter().flat_map(|group| group.offsets.keys()).map(|name| &*name.topic),
+                    );
+                }
+                _ => {}
+            }
+        }
+
+        let unseen: Vec<&str> =
+            names.iter().copied().filter(|name| client.view().topic(name).is_none()).collect();
+        if !unseen.is_empty() {
+            _ = client.describe_topics(&unseen).await;
+        }
+        for name in names {
+            if let Some(id) = client.view().topic(name).and_then(|topic| topic.id) {
+                self.0.entry(Target::Topic(name.to_owned())).or_insert(Identity::TopicId(id));
+            }
+        }
+    }
+
+    /// Returns the ids of all topics by name, as the journal stores them.
+    pub fn journaled_topic_ids(&self) -> BTreeMap<String, String> {
+        let ids = self.0.iter().filter_map(|entry| match entry {
+            (Target::Topic(name), Identity::TopicId(id)) => Some((name.clone(), id.to_string())),
+            _ => None,
+        });
+        ids.collect_map()
     }
 
     /// Adds the replicas from which the moves and cancellations were planned.

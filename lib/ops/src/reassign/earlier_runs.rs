@@ -193,6 +193,7 @@ mod tests {
             action: String::new(),
             operations: Vec::new(),
             targets: Vec::new(),
+            topic_ids: BTreeMap::new(),
         };
         let ended = Some(ChangeEnd { at: String::new(), outcome, failures: Vec::new(), undo });
         JournalEntry { id: "id".to_owned(), begun, ended, undone_by: None }

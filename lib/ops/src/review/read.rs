@@ -122,6 +122,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     state.disks = client.without_gaps(Box::pin(Disks::read(client, changes, &silent))).await;
 
     identities.add_known_topics(client, changes);
+    optional(client, identities.add_topics_of_offsets(client, changes)).await;
     Ok(State { identities, ..state })
 }
 

@@ -25,7 +25,7 @@ pub struct Leftovers {
     pub replaced_topics: Vec<Failure>,
 }
 
-fn not_restored(target: &str, message: String) -> Failure {
+pub(super) fn not_restored(target: &str, message: String) -> Failure {
     Failure::new("NOT_RESTORED", target, format!("cannot restore {message}"))
 }
 

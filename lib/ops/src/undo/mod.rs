@@ -1,7 +1,8 @@
 //! Undo of a change in the journal.
 //!
-//! [`entry`] finds the change, [`parts`] compares the cluster with it, and [`intent`] derives the steps that are
-//! reviewed and sent. The other files handle one kind of change each.
+//! [`entry`] finds the change, [`parts`] compares the cluster with it, [`replaced`] finds the objects that only share
+//! a name with the changed ones, and [`intent`] derives the steps that are reviewed and sent.
+//! The other files handle one kind of change each.
 
 mod acls;
 pub mod connector_secrets;
@@ -14,5 +15,6 @@ mod offsets;
 pub mod parts;
 mod quotas;
 pub mod registry;
+pub mod replaced;
 pub mod undo_plan;
 pub mod value;

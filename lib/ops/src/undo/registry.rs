@@ -5,10 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use kr_client::journal::JournalEntry;
 use kr_client::undo::RegistryChange;
 use kr_registry::{Deleted, Error, Registry, Version};
 use kr_schema::Level;
 
+use super::leftovers::not_restored;
 use super::value::RestoredValue;
 use crate::error::OpsError;
 use crate::report::{Failure, Report};
@@ -128,6 +130,35 @@ pub async fn values(registry: &Registry, changes: &[RegistryChange]) -> Result<V
         values.push(compare(registry, change).await?);
     }
     Ok(values)
+}
+
+/// Returns a failure for each version that a deletion has soft-deleted, and that its undo does not restore.
+pub async fn leftovers(
+    registry: &Registry,
+    entry: &JournalEntry,
+    changes: &[RegistryChange],
+) -> Result<Vec<Failure>, OpsError> {
+    let restored = changes.iter().filter_map(|change| match change {
+        RegistryChange::Deleted { subject, version, .. } => Some((subject.as_str(), *version)),
+        _ => None,
+    });
+    let restored: Vec<(&str, i32)> = restored.collect();
+    let mut failures = Vec::new();
+    if restored.is_empty() {
+        return Ok(failures);
+    }
+
+    for target in &entry.begun.targets {
+        let (subject, Some(Version::Number(version))) = Version::split(target) else { continue };
+        if restored.contains(&(subject, version))
+            || registry.versions(subject, Deleted::Hidden).await?.contains(&version)
+        {
+            continue;
+        }
+        failures
+            .push(not_restored(target, format!("{target}: it was not the latest version of its subject")));
+    }
+    Ok(failures)
 }
 
 /// Reverts changes from last to first, up to the first failure. The report starts with their [`values`], and keeps the

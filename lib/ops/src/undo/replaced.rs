@@ -1,0 +1,145 @@
+//! Finds the topics and credentials that have the names of changed ones, but are other objects.
+//!
+//! Equal values do not show that: a new topic has no committed offsets, just like that of a deleted group. Topic ids decide
+//! if the journal and the cluster have them. Otherwise the later entries of the journal are the only evidence.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::Client;
+use kr_client::admin::ConfigTarget;
+use kr_client::journal::{JournalEntry, Outcome};
+use kr_client::safety::Operation;
+use kr_client::undo::UndoData;
+
+use super::intent::ACTION_PREFIX;
+use super::undo_plan::UndoPlan;
+use crate::error::OpsError;
+use crate::observer::{Observer, warn_each};
+use crate::send::Target;
+use crate::topic::lookup::existing_topics;
+
+/// Marks the values of replaced objects as changed since `entry`, and warns of these objects.
+pub async fn mark(
+    client: &Client,
+    entry: &JournalEntry,
+    journal: &[JournalEntry],
+    parts: &mut [(UndoData, UndoPlan)],
+    observer: &mut dyn Observer,
+) -> Result<(), OpsError> {
+    let later = later_changes(entry, journal);
+    let same_ids = compare_ids(client, entry, parts).await?;
+
+    let mut warnings = BTreeSet::new();
+    for (part, plan) in parts {
+        for value in &mut plan.steps {
+            let warning = if let Some(topic) = topic_of(part, &value.object) {
+                let is_same = same_ids.get(topic).copied();
+                let is_same =
+                    is_same.unwrap_or_else(|| !later.iter().any(|other| replaces_topic(other, topic)));
+                (!is_same).then(|| format!("topic \"{topic}\" was deleted after the change"))
+            } else if let Target::User(user) = &value.object {
+                let is_same = !later.iter().any(|other| replaces_credential(other, user, part));
+                (!is_same)
+                    .then(|| format!("credentials of user \"{user}\" were set or deleted after the change"))
+            } else {
+                None
+            };
+            value.is_as_left &= warning.is_none();
+            warnings.extend(warning);
+        }
+    }
+    warn_each(observer, warnings);
+    Ok(())
+}
+
+/// Returns the topic that an object belongs to, unless the plan of its part has already compared the identity.
+fn topic_of<'a>(part: &UndoData, object: &'a Target) -> Option<&'a str> {
+    match (object, part) {
+        (Target::Offset(_, partition) | Target::Partition(partition), _) => Some(&partition.topic),
+        (Target::Configs(ConfigTarget::Topic(name)), _) => Some(name),
+        (Target::Topic(name), UndoData::DeleteTopics { topics, .. }) if topics.get(name) == Some(&None) => {
+            Some(name)
+        }
+        _ => None,
+    }
+}
+
+/// Returns true for each topic that still has its recorded id. Topics without two ids to compare are missing.
+async fn compare_ids(
+    client: &Client,
+    entry: &JournalEntry,
+    parts: &[(UndoData, UndoPlan)],
+) -> Result<BTreeMap<String, bool>, OpsError> {
+    let recorded = &entry.begun.topic_ids;
+    let mut names = BTreeSet::new();
+    for (part, plan) in parts {
+        names.extend(plan.steps.iter().filter_map(|value| topic_of(part, &value.object)));
+    }
+    names.retain(|name| recorded.contains_key(*name));
+    if names.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let mut same_ids = BTreeMap::new();
+    for (name, topic) in existing_topics(client, &Vec::from_iter(names)).await? {
+        if let Some(id) = topic.id {
+            let is_same = recorded.get(&name) == Some(&id.to_string());
+            same_ids.insert(name, is_same);
+        }
+    }
+    Ok(same_ids)
+}
+
+/// Returns the later entries that may have changed the same cluster.
+fn later_changes<'a>(entry: &JournalEntry, journal: &'a [JournalEntry]) -> Vec<&'a JournalEntry> {
+    let is_same_cluster = |other: &&JournalEntry| match (&entry.begun.cluster_id, &other.begun.cluster_id) {
+        (Some(own), Some(other)) => own == other,
+        _ => entry.begun.bootstrap.iter().any(|server| other.begun.bootstrap.contains(server)),
+    };
+    let has_no_effect = |other: &JournalEntry| {
+        other.ended.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Failed | Outcome::Unchanged))
+    };
+
+    let later = journal.iter().skip_while(|other| other.id != entry.id).skip(1);
+    later.filter(is_same_cluster).filter(|other| !has_no_effect(other)).collect()
+}
+
+fn parts_of(entry: &JournalEntry) -> &[UndoData] {
+    entry.ended.as_ref().and_then(|end| end.undo.as_ref()).map_or(&[], UndoData::parts)
+}
+
+fn has_target(entry: &JournalEntry, operation: Operation, name: &str) -> bool {
+    entry.begun.operations.iter().any(|own| own == operation.name())
+        && entry.begun.targets.iter().any(|target| target == name)
+}
+
+/// Returns true if a change has deleted or created a topic of this name.
+fn replaces_topic(entry: &JournalEntry, name: &str) -> bool {
+    let parts = parts_of(entry);
+    // The undo data is exact. The targets also have those that failed, and those of other steps.
+    if parts.is_empty() {
+        return has_target(entry, Operation::TOPIC_DELETE, name);
+    }
+    parts.iter().any(|part| match part {
+        UndoData::CreateTopics { topics } => topics.iter().any(|topic| topic.name == name),
+        UndoData::DeleteTopics { topics, .. } => topics.contains_key(name),
+        _ => false,
+    })
+}
+
+/// Returns the mechanisms of the credentials of a user that a part has created.
+fn created_mechanisms(part: &UndoData, user: &str) -> Vec<i8> {
+    let UndoData::DeleteCredentials { credentials } = part else { return Vec::new() };
+    credentials.iter().filter(|(name, _)| name == user).map(|(_, mechanism)| *mechanism).collect()
+}
+
+/// Returns true if a change may have set or deleted a credential of a user that `earlier` has created.
+fn replaces_credential(entry: &JournalEntry, user: &str, earlier: &UndoData) -> bool {
+    let created: Vec<i8> = parts_of(entry).iter().flat_map(|part| created_mechanisms(part, user)).collect();
+    if !created.is_empty() {
+        return created_mechanisms(earlier, user).iter().any(|mechanism| created.contains(mechanism));
+    }
+
+    // An undo deletes only credentials whose creation has its own entry.
+    has_target(entry, Operation::USER_SET, user) && !entry.begun.action.starts_with(ACTION_PREFIX)
+}
