@@ -1,6 +1,6 @@
 //! Offsets that the records of a source partition have in its target.
 
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 
 use crate::batch::Run;
 
@@ -32,6 +32,22 @@ impl Mapping {
     pub fn has_target(&self, offset: i64) -> bool {
         let earlier = &self.0[..self.0.partition_point(|(_, target)| *target <= offset)];
         earlier.last().is_some_and(|(run, target)| offset < target + i64::from(run.1))
+    }
+
+    /// Returns the parts of a range of target offsets that have none of the records.
+    pub fn target_gaps(&self, offsets: Range<i64>) -> Vec<Range<i64>> {
+        let mut gaps = Vec::new();
+        let mut start = offsets.start;
+        for (run, target) in self.0.iter().take_while(|(_, target)| *target < offsets.end) {
+            if start < *target {
+                gaps.push(start..*target);
+            }
+            start = start.max(target + i64::from(run.1));
+        }
+        if start < offsets.end {
+            gaps.push(start..offsets.end);
+        }
+        gaps
     }
 
     /// Returns the target offsets from which a consumer gets the same of these records as from a source offset.

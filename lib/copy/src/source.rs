@@ -57,6 +57,8 @@ pub struct Source {
     pub(crate) incomplete: BTreeSet<TopicPartition>,
     /// Known differences to the cluster that the records come from.
     shortcomings: Vec<Difference>,
+    /// Groups that have members in the source.
+    active_groups: Vec<String>,
     /// Offset before which a truncation can no longer be ruled out, by partition.
     pub(crate) unchecked: BTreeMap<TopicPartition, i64>,
     /// Ends of ranges that the cluster has listed, by partition.
@@ -96,6 +98,7 @@ impl Source {
             converter,
             incomplete: BTreeSet::new(),
             shortcomings: Vec::new(),
+            active_groups: Vec::new(),
             unchecked: BTreeMap::new(),
             listed_ends: BTreeMap::new(),
             selection,
@@ -115,8 +118,7 @@ impl Source {
         self.failures.push(failure);
     }
 
-    /// Looks up the offsets, configs and groups of topics in a cluster. Topics that may not be read become failures. Warns
-    /// about groups with members.
+    /// Looks up the offsets, configs and groups of topics in a cluster. Topics that may not be read become failures.
     pub async fn of_cluster(
         (client, registry): (&Client, Option<Registry>),
         mut topics: Vec<Topic>,
@@ -150,16 +152,26 @@ impl Source {
         source.read_topics(client, &topics).await?;
         // Groups are read before the ends of the partitions, so that the records cover their offsets.
         let earlier_failures = source.failures.len();
-        let active = source.read_groups(client).await?;
+        source.active_groups = source.read_groups(client).await?;
         source.contents.has_unread_groups = source.failures.len() > earlier_failures;
         source.read_offsets(client, observer).await?;
         source.read_leader_epochs(client).await;
         source.check_groups();
-
-        let active = active.iter().filter(|id| source.contents.groups.contains_key(*id));
-        let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
-        warn_each(observer, active.map(|id| format!("group \"{id}\" {outdated}")));
         Ok(source)
+    }
+
+    /// Leaves out all groups, and the failures to read them. Returns true if a group has offsets in the selected topics.
+    pub(crate) fn leave_out_groups(&mut self) -> bool {
+        self.contents.drop_other_offsets();
+        let had_groups = !self.contents.groups.is_empty();
+
+        self.selection.groups = GroupChoice::Named(Vec::new());
+        self.contents.groups.clear();
+        self.contents.has_all_groups = false;
+        self.contents.has_unread_groups = false;
+        self.failures
+            .retain(|failure| self.affected.may_concern(&failure.message, |part| part.topic().is_some()));
+        had_groups
     }
 
     async fn read_topics(&mut self, client: &Client, topics: &[Topic]) -> Result<(), OpsError> {
@@ -435,6 +447,10 @@ impl Source {
 
     /// Returns a tally with all that the source is known to lack.
     pub(crate) fn start_tally(&mut self, observer: &mut dyn Observer) -> Tally {
+        let active = self.active_groups.iter().filter(|id| self.contents.groups.contains_key(*id));
+        let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
+        warn_each(observer, active.map(|id| format!("group \"{id}\" {outdated}")));
+
         let mut tally = Tally::default();
         tally.failures = std::mem::take(&mut self.failures);
         tally.affected = std::mem::take(&mut self.affected);

@@ -40,6 +40,9 @@ pub struct TopicCopy {
     /// True if the topic of an archive is only listed.
     #[serde(skip)]
     pub is_listed: bool,
+    /// True if this run changes the partitions or configs of an existing target.
+    #[serde(skip)]
+    pub is_altered: bool,
 }
 
 /// Committed offset of a group on both sides.

@@ -313,10 +313,38 @@ pub struct RecordCopy {
     pub topics: Vec<CopiedTopic>,
     /// Groups that get offsets, each with true if they replace offsets that the copy has not set.
     pub groups: BTreeMap<String, bool>,
+    /// Records of the target that these groups skip.
+    pub skips: Vec<SkippedRecords>,
+    /// Subjects whose latest version gives way to a schema that may be older.
+    pub superseded_schemas: Vec<SupersededSchema>,
     /// True if earlier steps adapt existing topics to their sources.
     pub follows_source: bool,
     /// Current time in milliseconds since 1970.
     pub now_ms: i64,
+}
+
+/// Records from elsewhere in the target of a copy, which a group skips with the offsets of the source.
+#[derive(Clone, Debug)]
+pub struct SkippedRecords {
+    /// Group id.
+    pub group: String,
+    /// Name of the topic in the target.
+    pub topic: String,
+    /// Number of records.
+    pub records: u64,
+    /// False for partitions in which the group gets its first offset.
+    pub has_offset: bool,
+}
+
+/// Latest version of a subject in the target of a copy, which is not known to be older than the copied one.
+#[derive(Clone, Debug)]
+pub struct SupersededSchema {
+    /// Subject in the target.
+    pub subject: String,
+    /// Its latest version before the copy.
+    pub version: i32,
+    /// Version of the source that becomes the latest.
+    pub source_version: i32,
 }
 
 /// Topic that gets copied records.
@@ -479,6 +507,18 @@ pub struct CompatibilityLevel {
 }
 
 impl Change {
+    /// Returns true if Kafka can check the step without making it.
+    pub fn has_validation(&self) -> bool {
+        matches!(
+            self,
+            Self::CreateTopics(_)
+                | Self::AddPartitions(_)
+                | Self::SetConfigs(..)
+                | Self::SetQuotas(_)
+                | Self::SetFeatures(..)
+        )
+    }
+
     /// Returns the steps that change the order of replicas and elect the first ones. Each move has its present leader.
     pub fn reorder_and_elect(planned: &[(Move, Option<NodeId>)]) -> Vec<Self> {
         let moves: Vec<Move> =

@@ -177,6 +177,7 @@ impl Item for TopicCopy {
             _ if row.is_listed && row.deleted_in_source => Cell::text("stored, deleted in the source"),
             _ if row.is_listed => Cell::text("stored"),
             (true, _) => Cell::done("created"),
+            (false, 0) if row.is_altered => Cell::done("changed"),
             (false, 0) => Cell::text("nothing new"),
             (false, _) => Cell::done("extended"),
         }),
@@ -203,6 +204,11 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
         )
         .await;
     }
+
+    let source_cluster = match args.from_archive {
+        Some(_) => source.contents.cluster_id.clone(),
+        None => cluster_identity(&context.client().await?, &context.environment),
+    };
     if args.from.is_some() || args.to.is_some() {
         let name = args.from.as_deref().unwrap_or("the source");
         let of_source = context.config.context_name().filter(|_| args.from_archive.is_none());
@@ -214,7 +220,7 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
             .switch_cluster(target, name)
             .map_err(|error| error.hint("--to names the target cluster, and --as the target topic"))?;
     }
-    to_cluster(args, source, context).await
+    to_cluster(args, source, source_cluster, context).await
 }
 
 /// Rejects a command line without a target, options that would have no effect, and those that conflict with an archive on
@@ -261,7 +267,12 @@ fn check_archive_on_stdout(args: &CopyArgs, context: &Context) -> Result<(), Cli
 }
 
 /// Plans the copy to the selected cluster, runs it after review and confirmation, and verifies it if requested.
-async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> Result<Exit, CliError> {
+async fn to_cluster(
+    args: &CopyArgs,
+    source: Source,
+    source_cluster: Option<String>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     let name = args.name.clone().unwrap_or_else(|| TOPIC_PLACEHOLDER.to_owned());
     if source.contents.topics.len() > 1 && !name.contains(TOPIC_PLACEHOLDER) {
         return Err(CliError::usage("--as gives several topics the same name")
@@ -286,6 +297,8 @@ async fn to_cluster(args: &CopyArgs, source: Source, context: &mut Context) -> R
         only_compares: args.verify && args.change.dry_run,
         follows_source: allows(&[Operation::TOPIC_ADD_PARTITIONS, Operation::TOPIC_CONFIG]),
         replaces_offsets: allows(&[]),
+        has_group_option: args.all_groups || !args.groups.is_empty(),
+        source_cluster,
         cluster: cluster_identity(&client, &context.environment),
         progress_dir,
         delivery_timeout: context.global.timeout.unwrap_or(ProducerOptions::default().delivery_timeout),

@@ -71,6 +71,7 @@ fn selection(args: &CopyArgs, context: &Context) -> Result<Selection, CliError> 
     let options = [("--offset", &args.offset), ("--tail", &tail), ("--where", &args.condition)];
     let text: Vec<String> =
         options.iter().filter_map(|(name, value)| Some(option(name, value.as_ref()?))).collect();
+    // This only saves reading the groups. The plan compares the identities of clusters with different names.
     let is_one_cluster = [&args.from, &args.to].iter().all(|side| side.is_none()) || args.from == args.to;
     let has_archive = args.from_archive.is_some() || args.to_archive.is_some();
     let wants_all =

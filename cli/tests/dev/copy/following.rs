@@ -25,7 +25,11 @@ fn partitions_are_added_with_yes_and_the_others_are_copied_without() {
     clusters.says(&format!("{COPY} --verify"), 3, &["has 2 partitions, and its source 3", "--yes"]);
     assert_eq!(clusters.values("orders -c new -p 1"), "10");
 
-    clusters.says(&format!("{COPY} --dry-run"), 0, &["with --yes", "may move to other partitions"]);
+    clusters.says(
+        &format!("{COPY} --dry-run"),
+        0,
+        &["with --yes", "may move to other partitions", "orders: from 2 to 3 partitions"],
+    );
     clusters.says(&format!("{COPY} --verify --strict --yes"), 0, &["now has 3 partitions"]);
     assert_eq!(clusters.values("orders -c new -p 2"), "20");
 }
@@ -69,7 +73,8 @@ fn shorter_retention_of_the_target_stays_until_the_user_raises_it() {
     clusters.done(&format!("{night} --exclude-config retention.ms"));
     assert_eq!(clusters.config("orders", "retention.ms"), "86400000");
 
-    clusters.says(&format!("{night} -C retention.ms=2592000000"), 0, &["now has retention.ms=2592000000"]);
+    clusters.says(&format!("{night} -C retention.ms=2592000000"), 3, &["apply only to new topics"]);
+    clusters.done("topic config set orders retention.ms=30d -c new --yes");
     clusters.done("topic config set orders retention.ms=-1 -c old --yes");
     clusters.says(&night, 0, &["now has retention.ms=-1"]);
 
@@ -119,4 +124,37 @@ fn new_topic_keeps_at_least_what_the_defaults_of_its_source_keep() {
         clusters.done(&format!("{COPY} -p 1 --as {name} --verify"));
         assert_eq!(clusters.config(name, key), expected);
     }
+}
+
+#[test]
+fn dry_run_lists_only_the_configs_that_change() {
+    let clusters = Clusters::up("");
+    let dry_run = format!("{COPY} --dry-run");
+    clusters.done("topic create orders -c old -p 1 -C retention.ms=1000000");
+    clusters.done(COPY);
+    assert!(!super::text(&clusters.kr(&dry_run).stderr).contains("retention.ms"));
+    assert!(clusters.done(&dry_run).contains("nothing new"));
+
+    clusters.done("topic config set orders retention.ms=2000000 -c old --yes");
+    clusters.says(&dry_run, 0, &["retention.ms", "1000000", "2000000"]);
+    assert!(clusters.done(&dry_run).contains("would be changed"));
+    assert!(clusters.done(&format!("{COPY} --yes")).contains("changed"));
+}
+
+#[test]
+fn config_option_reaches_only_new_topics_and_stays_there() {
+    let clusters = Clusters::up("");
+    clusters.done("topic create orders payments -c old -p 1 -C retention.ms=1d -C max.message.bytes=5000");
+    clusters.done(COPY);
+
+    let both = "copy orders payments --from old --to new -C retention.ms=-1 -C max.message.bytes=2000 --yes";
+    for _ in 0..2 {
+        clusters.says(&format!("{both} --verify --strict"), 0, &["orders already exists"]);
+        assert_eq!(clusters.config("orders", "retention.ms"), "86400000");
+        assert_eq!(clusters.config("payments", "retention.ms"), "-1");
+        assert_eq!(clusters.config("payments", "max.message.bytes"), "2000");
+    }
+
+    clusters.says("copy payments --from old --to new --yes", 0, &["now has max.message.bytes=5000"]);
+    assert_eq!(clusters.config("payments", "retention.ms"), "-1");
 }

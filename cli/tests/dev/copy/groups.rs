@@ -1,9 +1,9 @@
-//! Tests that groups which read the copy, or need a decision, stop nothing else.
+//! Tests that groups which read the copy, or need a decision, stop nothing else, and that no group moves unasked.
 
 use std::process::Stdio;
 use std::time::Duration;
 
-use super::{Clusters, within, words};
+use super::{Clusters, text, within, words};
 
 const COPY: &str = "copy orders --from old --to new";
 
@@ -49,4 +49,65 @@ fn group_with_members_in_the_target_fails_only_if_it_is_named() {
     clusters.says(&format!("{COPY} -g billing"), 1, &["stop its members"]);
     member.kill().unwrap();
     member.wait().unwrap();
+}
+
+#[test]
+fn group_skips_records_of_the_target_only_after_a_review_with_their_number() {
+    let clusters = Clusters::with_orders("");
+    let append = format!("{COPY} --append");
+    let offset = || clusters.done("offset export billing -c new");
+    clusters.done("topic create orders -c new -p 2");
+    clusters.produce("orders -c new -p 0", 100..110);
+    clusters.done("group create billing -c new -t orders:0 --to 4 --yes");
+
+    clusters.says(&format!("{append} --dry-run"), 0, &["skips 6 unread records in orders"]);
+    clusters.says(&append, 6, &["did not move group \"billing\" past 6 unread records"]);
+    assert_eq!(offset(), "orders,0,4\n");
+    clusters.says(&format!("{append} --yes"), 0, &["skips 6 unread records"]);
+    assert_eq!(offset(), "orders,0,13\n");
+
+    // The offset is now the copy's own, and the next run finds further records of the target.
+    clusters.produce("orders -c new -p 0", 110..112);
+    clusters.produce("orders -c old -p 0", 10..11);
+    clusters.done("group reset billing -c old -t orders:0 --to 11 --yes");
+    clusters.says(&append, 6, &["past 2 unread records"]);
+    clusters.says(COPY, 6, &["past 2 unread records"]);
+    clusters.forget();
+    clusters.says(&format!("{append} --dry-run"), 0, &["skips 2 unread records", "with --yes"]);
+    assert_eq!(offset(), "orders,0,13\n");
+}
+
+#[test]
+fn group_that_has_read_all_records_of_the_target_moves_without_a_warning_of_skips() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("topic create orders -c new -p 2");
+    // The marker of the transaction takes offset 3.
+    clusters.produce("orders -c new -p 0 --transactional-id shop", 100..103);
+    clusters.says(&format!("{COPY} --append --dry-run"), 0, &["starts after 3 records in orders"]);
+    clusters.done("group create billing -c new -t orders:0 --to 3 --yes");
+
+    let message = text(&clusters.kr(&format!("{COPY} --append --yes")).stderr);
+    assert!(!message.contains("skip"), "{message}");
+    assert_eq!(clusters.values("orders -c new -g billing -n 1"), "5");
+}
+
+#[test]
+fn copy_within_one_cluster_changes_groups_only_on_request() {
+    let clusters = Clusters::with_orders("");
+    let address = clusters.address("old");
+    let sides =
+        ["-c old --from old".to_owned(), "-c old --to old".to_owned(), format!("--from {address} --to old")];
+    for (index, sides) in sides.iter().enumerate() {
+        clusters.says(
+            &format!("copy orders {sides} --as copy-{index} --verify --strict"),
+            0,
+            &["--all-groups"],
+        );
+    }
+    assert_eq!(clusters.done("offset export billing -c old"), "orders,0,5\n");
+
+    for (index, option) in ["--all-groups", "-g billing"].iter().enumerate() {
+        let copied = clusters.item(&format!("copy orders -c old --from old --as copy-{index} {option}"));
+        assert_eq!(copied["offsets"][0]["target"], 3);
+    }
 }

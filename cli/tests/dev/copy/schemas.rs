@@ -185,3 +185,23 @@ fn version_that_both_sides_have_deleted_is_no_loss() {
     clusters.done("schema delete orders-value@2 -c new --permanent --yes");
     clusters.says(copy, 3, &["lacks version"]);
 }
+
+#[test]
+fn review_warns_if_an_older_schema_would_become_the_latest() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.write("v1.avsc", format!("{ORDER}]}}"));
+    clusters.write("v2.avsc", format!(r#"{ORDER},{{"name":"note","type":"string","default":""}}]}}"#));
+    clusters.done("topic create orders -c old -p 1");
+    for file in ["v1.avsc", "v2.avsc"] {
+        clusters.done(&format!("schema register orders-value {file} -c old"));
+    }
+    clusters.done("schema register ahead-value v2.avsc -c new");
+    clusters.done("schema register behind-value v1.avsc -c new");
+
+    let dry_run = "copy orders --from old --to new --dry-run --as";
+    clusters.says(&format!("{dry_run} ahead"), 0, &["version 1 of the source becomes the latest schema"]);
+    for name in ["behind", "empty"] {
+        let message = super::text(&clusters.kr(&format!("{dry_run} {name}")).stderr);
+        assert!(message.contains("gets a new version") && !message.contains("latest"), "{message}");
+    }
+}

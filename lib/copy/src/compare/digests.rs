@@ -194,7 +194,7 @@ impl DigestStore {
     }
 
     /// Visits all digests of a list in their order.
-    pub(super) fn for_each(&self, list: &DigestList, mut visit: impl FnMut(Digest)) -> Result<(), OpsError> {
+    pub fn for_each(&self, list: &DigestList, mut visit: impl FnMut(Digest)) -> Result<(), OpsError> {
         for block in &list.blocks {
             self.read_block(*block)?.into_iter().for_each(&mut visit);
         }

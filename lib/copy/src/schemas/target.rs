@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_maps::CollectMap;
-use kr_ops::change::{Change, CompatibilityLevel};
+use kr_ops::change::{Change, CompatibilityLevel, SupersededSchema};
 use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
 use kr_records::schemas::RecordField;
@@ -122,6 +122,32 @@ impl TargetSchemas {
         Ok(levels.into_iter().chain([Change::RegisterSchemas(subjects)]).collect())
     }
 
+    /// Returns the subjects whose latest version is not known to be older than the last one that the [plan](Self::plan) adds.
+    pub async fn superseded(&self, source: &SourceSchemas) -> Result<Vec<SupersededSchema>, OpsError> {
+        let mut last_missing = BTreeMap::new();
+        for index in Self::needed(source, &|subject| self.subjects.contains_key(subject))? {
+            if !self.versions.contains_key(&index) {
+                last_missing.insert(self.subject(source, index), index);
+            }
+        }
+
+        let mut superseded = Vec::new();
+        for (subject, index) in last_missing {
+            if let Some(version) = self.registry.versions(subject, Deleted::Hidden).await?.pop()
+                && !self.is_earlier_in_source(subject, version, index)
+            {
+                let source_version = source.stored[index].version;
+                superseded.push(SupersededSchema { subject: subject.to_owned(), version, source_version });
+            }
+        }
+        Ok(superseded)
+    }
+
+    /// Returns true if a version in the target is a schema that the source has before the one with this index.
+    fn is_earlier_in_source(&self, subject: &str, version: i32, index: usize) -> bool {
+        self.versions.range(..index).any(|(_, known)| known.subject == subject && known.version == version)
+    }
+
     /// Returns the level of the source if the subject is new in the target, and would get another one there.
     async fn new_level(&self, source: &SourceSchemas, index: usize) -> Result<Option<Level>, OpsError> {
         let subject = self.subject(source, index);
@@ -221,10 +247,7 @@ impl TargetSchemas {
         let schema = self.translated(source, index).ok_or_else(not_listed)?;
 
         let latest = self.registry.versions(subject, Deleted::Hidden).await?.pop();
-        let is_earlier_source_version = |latest| {
-            self.versions.range(..index).any(|(_, known)| known.subject == subject && known.version == latest)
-        };
-        let continues_source = latest.is_none_or(is_earlier_source_version);
+        let continues_source = latest.is_none_or(|latest| self.is_earlier_in_source(subject, latest, index));
         let version =
             NewVersion { registry: &self.registry, subject, schema, original: &source.stored[index] };
         version.register(continues_source).await?;

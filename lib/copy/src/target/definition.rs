@@ -22,16 +22,27 @@ impl ClusterCopy {
         let described = &self.source.contents.topics[source];
         let mut wanted = described.effective_configs.clone();
         wanted.extend(described.configs.clone().unwrap_or_default());
-        self.with_config_options(wanted)
+        self.with_config_options(source, wanted)
     }
 
     /// Applies `--exclude-config` and `-C` to configs of a source, and removes those of other vendors.
-    pub(super) fn with_config_options(&self, mut wanted: TopicConfigs) -> TopicConfigs {
+    pub(super) fn with_config_options(&self, source: &str, mut wanted: TopicConfigs) -> TopicConfigs {
         wanted.retain(|key, value| {
             !self.source.selection.excludes_config(key) && !is_foreign_config(key, value)
         });
-        wanted.extend(self.options.configs.clone());
+        wanted.extend(self.applied_config_options(source));
         wanted
+    }
+
+    /// Returns the entries of `-C` that apply to the target of a source topic. An existing topic gets none, but keeps those
+    /// that it has, such as from the run that created it.
+    pub(super) fn applied_config_options(&self, source: &str) -> TopicConfigs {
+        let topic = &self.topics[source];
+        let mut applied = self.options.configs.clone();
+        if topic.new.is_none() {
+            applied.retain(|key, value| topic.configs.get(key).is_some_and(|own| is_same_value(own, value)));
+        }
+        applied
     }
 
     /// Returns the differences of a source topic. `has_append_time` is true if the target has replaced timestamps.

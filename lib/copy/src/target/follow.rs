@@ -87,7 +87,7 @@ impl ClusterCopy {
     /// Returns true if the target of a source topic is known to keep as much as a source with these configs.
     fn keeps_as_much(&self, name: &str, source_configs: &TopicConfigs) -> bool {
         let own = &self.topics[name].configs;
-        let wanted = self.with_config_options(source_configs.clone());
+        let wanted = self.with_config_options(name, source_configs.clone());
         !own.is_empty() && !source_configs.is_empty() && configs_to_keep_as_much(own, &wanted).is_empty()
     }
 
@@ -103,7 +103,7 @@ impl ClusterCopy {
         }
     }
 
-    /// Returns the configs with which a target follows a retention that its source or -C has raised.
+    /// Returns the configs with which a target follows a retention that its source has raised.
     fn raised_retention(&self, name: &str) -> TopicConfigs {
         let topic = &self.topics[name];
         let earlier = &topic.progress.state.source_configs;
@@ -115,14 +115,15 @@ impl ClusterCopy {
         if earlier.is_empty() && topic.is_continued {
             let mut with_overrides = topic.configs.clone();
             with_overrides.extend(self.source.contents.topics[name].configs.clone().unwrap_or_default());
-            let raised = configs_to_keep_as_much(&topic.configs, &self.with_config_options(with_overrides));
+            let raised =
+                configs_to_keep_as_much(&topic.configs, &self.with_config_options(name, with_overrides));
 
             let mut own = topic.config_entries.iter().filter(|entry| entry.source == ConfigSource::Topic);
             if own.all(|entry| !raised.contains_key(&entry.name)) {
                 return raised;
             }
         }
-        configs_to_keep_as_much(&topic.configs, &self.with_config_options(topic.configs.clone()))
+        TopicConfigs::new()
     }
 
     fn needed_changes(&self, name: &str, gets_records: bool) -> Following {
@@ -154,15 +155,17 @@ impl ClusterCopy {
     /// Returns a warning if -r or -C ask for something that an existing topic does not get.
     fn unused_options(&self, name: &str) -> Option<String> {
         let topic = &self.topics[name];
-        let configs = topic.planned_configs();
-        let has_other_config =
-            self.options.configs.iter().any(|(key, value)| configs.get(key) != Some(value));
-        (has_other_config || topic.has_other_replicas).then(|| {
-            format!(
-                "{} exists and keeps its replicas and configs: -r and -C apply only to new topics",
-                topic.name
-            )
-        })
+        let has_other_config = self.applied_config_options(name) != self.options.configs;
+        (has_other_config || topic.has_other_replicas)
+            .then(|| format!("{} already exists: -r and -C apply only to new topics", topic.name))
+    }
+
+    /// Marks the topics in the report whose partitions or configs are planned to change.
+    pub(super) fn mark_altered_topics(&mut self) {
+        for (name, row) in &mut self.tally.topics {
+            let Following { partitions, configs } = &self.topics[name].following;
+            row.is_altered = partitions.is_some() || !configs.is_empty();
+        }
     }
 
     /// Stops copying the partitions that a target lacks. That is a failure if they have records.
@@ -237,12 +240,14 @@ impl ClusterCopy {
         let mut lacking_partitions = Vec::new();
         for (name, topic) in &mut self.topics {
             let Following { partitions, configs } = std::mem::take(&mut topic.following);
+            let mut is_altered = false;
             if let Some(count) = partitions {
                 if failed.contains(&Target::Topic(topic.name.clone())) {
                     lacking_partitions.push(name.clone());
                 } else {
                     observer.note(format!("{} now has {count} partitions, like its source", topic.name));
                     topic.partitions = count;
+                    is_altered = true;
                 }
             }
 
@@ -253,7 +258,12 @@ impl ClusterCopy {
                         topic.name
                     ));
                     topic.configs.insert(key, value);
+                    is_altered = true;
                 }
+            }
+
+            if let Some(row) = self.tally.topics.get_mut(name) {
+                row.is_altered = is_altered;
             }
         }
         lacking_partitions

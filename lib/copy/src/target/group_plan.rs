@@ -1,14 +1,17 @@
 //! Decides which groups get the offsets of the source. Replacing an offset that this copy has not set needs the user's
-//! consent. Without it, that group is held back, and everything else is copied.
+//! consent, and so does a move past unread records that it has not written. Without consent, that group is held back, and
+//! everything else is copied.
 
 use kr_client::admin::{AclOperation, CommittedOffset, Offsets, TopicPartition};
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, failures};
+use kr_text::count::counted;
 
 use super::ClusterCopy;
 use super::groups::{Translation, VERB};
 use super::progress::Entry;
+use super::skips::unread_records;
 use crate::contents::partition_of;
 
 /// Name of the failure for a group that is held back.
@@ -59,10 +62,17 @@ impl ClusterCopy {
         }
 
         let translated = self.translate()?;
+        let moves: Vec<_> = changeable
+            .iter()
+            .flat_map(|(id, (_, current))| self.moves_of(id, current, &translated))
+            .collect();
+        self.skips = self.skipped_records(&moves, observer).await?;
+
         let mut warnings = Vec::new();
         for (id, (_, current)) in changeable {
             let others = self.other_offsets(&id, &current, &translated);
-            let needs_consent = others.moves_consumers || others.overrides_tool;
+            let replaces = others.moves_consumers || others.overrides_tool;
+            let needs_consent = replaces || unread_records(&self.skips, &id) > 0;
             let is_held_back = needs_consent && !self.options.replaces_offsets;
 
             // `Commit` makes an offset count as this copy's own. `Found` leaves that open until the user decides.
@@ -78,14 +88,16 @@ impl ClusterCopy {
             }
 
             if is_held_back {
-                warnings.extend(self.hold_back(&id, others.overrides_tool));
+                let has_own_consumers = others.moves_consumers && !others.overrides_tool;
+                warnings.extend(self.hold_back(&id, has_own_consumers));
             } else {
-                self.groups.insert(id, needs_consent);
+                self.groups.insert(id, replaces);
             }
         }
         warn_each(observer, warnings);
 
-        // The report lists only the offsets that will be set.
+        // The review and the report list only the offsets that will be set.
+        self.skips.retain(|skip| self.groups.contains_key(&skip.group));
         for topic in self.tally.topics.values_mut() {
             topic.offsets.retain(|offset| self.groups.contains_key(&offset.group));
         }
@@ -128,10 +140,15 @@ impl ClusterCopy {
 
     /// Reports a group that needs a decision. Returns a warning instead if the target's own consumers are the only reason, or
     /// if a comparison follows, which fails exactly if the group would skip records.
-    fn hold_back(&mut self, id: &str, overrides_tool: bool) -> Option<String> {
-        let message = format!("did not replace the offsets that group \"{id}\" has in the target");
+    fn hold_back(&mut self, id: &str, has_own_consumers: bool) -> Option<String> {
+        let message = match unread_records(&self.skips, id) {
+            0 => format!("did not replace the offsets that group \"{id}\" has in the target"),
+            unread => {
+                format!("did not move group \"{id}\" past {} of the target", counted(unread, "unread record"))
+            }
+        };
         let is_named = self.source.selection.groups.names(id);
-        if !is_named && (self.tally.verifies || !overrides_tool) {
+        if !is_named && (self.tally.verifies || has_own_consumers) {
             return Some(format!("{message}; --yes does that"));
         }
 

@@ -13,11 +13,15 @@ use kr_ops::group::reset::changes::{GroupChange, offsets_of};
 use kr_ops::group::reset::commit;
 use kr_ops::group::reset::offset_change::OffsetChange;
 use kr_ops::observer::{Event, Observer, warn_each};
+use kr_ops::report::Failure;
 use kr_ops::resend::translate_metadata;
+use kr_text::count::counted;
 use kr_wire::ids::Offset;
 
 use super::ClusterCopy;
+use super::group_plan::NOT_CONFIRMED;
 use super::progress::{Entry, ProgressFile};
+use super::skips::unread_records;
 use crate::contents::{SourceOffset, partition_of};
 
 pub(super) const VERB: &str = "set the offsets of";
@@ -86,44 +90,15 @@ impl ClusterCopy {
         Some((target, other))
     }
 
-    /// Returns the offset to commit for a group that is at `current` in the target, and a warning if one is needed.
+    /// Returns the position of a group that is at `current` in the target, if it is before the copied records on both sides.
     ///
-    /// This is normally `new`, the translation of its offset in the source. But the target may have records of the same
-    /// source from before this copy. A group that is before the copied records on both sides must not skip those, so it
-    /// stays where it is.
-    fn without_skipping(
-        &self,
-        group: &str,
-        source: &SourceOffset,
-        new: i64,
-        current: Option<i64>,
-    ) -> (i64, Option<String>) {
+    /// The target may have records of the same source from before this copy. Such a group must not skip those, so it stays
+    /// where it is.
+    pub(super) fn position_before_copy(&self, source: &SourceOffset, current: Option<i64>) -> Option<i64> {
         let partition = partition_of(&source.topic, source.partition);
-        let Some((known, log)) = self.progress(&partition).zip(self.logs.get(&partition)) else {
-            return (new, None);
-        };
-        let target = self.target_of(&partition);
-        let position = current.unwrap_or(0).max(log.start);
-        let is_before_copy_in_target = position < known.target_start;
-        if !is_before_copy_in_target {
-            return (new, None);
-        }
-
-        let is_before_copy_in_source = source.offset < known.first;
-        if is_before_copy_in_source {
-            let reason =
-                format!("its offset {} in the source is before the records of this copy", source.offset);
-            let warning = format!(
-                "group \"{group}\" continues at offset {position} of {target}, and may read records again: {reason}"
-            );
-            return (position, Some(warning));
-        }
-
-        let skips_other_records = current.is_some() && self.topics[&source.topic].has_other_records;
-        let warning = format!(
-            "group \"{group}\" moves from offset {position} to {new} of {target}, past records that this copy has not written"
-        );
-        (new, skips_other_records.then_some(warning))
+        let known = self.progress(&partition)?;
+        let position = current.unwrap_or(0).max(self.logs.get(&partition)?.start);
+        (position < known.target_start && source.offset < known.first).then_some(position)
     }
 
     /// Returns the target offsets by source topic, partition and offset, for the partitions that were copied completely.
@@ -157,7 +132,9 @@ impl ClusterCopy {
         let mut changes = Vec::new();
         let mut warnings = Vec::new();
         // The groups are checked again, because they may have changed since the plan.
-        for (id, (target_group, current)) in self.changeable_groups(&ids, observer).await {
+        let mut groups = self.changeable_groups(&ids, observer).await;
+        self.hold_back_unreviewed_skips(&mut groups, &translated, observer).await?;
+        for (id, (target_group, current)) in groups {
             let is_new_share_group =
                 target_group.state.is_none() && self.source.contents.groups[&id].is_share_group;
             let mut change = GroupChange {
@@ -182,6 +159,29 @@ impl ClusterCopy {
         Ok(())
     }
 
+    /// Removes the groups that would skip more records than the review has shown, because others have written since.
+    async fn hold_back_unreviewed_skips(
+        &mut self,
+        groups: &mut BTreeMap<String, (ChangeableGroup, Offsets)>,
+        translated: &Translation,
+        observer: &mut dyn Observer,
+    ) -> Result<(), OpsError> {
+        let moves = groups.iter().flat_map(|(id, (_, current))| self.moves_of(id, current, translated));
+        let moves: Vec<_> = moves.filter(|moved| moved.has_offset).collect();
+        let skips = self.skipped_records(&moves, observer).await?;
+
+        let skips_more = |id: &str| unread_records(&skips, id) > unread_records(&self.skips, id);
+        for (id, _) in groups.extract_if(.., |id, _| skips_more(id)) {
+            let unread = counted(unread_records(&skips, &id), "unread record");
+            let message = format!(
+                "did not move group \"{id}\": the target has changed since the review, so the group would skip {unread}"
+            );
+            let failure = Failure::new(NOT_CONFIRMED, id, message).hint("copy again to review that");
+            self.tally.failures.push(Failure { kind: Kind::Refused, ..failure });
+        }
+        Ok(())
+    }
+
     /// Adds the translation of a source offset to the change of its group, and notes it in the progress. Leaves it out if
     /// the group has gone further in the target on its own.
     fn add_commit(
@@ -196,8 +196,16 @@ impl ClusterCopy {
         let Some((partition, set_by_others)) = self.other_offset(id, source, &change.before) else { return };
 
         let current = change.before.get(&partition).map(|committed| committed.offset.0);
-        let (new, warning) = self.without_skipping(id, source, translation, current);
-        warnings.extend(warning);
+        let kept = self.position_before_copy(source, current);
+        if let Some(position) = kept {
+            let reason =
+                format!("its offset {} in the source is before the records of this copy", source.offset);
+            warnings.push(format!(
+                "group \"{id}\" continues at offset {position} of {partition}, and may read records again: {reason}"
+            ));
+        }
+
+        let new = kept.unwrap_or(translation);
         if let Some(other) = set_by_others
             && other > new
         {

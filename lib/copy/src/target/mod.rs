@@ -11,6 +11,7 @@ mod groups;
 mod new_partitions;
 mod progress;
 mod resume;
+mod skips;
 mod subjects;
 mod timestamps;
 mod tombstones;
@@ -27,7 +28,7 @@ use std::time::Duration;
 use kr_client::Client;
 use kr_client::admin::TopicPartition;
 use kr_client::undo::UndoData;
-use kr_ops::change::{Change, CopiedTopic, Intent, RecordCopy};
+use kr_ops::change::{Change, CopiedTopic, Intent, RecordCopy, SkippedRecords, SupersededSchema};
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::{Failure, Report};
@@ -72,14 +73,24 @@ pub struct TargetOptions {
     pub only_compares: bool,
     /// True if existing topics may get more partitions, and configs with which they keep more.
     pub follows_source: bool,
-    /// True if groups may lose offsets that this copy has not set.
+    /// True if groups may lose offsets that this copy has not set, or skip records that it has not written.
     pub replaces_offsets: bool,
+    /// True if the user has asked for groups. Otherwise a copy within one cluster leaves them out.
+    pub has_group_option: bool,
+    /// Identity of the source cluster.
+    pub source_cluster: Option<String>,
     /// Identity of the target cluster.
     pub cluster: Option<String>,
     /// Directory of the progress files.
     pub progress_dir: PathBuf,
     /// Time for which a batch is retried.
     pub delivery_timeout: Duration,
+}
+
+impl TargetOptions {
+    fn is_same_cluster(&self) -> bool {
+        self.cluster.is_some() && self.source_cluster == self.cluster
+    }
 }
 
 /// Planned copy into a cluster.
@@ -101,8 +112,11 @@ pub struct ClusterCopy {
     has_registry: bool,
     planned_at: Instant,
     schema_changes: Vec<Change>,
+    superseded_schemas: Vec<SupersededSchema>,
     /// Groups whose offsets are set, each with true if that replaces offsets from elsewhere.
     groups: BTreeMap<String, bool>,
+    /// Records of the target that these groups skip, according to the plan.
+    skips: Vec<SkippedRecords>,
     tally: Tally,
     /// Undo data of all parts so far.
     undo: Vec<UndoData>,
@@ -116,6 +130,14 @@ impl ClusterCopy {
         options: TargetOptions,
         observer: &mut dyn Observer,
     ) -> Result<Self, OpsError> {
+        // A restore is no such copy: it also restores the offsets.
+        let is_within_cluster = options.is_same_cluster() && source.client().is_some();
+        if is_within_cluster && !options.has_group_option && source.leave_out_groups() {
+            observer.note(
+                "left out the groups: within one cluster, they need --group or --all-groups".to_owned(),
+            );
+        }
+
         let tally = source.start_tally(observer);
         let mut copy = Self {
             source,
@@ -130,7 +152,9 @@ impl ClusterCopy {
             has_registry: registry.is_some(),
             planned_at: Instant::now(),
             schema_changes: Vec::new(),
+            superseded_schemas: Vec::new(),
             groups: BTreeMap::new(),
+            skips: Vec::new(),
             tally,
             undo: Vec::new(),
         };
@@ -148,6 +172,7 @@ impl ClusterCopy {
         for (name, topic) in &copy.topics {
             copy.tally.add_topic(&copy.source.contents, name, &topic.name, topic.new.is_some());
         }
+        copy.mark_altered_topics();
         copy.tally.estimate(&copy.ranges());
         if !copy.options.only_compares {
             copy.plan_tombstones(observer).await?;
@@ -193,6 +218,8 @@ impl ClusterCopy {
         let records = RecordCopy {
             topics: self.topics.keys().map(|name| self.copied_topic(name, &ranges)).collect(),
             groups: self.groups.clone(),
+            skips: self.skips.clone(),
+            superseded_schemas: self.superseded_schemas.clone(),
             follows_source: !following.is_empty(),
             now_ms: jiff::Timestamp::now().as_millisecond(),
         };
@@ -314,7 +341,7 @@ impl ClusterCopy {
     }
 
     fn is_same_cluster(&self) -> bool {
-        self.options.cluster.is_some() && self.source.contents.cluster_id == self.options.cluster
+        self.options.is_same_cluster()
     }
 
     /// Returns the target of a source partition. Like the following functions, it needs a topic that is not given up.
@@ -345,6 +372,12 @@ impl ClusterCopy {
         let current = || Some(self.progress(partition)?.sequence?.producer);
         producer
             .is_some_and(|id| self.topics[&*partition.topic].progress.mark.is_on(id) || current() == Some(id))
+    }
+
+    /// Returns true if the producer or the offset of a record in the target of a source partition shows that it is a copy.
+    fn is_copied(&self, partition: &TopicPartition, producer: Option<ProducerId>, offset: i64) -> bool {
+        self.is_own_producer(partition, producer)
+            || self.progress(partition).is_some_and(|known| offset < known.adopted_end)
     }
 
     fn rules(&self, partition: &TopicPartition) -> Rules {

@@ -54,6 +54,7 @@ impl ClusterCopy {
         self.drop_topics_with_changing_keys(&schemas, &mut target).await?;
 
         self.schema_changes = target.plan(&schemas).await?;
+        self.superseded_schemas = target.superseded(&schemas).await?;
         self.source.converter.schemas = Some(SchemaCopy::new(schemas, Some(target)));
         Ok(())
     }

@@ -93,7 +93,7 @@ impl ClusterCopy {
 
     /// Returns the offsets in the progress files. They only tell which records are copies, and where the source may have
     /// deleted their originals.
-    fn noted_copies(&mut self) -> Result<BTreeMap<TopicPartition, Mapping>, OpsError> {
+    pub(super) fn noted_copies(&mut self) -> Result<BTreeMap<TopicPartition, Mapping>, OpsError> {
         let mut noted: BTreeMap<TopicPartition, Mapping> = BTreeMap::new();
         for (name, topic) in &mut self.topics {
             let mut add =
@@ -121,8 +121,7 @@ impl ClusterCopy {
         // Tells the records that are copies from those that other clients wrote.
         let is_own = |target: &TopicPartition, producer: Option<ProducerId>, offset| {
             let source = &sources[target];
-            self.is_own_producer(source, producer)
-                || self.progress(source).is_some_and(|known| offset < known.adopted_end)
+            self.is_copied(source, producer, offset)
                 || noted.get(source).is_some_and(|noted| noted.has_target(offset))
         };
         let read =

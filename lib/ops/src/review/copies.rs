@@ -6,7 +6,7 @@ use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
 use super::verdict::{Review, Risk, Step};
-use crate::change::{CopiedTopic, RecordCopy};
+use crate::change::{CopiedTopic, RecordCopy, SkippedRecords, SupersededSchema};
 use crate::topic::retention::{Retention, has_policy, limit};
 
 /// Configs that decide which records a topic accepts and keeps.
@@ -16,8 +16,8 @@ pub const RETAINING_CONFIGS: [&str; 5] =
 /// Configs that limit the age of a new record; the second was replaced by the first in Kafka 3.6.
 const AGE_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"];
 
-/// Describes the copy of records and committed offsets. Warns of records that the target would lose, and of offsets that
-/// are replaced.
+/// Describes the copy of records and committed offsets. Warns of records that the target would lose or groups would
+/// skip, of offsets that are replaced, and of schemas that may be outdated.
 pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let action = format!("copy {}", counted(copy.topics.len(), "topic"));
     let mut step = Step::new(action, Operation::PRODUCE, Risk::Routine);
@@ -38,7 +38,11 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
 
     for (group, replaces) in &copy.groups {
         let instead = if *replaces { ", instead of those that it has" } else { "" };
-        step.effects.push(format!("group {group} gets the offsets of the source{instead}"));
+        let skipped: u64 =
+            copy.skips.iter().filter(|skip| skip.group == *group).map(|skip| skip.records).sum();
+        let skips =
+            if skipped > 0 { format!(", and skips {}", counted(skipped, "record")) } else { String::new() };
+        step.effects.push(format!("group {group} gets the offsets of the source{instead}{skips}"));
         step.targets.push(group.clone());
     }
     if !copy.groups.is_empty() {
@@ -48,9 +52,10 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let replaced = copy.groups.iter().filter(|(_, replaces)| **replaces);
     let replaces_offsets = replaced.clone().next().is_some();
     let appends = copy.topics.iter().any(|topic| topic.has_other_records);
-    if replaces_offsets || copy.follows_source || is_restored_in_vain(copy) {
+    let skips_unread = copy.skips.iter().any(|skip| skip.has_offset);
+    if replaces_offsets || skips_unread || copy.follows_source || is_restored_in_vain(copy) {
         step.risk = Risk::Lossy;
-    } else if appends || !losses.is_empty() || !deletions.is_empty() {
+    } else if appends || !losses.is_empty() || !deletions.is_empty() || !copy.superseded_schemas.is_empty() {
         step.risk = Risk::Careful;
     }
     review.warn(losses);
@@ -59,7 +64,25 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
         replaced
             .map(|(group, _)| format!("the offsets that group \"{group}\" has in the target are replaced")),
     );
+    review.warn(copy.skips.iter().map(describe_skip));
+    review.warn(copy.superseded_schemas.iter().map(describe_superseded));
     step
+}
+
+fn describe_skip(SkippedRecords { group, topic, records, has_offset }: &SkippedRecords) -> String {
+    let effect = if *has_offset {
+        format!("skips {}", counted(*records, "unread record"))
+    } else {
+        format!("starts after {}", counted(*records, "record"))
+    };
+    format!("group \"{group}\" {effect} in {topic} that this copy has not written")
+}
+
+fn describe_superseded(SupersededSchema { subject, version, source_version }: &SupersededSchema) -> String {
+    format!(
+        "version {source_version} of the source becomes the latest schema of subject \"{subject}\", although it may be \
+         older than version {version} of the target; producers that use the latest schema switch to it"
+    )
 }
 
 /// Describes the tombstones that a copy adds to a topic.
@@ -242,6 +265,8 @@ mod tests {
             is_restored_in_vain(&RecordCopy {
                 topics,
                 groups: [].into(),
+                skips: Vec::new(),
+                superseded_schemas: Vec::new(),
                 follows_source: false,
                 now_ms: 10 * DAY,
             })
