@@ -62,6 +62,8 @@ fn reset_dry_run_shows_each_partition_and_sends_no_write() {
     billing  orders          1       2      0           2        0  2023-11-14 22:13:20+00:00  would be set
     [stderr]
     would reset the offsets of group "billing" in 2 partitions, after a confirmation or with --yes:
+      billing orders-0: 1 -> 0, reads 1 record again, continues at 2023-11-14 22:13:20+00:00
+      billing orders-1: 2 -> 0, reads 2 records again, continues at 2023-11-14 22:13:20+00:00
       group billing is Empty
       in total, reads 3 records again and skips 0
     "#);
@@ -173,14 +175,63 @@ fn reset_replaces_an_offset_out_of_range_by_the_nearest() {
 }
 
 #[test]
-fn reset_fails_only_for_missing_partitions() {
+fn reset_with_a_missing_partition_sets_no_offset() {
     let cluster = cluster();
     let args = ["group", "reset", "billing", "-t", "orders:0,7", "-t", "nope", "--to", "0", "--yes"];
     let ran = kr_on(&cluster, &args);
     assert_eq!(ran.code, 1);
     assert!(ran.stderr.contains("cannot find orders-7: the topic has 2 partitions"), "{}", ran.stderr);
     assert!(ran.stderr.contains("\"nope\""), "{}", ran.stderr);
-    assert_eq!(committed(&cluster, "billing", 0), Some(0));
+    assert_eq!(committed(&cluster, "billing", 0), Some(1));
+}
+
+#[test]
+fn offsets_that_belong_together_are_set_whole_or_not_at_all() {
+    for line in [
+        "group reset billing -t orders -t audit --to +1",
+        "group reset billing busy -t orders --to +1",
+        "group reset billing nope --all-topics --to -1",
+        "group reset billing -t orders -t nope --to -1h",
+        "group create new -t orders -t nope --to earliest --if-not-exists",
+        "group create new -t orders:0,7 --to earliest",
+        "offset import - billing",
+    ] {
+        let cluster = cluster();
+        cluster.state().add_topic("audit", 1);
+        for mode in ["--dry-run", "--yes"] {
+            let setting = Setting { stdin: b"orders,0,0\norders,7,0\n".to_vec(), ..Setting::clean() };
+            let ran = kr_with(&cluster, setting, &line.split(' ').chain([mode]).collect::<Vec<_>>());
+
+            let code = if line.contains("busy") { 6 } else { 1 };
+            assert_eq!((ran.code, writes(&cluster)), (code, 0), "{line}: {}", ran.page());
+            assert!(ran.stderr.contains("warning: no offsets"), "{line}: {}", ran.page());
+            assert!(!ran.stdout.contains("orders"), "{line}: {}", ran.page());
+        }
+    }
+}
+
+#[test]
+fn absolute_reset_changes_the_groups_without_a_problem() {
+    let cluster = cluster();
+    let ran = kr_on(&cluster, &["group", "reset", "billing", "busy", "-t", "orders", "--to", "0", "--yes"]);
+    assert_eq!((ran.code, committed(&cluster, "billing", 0)), (1, Some(0)), "{}", ran.page());
+
+    let file = b"billing,orders,0,3\nnew,orders,0,3\nnew,nope,0,3\n".to_vec();
+    let ran =
+        kr_with(&cluster, Setting { stdin: file, ..Setting::clean() }, &["offset", "import", "-", "--yes"]);
+    assert_eq!((ran.code, committed(&cluster, "billing", 0)), (1, Some(3)), "{}", ran.page());
+    assert_eq!(committed(&cluster, "new", 0), None);
+}
+
+#[test]
+fn question_lists_the_invalid_names() {
+    let cluster = cluster();
+    let setting = Setting { stdin: b"no\n".to_vec(), is_terminal: true, ..Setting::clean() };
+    let ran = kr_with(&cluster, setting, &["group", "delete", "billing", "nope", "--no-color"]);
+
+    assert_eq!((ran.code, writes(&cluster)), (6, 0), "{}", ran.page());
+    assert!(ran.stderr.contains("\n  error: cannot delete group \"nope\""), "{}", ran.page());
+    assert!(!ran.stderr.contains("cannot be undone"), "{}", ran.page());
 }
 
 /// The file format is that of Apache Kafka's tools, for import and export.

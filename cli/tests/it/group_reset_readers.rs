@@ -125,16 +125,14 @@ fn running_group_is_refused_only_if_it_reads_the_topic() {
 }
 
 #[test]
-fn topic_without_a_reader_causes_a_warning_and_a_missing_topic_an_error() {
+fn named_topic_that_is_missing_or_has_no_reader_fails_the_reset() {
     let cluster = cluster();
-    insta::assert_snapshot!(run(&cluster, "group reset --all-groups -t audit --to earliest").page(), @r#"
-    [exit 0]
-    nothing to set
-    [stderr]
-    warning: none of the selected groups consumes topic "audit"
-    hint: to give a group its first offsets, name it: `kr group reset GROUP --topic audit --to earliest`
-    skipping 2 groups without offsets or subscriptions in the selected topics: billing, web
-    "#);
+    for topics in ["-t audit", "-t audit -t orders"] {
+        let ran = run(&cluster, &format!("group reset --all-groups {topics} --to earliest"));
+        assert_eq!((ran.code, offsets(&cluster).as_str()), (1, BEFORE), "{}", ran.page());
+        assert!(ran.stderr.contains("error: none of the selected groups consumes topic \"audit\""));
+        assert!(ran.stderr.contains("`kr group reset GROUP --topic audit --to earliest`"), "{}", ran.page());
+    }
 
     let ran = run(&cluster, "group reset --all-groups -t nope --to earliest");
     assert!(ran.code == 1 && !ran.stderr.contains("no reader"), "{}", ran.page());

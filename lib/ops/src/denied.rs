@@ -1,5 +1,5 @@
 //! Predicts in a dry run which topics and groups the brokers would deny, from the operations that they report as
-//! authorized. Real runs do not use this: the response to the request itself decides.
+//! authorized. In a real run, the response to the request decides, except for offsets that belong together.
 
 use kr_client::admin::AclOperation;
 use kr_client::{Attempt, Client, Error, ErrorCode};

@@ -10,6 +10,7 @@ use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::{self, RequestedPositions};
 use kr_ops::group::reset::plan::RequestedPosition;
 use kr_ops::group::reset::positions::offsets_of_other;
+use kr_ops::group::reset::whole;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_text::duration::parse_duration;
 
@@ -76,11 +77,10 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
             .iter()
             .map(|(partition, committed)| (partition.clone(), position(committed)))
             .collect_map();
-        wanted.insert(group, RequestedPositions { standing, positions, offsets });
+        wanted.insert(group, RequestedPositions { standing, positions, is_complete: true, offsets });
     }
 
-    let (mut changes, more) = changes::plan(&client, wanted).await;
-    failures.extend(more);
+    let mut changes = whole::plan(&client, wanted, &mut failures, context).await;
     for change in &mut changes {
         change.copied = copied.clone();
     }

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use kr_client::ErrorCode;
 use kr_client::admin::GroupType;
 use kr_ops::group::changeable;
-use kr_ops::group::reset::changes::{self, RequestedPositions};
+use kr_ops::group::reset::changes::RequestedPositions;
+use kr_ops::group::reset::whole;
 use kr_ops::group::topics::{self, TopicChoice};
 
 use super::reset::apply::{self, Words};
@@ -86,9 +87,10 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             failures.extend(more);
             let (positions, more) = positions_for_target(&client, &args.to, &partitions).await?;
             failures.extend(more);
+            let is_complete = failures.is_empty();
             wanted.insert(
                 args.name.clone(),
-                RequestedPositions { standing, positions, offsets: BTreeMap::new() },
+                RequestedPositions { standing, positions, is_complete, offsets: BTreeMap::new() },
             );
         }
         Some(_) => failures.push(exists(&args.name)),
@@ -96,8 +98,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         None => {}
     }
 
-    let (changes, more) = changes::plan(&client, wanted).await;
-    failures.extend(more);
+    let changes = whole::plan(&client, wanted, &mut failures, context).await;
     check_position(&args.to, &changes)?;
     let words = Words { action: "create", step: Change::CreateGroups };
     apply::run::<CreateRow>(context, &words, changes, failures, &args.change).await

@@ -22,6 +22,7 @@ use kr_ops::group::reset::positions::{
     warn_of_new_groups,
 };
 use kr_ops::group::reset::readers::TopicReaders;
+use kr_ops::group::reset::whole;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::log_position::{PositionError, check_offset};
 use kr_text::duration::parse_duration;
@@ -156,13 +157,19 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     failures.extend(more);
     if let Some(readers) = &readers {
         readers.limit(&mut wanted);
-        warn_of_unread_topics(readers, &common_topics, &failures, &args.to, context);
+        let unread = unread_topics(readers, &common_topics, &failures, &args.to);
+        if args.topics.topics.is_empty() && !readers.topics_by_group.is_empty() {
+            // A file or another group may have more topics than the selected groups read.
+            unread.iter().for_each(|topic| context.warn(&format!("warning: {}", topic.message)));
+        } else if !unread.is_empty() {
+            wanted.values_mut().for_each(|wanted| wanted.is_complete = false);
+            failures.extend(unread);
+        }
         note_skipped_groups(readers, context);
         failures.extend_from_slice(&readers.failures);
     }
 
-    let (mut changes, more) = changes::plan(&client, wanted).await;
-    failures.extend(more);
+    let mut changes = whole::plan(&client, wanted, &mut failures, context).await;
     if let Source::File(file) = &source {
         restore_saved(&client, file, &mut changes).await;
     }
@@ -180,25 +187,17 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     apply::run::<ResetRow>(context, &words, changes, failures, &args.change).await
 }
 
-/// Warns of the topics without a reader, except those that have failed, for example because they do not exist.
-fn warn_of_unread_topics(
-    readers: &TopicReaders,
-    topics: &[&str],
-    failures: &[Failure],
-    to: &str,
-    context: &mut Context,
-) {
+/// Returns a failure for each topic without a reader, except those that have failed, for example because they do not exist.
+fn unread_topics(readers: &TopicReaders, topics: &[&str], failures: &[Failure], to: &str) -> Vec<Failure> {
     let has_failed = |topic: &str| failures.iter().any(|failure| failure.target == topic);
-    let unread: Vec<&str> =
-        topics.iter().copied().filter(|topic| !readers.has_reader(topic) && !has_failed(topic)).collect();
-    let Some(first) = unread.first() else { return };
+    let unread = topics.iter().copied().filter(|topic| !readers.has_reader(topic) && !has_failed(topic));
+    unread.map(|topic| no_reader(topic, to)).collect()
+}
 
-    for topic in &unread {
-        context.warn(&format!("warning: none of the selected groups consumes topic \"{topic}\""));
-    }
-    let options = format!("{} {}", option("--topic", first), option("--to", to));
-    context
-        .warn(&format!("hint: to give a group its first offsets, name it: `kr group reset GROUP {options}`"));
+fn no_reader(topic: &str, to: &str) -> Failure {
+    let options = format!("{} {}", option("--topic", topic), option("--to", to));
+    Failure::new("NO_READER", topic, format!("none of the selected groups consumes topic \"{topic}\""))
+        .hint(format!("to give a group its first offsets, name it: `kr group reset GROUP {options}`"))
 }
 
 /// Names the groups that the reset leaves alone.

@@ -25,6 +25,8 @@ pub struct RequestedPositions {
     pub standing: ChangeableGroup,
     /// Requested position of each partition.
     pub positions: BTreeMap<TopicPartition, RequestedPosition>,
+    /// False if a selected topic or partition has no position, because it is missing or cannot be read.
+    pub is_complete: bool,
     /// Committed offsets.
     pub offsets: Offsets,
 }
@@ -93,7 +95,7 @@ pub async fn plan(
 
     let mut changes = Vec::new();
     for (group, wanted) in wanted {
-        let RequestedPositions { standing, positions, offsets } = wanted;
+        let RequestedPositions { standing, positions, offsets, .. } = wanted;
         let mut rows = Vec::new();
         for (topic_partition, position) in positions {
             let Some(Ok((start, end))) = logs.get(&topic_partition) else { continue };

@@ -1,7 +1,8 @@
 //! Resets of committed offsets.
 //!
 //! [`positions`] resolves what the user asked for, [`changes`] plans the new offsets with the rule in [`plan`], and [`commit`]
-//! commits and verifies them. [`readers`] limits a reset of groups that were not named.
+//! commits and verifies them. [`readers`] limits a reset of groups that were not named, and [`whole`] omits
+//! the groups that would be changed partly.
 
 pub mod changes;
 pub mod commit;
@@ -9,3 +10,4 @@ pub mod offset_change;
 pub mod plan;
 pub mod positions;
 pub mod readers;
+pub mod whole;

@@ -124,6 +124,7 @@ pub async fn requested_positions(
     let ((offsets, mut failures), resolved) =
         tokio::join!(changes::offsets_of(client, &groups), topics::resolve(client, choices));
     let (chosen_partitions, missing_partitions) = resolved?;
+    let mut has_all_choices = missing_partitions.is_empty();
     failures.extend(missing_partitions);
 
     // Positions are looked up once for all groups.
@@ -134,6 +135,7 @@ pub async fn requested_positions(
             partitions.extend(offsets.values().flat_map(Offsets::keys).cloned());
         }
         let (positions, failed_lookups) = positions_in(client, target, &partitions).await;
+        has_all_choices &= failed_lookups.is_empty();
         failures.extend(failed_lookups);
         shared_positions = positions;
     }
@@ -164,7 +166,11 @@ pub async fn requested_positions(
                 chosen(listed.map(|(partition, saved)| (partition.clone(), saved.offset.0)), choices)
             }
         };
-        wanted.insert(group, RequestedPositions { standing, positions, offsets });
+        let is_complete = match source {
+            Source::Position(_) if all_topics => positions.len() == offsets.len(),
+            _ => has_all_choices,
+        };
+        wanted.insert(group, RequestedPositions { standing, positions, is_complete, offsets });
     }
     Ok((wanted, failures))
 }
