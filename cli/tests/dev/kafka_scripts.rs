@@ -343,13 +343,15 @@ fn reset_from_a_file_reaches_only_the_groups_that_it_is_for() {
 
     let (output, _) = scripts.fails(&format!("{} --all-groups", from("orders,0,1\n")));
     assert!(output.contains("\nError: No reset plan for group web found.\n"), "{output}");
-    let (_, errors) =
-        scripts.fails(&format!("{} --group web --topic clicks", from("orders,0,1\nclicks,0,0\n")));
-    assert!(errors.contains("does not support --topic"), "{errors}");
+    scripts.done(&format!("{} --group web --topic clicks", from("orders,0,1\nclicks,0,0\n")));
+    scripts.fails(&format!("{} --group web --topic clicks", from("orders,0,1\n")));
     assert_eq!(scripts.offsets(), TWO_GROUPS);
 
     scripts.fails(&format!("{} --all-groups", from("billing,orders,0,1\n")));
     assert_eq!(scripts.offsets(), TWO_GROUPS.replace("0,2", "0,1"));
+
+    scripts.done(&format!("{} --group billing --group new", from("orders,0,0\n")));
+    assert!(scripts.offsets().starts_with("billing,orders,0,0\nnew,orders,0,0\n"));
 }
 
 #[test]

@@ -155,15 +155,14 @@ class Lines:
         topics = self.maybe("--all-topics") or list(by_topic.values())
         mode = self.rng.choice([[], [("--dry-run",)], [("--execute",)], [("--execute",)], [("--execute",)]])
 
-        refusable = set()
         if target[0][0] == "--from-file":
-            topics = self.rng.choice(
-                [[], [], [("--all-topics",)], [("--topic", "orders")], [("--topic", "orders"), ("--topic", "events")]]
-            )
-            refusable = {"--topic"} if len(topics) == 1 else set()
+            # Unlike Kafka's tool, kr limits a file to --topic, and applies a file without groups to each named group.
+            topics = self.rng.choice([[], [], [("--all-topics",)], [("--topic", "orders"), ("--topic", "events")]])
+            if target[0][1].endswith("one.csv"):
+                groups = groups[:1]
         elif target[0][0] == "--shift-by" and topics != [("--all-topics",)]:
             groups = self.option("--group", *GROUPS)
-        return Line("kafka-consumer-groups", [("--reset-offsets",), *groups, *topics, *target, *mode], refusable=refusable)
+        return Line("kafka-consumer-groups", [("--reset-offsets",), *groups, *topics, *target, *mode])
 
     def export(self) -> Line:
         line = self.reset()

@@ -37,8 +37,8 @@ struct Reset {
     topics: Vec<TopicChoice>,
     all_topics: bool,
     groups: Vec<String>,
-    /// True if `--group` occurs once. Files then have no column for the group.
-    is_single: bool,
+    /// Number of `--group` options; 0 with `--all-groups`.
+    named_groups: usize,
     executes: bool,
     exports: bool,
 }
@@ -92,27 +92,22 @@ impl Reset {
             return Err(options.unsupported("--topic with --all-topics").into());
         }
 
-        let source = match options.value("from-file")? {
+        let mut source = match options.value("from-file")? {
             Some(path) => Source::File(read_plan(call, &path)?),
             None if topics.is_empty() && !all_topics => {
                 return Err(options.missing("--topic or --all-topics").into());
             }
             None => Source::Position(position(options)?),
         };
-        if let Source::File(file) = &source {
-            // Kafka's tool ignores `--topic` here, and would also reset the other partitions.
-            let mut partitions = file.values().flat_map(BTreeMap::keys);
-            let covers_file = partitions.all(|name| topics.iter().any(|choice| choice.includes(name)));
-            if !topics.is_empty() && !covers_file {
-                return Err(call.options.unsupported("--topic with a file of other partitions").into());
-            }
+        if let Source::File(file) = &mut source {
+            select_partitions(file, &topics)?;
             topics.clear();
             all_topics = false;
         }
 
-        let is_single = call.options.count("group") == 1;
+        let named_groups = call.options.count("group");
         let groups = selected_groups(call).await?;
-        Ok(Self { source, topics, all_topics, groups, is_single, executes, exports })
+        Ok(Self { source, topics, all_topics, groups, named_groups, executes, exports })
     }
 
     /// Prints Kafka's message for each group with members. Any other failure ends the reset.
@@ -165,7 +160,7 @@ impl Reset {
 
     fn has_plan_for(&self, group: &str) -> bool {
         let Source::File(file) = &self.source else { return true };
-        file.contains_key(&Some(group.to_owned())) || (self.is_single && file.contains_key(&None))
+        file.contains_key(&Some(group.to_owned())) || (self.named_groups > 0 && file.contains_key(&None))
     }
 
     /// Plans the new offsets. Fails if any partition cannot be reset.
@@ -216,7 +211,8 @@ impl Reset {
     fn print(&self, call: &mut Call, rows: Vec<OffsetChange>, is_terminal: bool) -> Result<(), ScriptError> {
         if self.exports {
             for row in rows {
-                let group = if self.is_single { String::new() } else { csv_field(&row.group) + "," };
+                // The file of a single group has no column for it.
+                let group = if self.named_groups == 1 { String::new() } else { csv_field(&row.group) + "," };
                 let line = format!("{group}{},{},{}", csv_field(&row.topic), row.partition, row.new);
                 if is_terminal { call.print_escaped(&line)? } else { call.print(&line)? }
             }
@@ -253,6 +249,21 @@ fn read_plan(call: &mut Call, path: &str) -> Result<FileOffsets, CliError> {
     let text = read_text(path, &mut call.context)?;
     offsets_file::read(&text)
         .map_err(|error| CliError::usage(format!("cannot use the offsets in {path}")).caused_by(error))
+}
+
+/// Limits a file to the partitions of `--topic`. Kafka's tool ignores that option here, and also resets the others.
+fn select_partitions(file: &mut FileOffsets, topics: &[TopicChoice]) -> Result<(), CliError> {
+    if topics.is_empty() {
+        return Ok(());
+    }
+
+    for offsets in file.values_mut() {
+        offsets.retain(|partition, _| topics.iter().any(|choice| choice.includes(partition)));
+    }
+    if file.values().all(BTreeMap::is_empty) {
+        return Err(CliError::failed("the file has no offsets in the partitions that --topic selects"));
+    }
+    Ok(())
 }
 
 /// Takes the option that selects one position for all partitions.
