@@ -183,6 +183,23 @@ fn group_commits_only_on_request() {
 }
 
 #[test]
+fn commit_warns_only_of_records_that_a_filter_left_out() {
+    let warning = "warning: --commit also commits filtered records: the group skips 1 unprinted record";
+    for (filter, offset, warnings) in
+        [("value == \"two\"", 2, vec![warning]), ("value == \"one\"", 1, vec![])]
+    {
+        let cluster = FakeCluster::start(1);
+        cluster.state().add_topic("t", 1);
+        kr_with(&cluster, stdin("one\ntwo\nthree\n"), &["produce", "t"]);
+
+        let ran = kr_on(&cluster, &["consume", "t", "-g", "g", "--commit", "-n", "1", "--where", filter]);
+
+        assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], offset);
+        assert_eq!(Vec::from_iter(ran.stderr.lines().filter(|line| line.starts_with("warning"))), warnings);
+    }
+}
+
+#[test]
 #[cfg(target_os = "linux")]
 fn group_does_not_commit_records_that_could_not_be_written() {
     for more in [&[][..], &["-J"], &["-n", "1"], &["--rate", "1000"]] {

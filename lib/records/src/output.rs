@@ -274,6 +274,8 @@ pub struct RecordOutput {
     pub latest: Option<LatestOffsets>,
     limiter: Option<RateLimiter>,
     count: u64,
+    /// Number of records in batches that were not selected.
+    filtered_count: u64,
     /// Number of records per partition. Empty without a limit per partition.
     partition_counts: BTreeMap<TopicPartition, u64>,
     decoded_lines: decode::TextLines,
@@ -296,6 +298,7 @@ impl RecordOutput {
             latest: None,
             limiter,
             count: 0,
+            filtered_count: 0,
             partition_counts: BTreeMap::new(),
             decoded_lines: decode::TextLines::default(),
             text: Vec::new(),
@@ -364,6 +367,11 @@ impl RecordOutput {
         self.count
     }
 
+    /// Returns the number of records that [`Self::append_batch`] has left out so far.
+    pub fn filtered_count(&self) -> u64 {
+        self.filtered_count
+    }
+
     /// Returns true if the limit of all records is reached.
     pub fn is_complete(&self) -> bool {
         self.selection.limit.is_some_and(|limit| self.count >= limit)
@@ -412,6 +420,8 @@ impl RecordOutput {
                     return Ok(BatchStop::Pause(pause));
                 }
                 self.append_selected(&record, cursor.marks)?;
+            } else {
+                self.filtered_count += 1;
             }
             cursor.next_offset = Some(record.offset + 1);
         }

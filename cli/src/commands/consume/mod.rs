@@ -114,7 +114,7 @@ pub struct ConsumeArgs {
     #[arg(short = 'g', long, value_name = "GROUP", help_heading = GROUPS)]
     #[arg(add = Names::GROUPS)]
     pub(super) group: Option<String>,
-    /// Commit the offsets of printed records
+    /// Commit the offsets of the records that were read, including those that --key or --where leaves out
     #[arg(long, requires = "group", help_heading = GROUPS)]
     pub(super) commit: bool,
     /// Do not commit the start offset of a partition in which no record was read, like librdkafka

@@ -79,6 +79,8 @@ pub struct Run {
     follows: bool,
     /// True if printed records are committed or acknowledged.
     commits: bool,
+    /// Number of filtered records in the last warning.
+    reported_filtered: u64,
     /// Reason why the first failed partition or schema cannot be read.
     lost: Option<Kind>,
     /// Offsets behind open transactions. They are reported if the run reaches its end.
@@ -94,6 +96,7 @@ impl Run {
             unflushed: None,
             follows,
             commits,
+            reported_filtered: 0,
             lost: None,
             hidden: Vec::new(),
         }
@@ -273,6 +276,9 @@ impl Run {
 
         // Commit the printed records even if the run ended with an error.
         let flushed = self.flush(context);
+        if commits {
+            self.warn_of_filtered(context);
+        }
         let leaving = async {
             let committed = if commits { member.commit(&self.positions).await } else { Ok(()) };
             (committed, member.leave().await)
@@ -367,7 +373,11 @@ impl Run {
     }
 
     /// Commits the positions. If this fails temporarily, a run that follows prints the error and continues.
-    async fn commit(&self, member: &mut GroupConsumer, context: &mut Context) -> Result<(), CliError> {
+    async fn commit(&mut self, member: &mut GroupConsumer, context: &mut Context) -> Result<(), CliError> {
+        // A run that follows commits often, so it repeats the warning only at its end.
+        if self.reported_filtered == 0 {
+            self.warn_of_filtered(context);
+        }
         match member.commit(&self.positions).await {
             Ok(()) => Ok(()),
             Err(error) if self.follows && is_temporary(&error) => {
@@ -376,6 +386,23 @@ impl Run {
             }
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// Warns before a commit if it moves the group past more unprinted records than the last warning has named.
+    fn warn_of_filtered(&mut self, context: &mut Context) {
+        let count = self.output.filtered_count();
+        if count == self.reported_filtered {
+            return;
+        }
+
+        let records = counted(count, "unprinted record");
+        if self.reported_filtered == 0 {
+            context
+                .warn(&format!("warning: --commit also commits filtered records: the group skips {records}"));
+        } else {
+            context.warn(&format!("warning: in total, the group skips {records}"));
+        }
+        self.reported_filtered = count;
     }
 
     /// Prints the records of a chunk and flushes the output, also after an error.
