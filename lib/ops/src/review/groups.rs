@@ -33,7 +33,7 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
         edits.iter().take(EFFECTS_MAX).map(|(group, edit)| effect(group, edit)).collect();
     if edits.len() > EFFECTS_MAX {
         let more = counted(edits.len() - EFFECTS_MAX, "more partition");
-        rows.push(format!("and {more}; use --dry-run to list all"));
+        rows.push(format!("and {more}; the table of --dry-run lists all"));
     }
 
     if has_commits {
@@ -119,11 +119,18 @@ pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review
             counted(offsets.len(), "partition")
         )
     };
+
+    let mut effects = Vec::new();
+    if groups.iter().any(|group| group.group_type != GroupType::Share) {
+        effects.push("consumers will start at auto.offset.reset".to_owned());
+    }
+    if groups.iter().any(|group| group.group_type == GroupType::Share) {
+        effects.push("share consumers will start at share.auto.offset.reset".to_owned());
+        effects.push("the deletion of a share group cannot be undone".to_owned());
+    }
     Step {
         rows: groups.iter().map(effect).collect(),
-        effects: Vec::from_iter(
-            groups.first().map(|_| "consumers will start at auto.offset.reset".to_owned()),
-        ),
+        effects,
         targets: groups.iter().map(|group| group.group.clone()).collect(),
         ..Step::new(
             format!("delete {}", counted(groups.len(), "group")),

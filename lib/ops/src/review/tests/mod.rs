@@ -5,7 +5,7 @@ mod partitions;
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{Acl, AclOperation, ResourceType, UpgradeType};
+use kr_client::admin::{Acl, AclOperation, GroupType, Offsets, ResourceType, UpgradeType};
 use kr_client::cluster_view::Topic;
 use kr_client::options::Secret;
 use kr_kafka::scram::ScramMechanism;
@@ -13,7 +13,7 @@ use kr_kafka::scram::ScramMechanism;
 use super::state::{AccessState, Caller, ScramLogin, State};
 use super::{Review, Risk, review};
 use crate::acl::right::Right;
-use crate::change::{Change, FeatureLevel, Intent, NewCredential, Password, Source};
+use crate::change::{Change, DeletedGroup, FeatureLevel, Intent, NewCredential, Password, Source};
 use crate::manifest::{Source as FileSource, read};
 use crate::topic::usage::TopicUsage;
 
@@ -46,6 +46,16 @@ fn deletion_names_its_records_and_the_internal_topics_of_applications() {
     assert_eq!(warnings(&review)[0], "deletes topic \"app-counts-changelog\" with at most 3 records");
     assert!(warnings(&review)[1].contains("internal topic of Kafka Streams"));
     assert_eq!(warnings(&of(&State::default(), [deletion("t", 0, 3)])), [""; 0]);
+}
+
+#[test]
+fn deletion_of_a_share_group_cannot_be_undone() {
+    for (group_type, is_final) in [(GroupType::Share, true), (GroupType::Classic, false)] {
+        let group =
+            DeletedGroup { group: "g".into(), group_type, state: "Empty".into(), offsets: Offsets::new() };
+        let review = of(&State::default(), [Change::DeleteGroups(vec![group])]);
+        assert_eq!(review.effects.iter().any(|effect| effect.ends_with("cannot be undone")), is_final);
+    }
 }
 
 #[test]
