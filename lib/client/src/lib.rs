@@ -62,6 +62,7 @@ pub mod versions;
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -112,6 +113,8 @@ struct Inner {
     visibility: Mutex<admin::Visibility>,
     early_progress: Mutex<Option<head_start::EarlyProgress>>,
     pending_calls: PendingCalls,
+    /// Number of failed attempts that the cluster may have processed.
+    unconfirmed_attempts: AtomicU64,
 }
 
 impl Inner {
@@ -172,6 +175,7 @@ impl Client {
             visibility: Mutex::default(),
             early_progress: Mutex::default(),
             pending_calls: PendingCalls::default(),
+            unconfirmed_attempts: AtomicU64::new(0),
         };
         Ok(Self { inner: Arc::new(inner) })
     }
@@ -180,6 +184,12 @@ impl Client {
     /// response while it has unacknowledged records.
     pub fn longest_wait(&self) -> Duration {
         self.inner.pending_calls.longest_wait()
+    }
+
+    /// Returns the number of failed attempts that the cluster may have processed. If it rises during a change, a rejected
+    /// retry does not prove that the change was not made.
+    pub fn unconfirmed_attempts(&self) -> u64 {
+        self.inner.unconfirmed_attempts.load(Ordering::Relaxed)
     }
 
     /// Returns the options of the client.

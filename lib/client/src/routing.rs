@@ -8,6 +8,7 @@
 use std::fmt;
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -150,6 +151,11 @@ impl<'a> RetryLoop<'a> {
     /// Pauses before the next attempt, and updates or forgets the cached state that the error shows to be outdated. Fails
     /// if the error is permanent or the pause would pass the deadline.
     async fn try_again(&mut self, error: Error, route: Route<'_>) -> Result<(), Error> {
+        // A controller that resigns rejects a request whose records its successor may still commit.
+        if error.may_have_been_done() || error.code() == Some(ErrorCode::NOT_CONTROLLER) {
+            self.client.inner.unconfirmed_attempts.fetch_add(1, Ordering::Relaxed);
+        }
+
         let RetryDecision::Again(stale) = retry::after(&error, self.attempt) else { return Err(error) };
         if matches!(route, Route::Broker(_)) && error.code() == Some(ErrorCode::BROKER_NOT_AVAILABLE) {
             // No other node can replace a broker that was requested by its id.

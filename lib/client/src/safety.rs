@@ -5,7 +5,8 @@
 //! the caller does, and then records the confirmation with [`Guard::consent`].
 //! The clients of the schema registry and of Kafka Connect check their requests with the same guard.
 //!
-//! By default, no change is allowed. Requests that only read or validate (`validate_only`) are always allowed.
+//! By default, no change is allowed. Requests that only read or validate (`validate_only`) are always allowed. The client
+//! sends the latter only if [`crate::Client::can_validate`] is true.
 
 use std::collections::BTreeSet;
 use std::fmt;

@@ -80,12 +80,33 @@ pub struct OpsError {
     pub source: Option<Box<dyn StdError + Send + Sync>>,
     /// Advice for the user.
     pub hints: Vec<String>,
+    /// True if an earlier request of the failed change got no response.
+    pub may_have_succeeded: bool,
 }
 
 impl OpsError {
+    /// Returns the cause if it is an error of the Kafka client.
+    pub fn client_error(&self) -> Option<&kr_client::Error> {
+        self.source.as_ref()?.downcast_ref()
+    }
+
+    /// Marks the error of a change that the cluster may have made.
+    #[must_use]
+    pub fn with_unknown_outcome(self) -> Self {
+        Self { may_have_succeeded: true, ..self }
+    }
+
+    /// Returns true if the cluster or a service may have made the change although it has failed.
+    pub fn is_unknown_outcome(&self) -> bool {
+        let of_service = self.source.as_ref().and_then(|cause| cause.downcast_ref::<kr_registry::Error>());
+        self.may_have_succeeded
+            || self.client_error().is_some_and(kr_client::Error::may_have_been_done)
+            || of_service.is_some_and(kr_registry::Error::may_have_been_done)
+    }
+
     /// Creates an error of this kind.
     pub fn new(kind: Kind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), source: None, hints: Vec::new() }
+        Self { kind, message: message.into(), source: None, hints: Vec::new(), may_have_succeeded: false }
     }
 
     /// Creates an error for an invalid command line.
@@ -127,7 +148,13 @@ impl From<kr_client::Error> for OpsError {
     fn from(error: kr_client::Error) -> Self {
         let kind = error.class().into();
         let hints = error.hint().map(str::to_owned).into_iter().collect();
-        Self { kind, message: error.to_string(), source: Some(Box::new(error)), hints }
+        Self {
+            kind,
+            message: error.to_string(),
+            source: Some(Box::new(error)),
+            hints,
+            may_have_succeeded: false,
+        }
     }
 }
 
@@ -142,6 +169,7 @@ impl From<kr_registry::Error> for OpsError {
             message: error.to_string(),
             hints: Vec::from_iter(error.hint()),
             source: Some(Box::new(error)),
+            may_have_succeeded: false,
         }
     }
 }

@@ -31,6 +31,9 @@ pub struct Failure {
     /// Topic or group that does not exist, for "did you mean" suggestions.
     #[serde(skip)]
     pub unknown: Option<Box<kr_client::ResourceName>>,
+    /// True if a request that changes the target got no response.
+    #[serde(skip)]
+    pub may_have_succeeded: bool,
 }
 
 impl Failure {
@@ -44,6 +47,7 @@ impl Failure {
             hint: None,
             kind: Kind::Failed,
             unknown: None,
+            may_have_succeeded: false,
         }
     }
 
@@ -55,7 +59,7 @@ impl Failure {
 
     /// Creates the failure of a whole command.
     pub fn of_command(error: &OpsError) -> Self {
-        let cause = error.source.as_ref().and_then(|cause| cause.downcast_ref::<kr_client::Error>());
+        let cause = error.client_error();
         let code = cause.and_then(kr_client::Error::code);
         Self {
             code: code.map(|code| code.0),
@@ -65,6 +69,7 @@ impl Failure {
             hint: error.hints.first().cloned(),
             kind: error.kind,
             unknown: cause.and_then(kr_client::Error::unknown_resource).cloned().map(Box::new),
+            may_have_succeeded: error.is_unknown_outcome(),
         }
     }
 
@@ -75,7 +80,8 @@ impl Failure {
 
     /// Returns true if the change may have been made despite the failure, because no response came in time.
     pub fn is_unknown_outcome(&self) -> bool {
-        [ErrorClass::TimedOut.name(), ErrorCode::REQUEST_TIMED_OUT.name()].contains(&self.name.as_str())
+        let timeouts = [ErrorClass::TimedOut.name(), ErrorCode::REQUEST_TIMED_OUT.name()];
+        self.may_have_succeeded || timeouts.contains(&self.name.as_str())
     }
 
     /// Returns true if a cluster without an active controller can fail in this way.
@@ -87,7 +93,12 @@ impl Failure {
     /// Creates the failure of one target from an error of the schema registry or of Kafka Connect.
     pub fn of_service(target: impl Into<String>, error: &kr_registry::Error) -> Self {
         let failure = Self::new(error.class().name(), target, error.to_string());
-        Self { hint: error.hint(), kind: error.class().into(), ..failure }
+        Self {
+            hint: error.hint(),
+            kind: error.class().into(),
+            may_have_succeeded: error.may_have_been_done(),
+            ..failure
+        }
     }
 
     /// Creates the failure of one target from an error of the client.
@@ -108,6 +119,7 @@ impl Failure {
             hint: error.hint().map(str::to_owned),
             kind: error.class().into(),
             unknown: error.unknown_resource().cloned().map(Box::new),
+            may_have_succeeded: false,
         }
     }
 }

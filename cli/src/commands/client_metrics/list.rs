@@ -69,6 +69,7 @@ pub async fn describe_subscriptions(
         hint: Some("list the subscriptions with `kr client-metrics list`".to_owned()),
         kind: Kind::Failed,
         unknown: None,
+        may_have_succeeded: false,
     };
     Ok((found, missing.into_iter().map(failure).collect()))
 }

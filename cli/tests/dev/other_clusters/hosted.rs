@@ -4,7 +4,7 @@ use super::super::diagnosis::until_printed;
 use super::super::words;
 use super::Imitated;
 use super::proxy::Imitation;
-use super::servers::{CONFLUENT_CLOUD, EVENT_HUBS, MSK_SERVERLESS, REDPANDA, WARPSTREAM};
+use super::servers::{CONFLUENT_CLOUD, EVENT_HUBS, MSK_SERVERLESS, REDPANDA, TANSU, WARPSTREAM};
 
 const EVERYDAY: &[&str] = &[
     "context doctor",
@@ -130,4 +130,27 @@ fn other_overrides_survive_a_change_with_alter_configs() {
 
     service.done("undo apply last --yes");
     assert_eq!(words(&overrides()), ["retention.ms"]);
+}
+
+#[test]
+fn dry_run_changes_nothing_on_a_server_that_ignores_validate_only() {
+    let service = Imitated::start(&TANSU);
+    service.write("cluster.yml", "kind: kr.cluster/v1\ntopics:\n- {name: applied, partitions: 1}\n");
+    let before = service.stage("export");
+
+    for line in [
+        "topic create new",
+        "topic config set orders retention.ms=1000",
+        "apply cluster.yml",
+        "copy orders --as copied",
+    ] {
+        let printed = service.done(&format!("{line} --dry-run"));
+        assert!(printed.contains("has not validated"), "{line}: {printed}");
+    }
+    assert_eq!(service.stage("export"), before);
+    assert_eq!(service.run("topic create orders --dry-run").0, 1, "an existing topic is still found");
+    service.done("copy orders --as copied");
+
+    let (code, message) = service.user.fails(&words("topic create new -C cleanup.policy=x --dry-run -c dev"));
+    assert!(code == 1 && !message.contains("has not validated"), "{message}");
 }

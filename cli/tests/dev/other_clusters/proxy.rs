@@ -38,6 +38,8 @@ pub enum Quirk {
     RejectsBrokerConfigs(ErrorCode),
     /// Topics have no `min.insync.replicas`.
     HasNoMinIsr,
+    /// CreateTopics and IncrementalAlterConfigs make their change in spite of `validate_only`.
+    IgnoresValidateOnly,
     /// DescribeLogDirs and DescribeQuorum are denied to every user.
     DeniesDisksAndQuorum,
     /// DescribeLogDirs lists each replica again in the bucket of tiered storage.
@@ -94,7 +96,7 @@ impl Server {
             let response = if header.api_key == ApiKey::ApiVersions as i16 {
                 self.versions(&header, is_offered)?
             } else if is_offered {
-                broker.write_all(&request).ok()?;
+                broker.write_all(&self.as_understood(&header, request.to_vec())).ok()?;
                 self.changed(&header, read_frame(&mut broker)?)
             } else {
                 self.unoffered.lock().unwrap().push((header.api_key, header.api_version));
@@ -102,6 +104,17 @@ impl Server {
             };
             client.write_all(&response).ok()?;
         }
+    }
+
+    fn as_understood(&self, header: &RequestHeader, mut request: Vec<u8>) -> Vec<u8> {
+        let has_flag =
+            [ApiKey::CreateTopics as i16, ApiKey::IncrementalAlterConfigs as i16].contains(&header.api_key);
+        if has_flag && self.imitation.quirks.contains(&Quirk::IgnoresValidateOnly) {
+            // In flexible versions, only the empty list of tagged fields follows `validate_only`.
+            let flag = request.len() - 2;
+            request[flag] = 0;
+        }
+        request
     }
 
     fn versions(&self, header: &RequestHeader, is_offered: bool) -> Option<Bytes> {

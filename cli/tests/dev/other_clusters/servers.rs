@@ -62,6 +62,13 @@ pub const WARPSTREAM: Imitation = Imitation {
     quirks: &[],
 };
 
+/// Tansu 0.6.0.
+pub const TANSU: Imitation = Imitation {
+    apis: "0:11 1:17 2:9 3:12 8:9 9:9 10:6 11:9 12:4 13:5 14:5 15:5 16:5 18:4 19:7 20:6 21:2 22:5 24:5 25:4 26:4 28:4 29:3 \
+           30:3 32:4 42:2 44:1 46:0 60:1 69:0 75:0",
+    quirks: &[IgnoresValidateOnly],
+};
+
 /// Apache Kafka 2.8.2 with ZooKeeper. The interop suites run the real one.
 pub const KAFKA_2_8: Imitation = Imitation {
     // Its answer to ApiVersions.

@@ -120,6 +120,9 @@ impl Client {
         validate_only: bool,
     ) -> Result<AlteredConfigs, Error> {
         changes.iter().flat_map(|(_, edits)| edits).try_for_each(check_length)?;
+        if validate_only && !self.can_validate().await? {
+            return Ok(AlteredConfigs::new());
+        }
 
         // An older cluster can only replace all configs of a target.
         if !self.node_versions(Route::Any).await?.offers(ApiKey::IncrementalAlterConfigs) {

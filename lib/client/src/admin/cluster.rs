@@ -98,6 +98,13 @@ impl Client {
         }
     }
 
+    /// Returns true if the server is known to honour `validate_only`. Some other implementations make the change instead,
+    /// so they get no such request.
+    pub async fn can_validate(&self) -> Result<bool, Error> {
+        Ok(self.node_versions(Route::Any).await?.profile().store
+            != kr_kafka::profile::MetadataStore::Undisclosed)
+    }
+
     /// Returns the kind and the release of the cluster, which an open connection already knows. Without one, they are unknown.
     pub async fn profile(&self) -> ClusterProfile {
         self.node_versions(Route::Any).await.map(|versions| versions.profile()).unwrap_or_default()

@@ -32,6 +32,9 @@ impl Client {
         // Version 0 has no field for this, so it cannot check a change without applying it.
         if validate_only {
             self.require::<UpdateFeaturesRequest>(1).await?;
+            if !self.can_validate().await? {
+                return Ok(());
+            }
         }
 
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);

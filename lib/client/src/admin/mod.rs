@@ -36,6 +36,7 @@ mod replace_configs;
 mod replica_log;
 mod target_replicas;
 mod tokens;
+mod topic_creation;
 mod topic_ids;
 mod topic_partitions;
 mod topics;

@@ -41,6 +41,10 @@ impl Client {
         changes: &[(QuotaEntity, QuotaEdits)],
         validate_only: bool,
     ) -> Result<Vec<(QuotaEntity, Result<(), Error>)>, Error> {
+        if validate_only && !self.can_validate().await? {
+            return Ok(Vec::new());
+        }
+
         let what = "change quotas";
         let entry = |(entity, edits): &(QuotaEntity, QuotaEdits)| {
             let part = |(kind, name): (&String, &Option<String>)| {

@@ -7,11 +7,13 @@ use kafka_protocol::messages::{
     CreateDelegationTokenRequest, DescribeDelegationTokenRequest, ExpireDelegationTokenRequest,
     RenewDelegationTokenRequest,
 };
+use kr_wire::api::ApiKey;
 
-use super::wire_text;
+use super::{check_code, wire_text};
 use crate::Client;
 use crate::error::Error;
-use crate::routing::Route;
+use crate::pool::ConnectionUse;
+use crate::routing::{RetryLoop, Route};
 
 /// Principal with type and name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -91,7 +93,20 @@ impl Client {
                 .with_owner_principal_type(owner.map(|owner| wire_text(&owner.kind)))
                 .with_owner_principal_name(owner.map(|owner| wire_text(&owner.name)))
         };
-        let answer = self.ask(Route::Controller, what, build).await?;
+        let mut tries = RetryLoop::new(self, what);
+        let answer = loop {
+            let answered = self.once(Route::Controller, ConnectionUse::Control, tries.wait(), build).await;
+            let checked = answered.and_then(|answer| {
+                check_code(ApiKey::CreateDelegationToken, what, answer.response.error_code, None)
+                    .map(|()| answer)
+            });
+            match checked {
+                Ok(answer) => break answer,
+                // A retry would leave a second token, of which nobody knows.
+                Err(error) if error.may_have_been_done() => return Err(error),
+                Err(error) => tries.again(error, Route::Controller).await?,
+            }
+        };
 
         let response = answer.response;
         let version = answer.version;

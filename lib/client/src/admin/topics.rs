@@ -65,6 +65,19 @@ pub struct NewTopic {
 }
 
 impl NewTopic {
+    /// Returns true if a topic has the partitions and replicas of this definition.
+    pub fn has_layout_of(&self, topic: &Topic) -> bool {
+        let mut replicas = topic.partitions.iter().map(|partition| &partition.replicas);
+        if !self.assignments.is_empty() {
+            return replicas.eq(&self.assignments);
+        }
+
+        let has_count =
+            self.partitions.is_none_or(|count| usize::try_from(count) == Ok(topic.partitions.len()));
+        let has_factor = |factor| replicas.all(|replicas| usize::try_from(factor) == Ok(replicas.len()));
+        has_count && self.replication_factor.is_none_or(has_factor)
+    }
+
     /// Returns the number of metadata records that create the topic.
     fn records(&self) -> usize {
         let partitions = match self.partitions.and_then(|count| usize::try_from(count).ok()) {
@@ -243,11 +256,11 @@ impl Client {
         })
     }
 
-    /// Creates topics, or only checks the request if `validate_only` is true.
+    /// Sends the creation of topics, or only its validation.
     ///
     /// Temporary errors are retried until the deadline. With ZooKeeper, the name of a deleted topic stays taken for a while.
     /// This waits for such a name, so that TOPIC_ALREADY_EXISTS always means a topic that can be used.
-    pub async fn create_topics(
+    pub(super) async fn send_creation(
         &self,
         topics: &[NewTopic],
         validate_only: bool,
@@ -353,6 +366,9 @@ impl Client {
     ) -> Result<TopicResult<()>, Error> {
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
         let refused = self.refuse_temporary_replicas(topics).await?;
+        if validate_only && !self.can_validate().await? {
+            return Ok(refused);
+        }
         let is_sent = |name: &String| refused.iter().all(|(refused, _)| refused != name);
         let names = topics.iter().map(|topic| topic.name.clone()).filter(is_sent).collect();
         let sent = self.change_topics("add partitions", names, RECORDS_PER_REQUEST, async |names, wait| {
@@ -564,8 +580,6 @@ fn keep_final_results<T>(
                 temporary_error = Some(error);
                 continue;
             }
-            // An earlier attempt may have made the change already.
-            Err(error) if attempt > 0 => Err(interpret_after_retry(error)),
             result => result,
         };
         done.insert(name, result);
@@ -598,28 +612,6 @@ fn is_temporary(error: &Error, attempt: u32) -> bool {
             retry::after(error, attempt),
             RetryDecision::Again(StaleCache::Nothing | StaleCache::Metadata)
         )
-}
-
-/// Interprets the error of a repeated change. If the controller has changed during the first attempt, the new one may
-/// report that the change was already made.
-fn interpret_after_retry(error: Error) -> Error {
-    match error {
-        Error::Broker { what, code, message }
-            if [
-                ErrorCode::TOPIC_ALREADY_EXISTS,
-                ErrorCode::INVALID_PARTITIONS,
-                ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
-            ]
-            .contains(&code) =>
-        {
-            let known = message.map(|message| format!("{message}; ")).unwrap_or_default();
-            let message = format!(
-                "{known}an earlier attempt of this command may have succeeded: check before you repeat it"
-            );
-            Error::Broker { what, code, message: Some(message) }
-        }
-        other => other,
-    }
 }
 
 fn missing_in_response(what: &str, name: &str) -> Error {

@@ -74,26 +74,35 @@ async fn not_controller_refreshes_metadata_and_retries() {
     let before = cluster.count(3);
     let results = client.create_topics(&topics(&["t"]), false).await.unwrap();
     assert!(results[0].1.is_ok());
-    assert_eq!(cluster.count(3) - before, 3, "two refreshes, and the check of the second broker's cluster");
+    let expected =
+        "the names before the creation, two refreshes, and the check of the second broker's cluster";
+    assert_eq!(cluster.count(3) - before, 4, "{expected}");
 }
 
 #[tokio::test]
-async fn error_mentions_that_an_earlier_attempt_may_have_succeeded() {
+async fn topic_that_an_unconfirmed_attempt_has_created_is_a_success_unless_it_existed() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
+    client.create_topics(&topics(&["old"]), false).await.unwrap();
     let mut has_refused = false;
     cluster.script(move |seen, state| {
         let refuses = seen.header.api_key == 19 && !has_refused;
         refuses.then(|| {
             has_refused = true;
-            state.add_topic("t", 1);
+            state.add_topic("new", 1);
+            state.add_topic("of-others", 7);
             refuse_creation(seen, ErrorCode::NOT_CONTROLLER)
         })
     });
-    let results = client.create_topics(&topics(&["t"]), false).await.unwrap();
-    let error = results[0].1.as_ref().unwrap_err();
-    assert_eq!(error.code(), Some(ErrorCode::TOPIC_ALREADY_EXISTS));
-    assert!(error.to_string().contains("an earlier attempt of this command may have succeeded"), "{error}");
+
+    let mut wanted = topics(&["new", "old", "of-others"]);
+    wanted.iter_mut().for_each(|topic| topic.partitions = Some(1));
+    let results = client.create_topics(&wanted, false).await.unwrap();
+
+    let codes: Vec<_> =
+        results.iter().map(|(_, result)| result.as_ref().err().map(|error| error.code())).collect();
+    let exists = Some(Some(ErrorCode::TOPIC_ALREADY_EXISTS));
+    assert_eq!(codes, [None, exists, exists]);
 }
 
 #[tokio::test]

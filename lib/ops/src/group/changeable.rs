@@ -98,5 +98,6 @@ fn refusal(group: &GroupDescription, verb: &str, waited: Option<Duration>) -> Fa
         hint: Some("stop its members first, or wait for them to leave with --wait-empty 5m".to_owned()),
         kind: if waited.is_some() { Kind::Condition } else { Kind::Refused },
         unknown: None,
+        may_have_succeeded: false,
     }
 }

@@ -25,7 +25,11 @@ pub async fn settle(client: &Client, change: &Change, wants_state: bool, sent: &
         Change::DeleteCredentials(_) => ErrorCode::RESOURCE_NOT_FOUND,
         _ => return,
     };
-    let rejected = sent.failed_with(conflict);
+    let mut rejected = sent.failed_with(conflict);
+    // After a lost response, the other run may have been this one.
+    for (target, _) in sent.failures.iter().filter(|(_, failure)| failure.may_have_succeeded) {
+        rejected.remove(target);
+    }
     if rejected.is_empty() {
         return;
     }
@@ -50,7 +54,7 @@ pub async fn settle(client: &Client, change: &Change, wants_state: bool, sent: &
 }
 
 /// Returns the rejected topics that have the wanted partitions.
-async fn grown(
+pub(super) async fn grown(
     client: &Client,
     increases: &[PartitionIncrease],
     rejected: &BTreeSet<Target>,
@@ -74,7 +78,7 @@ async fn created(client: &Client, topics: &[NewTopic], rejected: &BTreeSet<Targe
     let mut topics: Vec<_> =
         topics.iter().filter(|new| rejected.contains(&Target::Topic(new.name.clone()))).collect();
     let found = read_topics(client, topics.iter().map(|new| (new.name.as_str(), 1)).collect_map()).await;
-    topics.retain(|new| found.get(&new.name).is_some_and(|topic| has_layout(topic, new)));
+    topics.retain(|new| found.get(&new.name).is_some_and(|topic| new.has_layout_of(topic)));
 
     let configured = topics.iter().filter(|new| !new.configs.is_empty());
     let targets: Vec<_> = configured.map(|new| ConfigTarget::Topic(new.name.clone())).collect();
@@ -106,14 +110,6 @@ async fn read_topics(client: &Client, least: BTreeMap<&str, usize>) -> BTreeMap<
     }
 }
 
-fn has_layout(topic: &Topic, new: &NewTopic) -> bool {
-    let has_count = new.partitions.is_none_or(|count| usize::try_from(count) == Ok(topic.partitions.len()));
-    let has_factor = new.replication_factor.is_none_or(|factor| {
-        topic.partitions.iter().all(|partition| usize::try_from(factor) == Ok(partition.replicas.len()))
-    });
-    has_count && has_factor && has_assignments(topic, 0, &new.assignments)
-}
-
 /// Returns true if the partitions from `first` on have these replicas, or if none are specified.
 fn has_assignments(topic: &Topic, first: usize, assignments: &[Vec<NodeId>]) -> bool {
     assignments.is_empty()
@@ -130,7 +126,7 @@ fn has_configs(configs: &[ConfigEntry], new: &NewTopic) -> bool {
 }
 
 /// Returns the rejected users that have none of these credentials.
-async fn without_credentials(
+pub(super) async fn without_credentials(
     client: &Client,
     deleted: &[(String, ScramMechanism)],
     mut rejected: BTreeSet<Target>,

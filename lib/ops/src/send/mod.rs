@@ -6,12 +6,13 @@
 //!
 //! After a wait or an earlier step, it stops at a target that is no longer the reviewed one ([`crate::identity`]).
 //!
-//! A conflict with another run is settled by reading again, and the sender returns when the brokers show the changes.
+//! A lost response and a conflict with another run are settled by reading again, and the sender returns when the brokers show the changes.
 
 mod checks;
 mod conflicts;
 mod dry_run;
 mod effect;
+mod lost_responses;
 mod moves;
 pub(crate) mod offsets;
 mod planned_leaders;
@@ -26,6 +27,7 @@ use kr_client::{Client, Route};
 use self::checks::BeforeWait;
 pub use self::dry_run::validate;
 use self::effect::PendingChanges;
+use self::lost_responses::BeforeStep;
 pub use self::sent::Sent;
 pub use self::throttles::finish_earlier_runs;
 use crate::change::{Change, Source};
@@ -91,7 +93,13 @@ pub async fn send(
         if !remaining.is_empty() && matches!(change, Change::MoveReplicas(step) if !step.how.only_starts) {
             before_wait = Some(BeforeWait::read(client, reviewed, remaining).await);
         }
-        Box::pin(throttles::send_step(client, change, reviewed, options, &mut sent, observer)).await?;
+        let before = BeforeStep::new(client);
+        let mut result = Box::pin(throttles::send_step(client, change, reviewed, options, &mut sent, observer)).await;
+        // A reassignment mostly polls, and keeps track of its own requests.
+        if before.has_lost_response(client) && !matches!(change, Change::MoveReplicas(_)) {
+            result = Box::pin(lost_responses::settle(client, change, result, &mut sent)).await;
+        }
+        result?;
         // The undo is derived again, now without the objects that have failed.
         undo.parts = undo.with_step(change, &sent, &deleted);
         if !sent.failures.is_empty() {
@@ -155,7 +163,12 @@ impl UndoOfSteps {
 /// parts of the undo, once all brokers know the change.
 pub async fn alter_topics(client: &Client, change: &Change) -> Result<(Sent, Vec<UndoData>), OpsError> {
     let mut sent = Sent::default();
-    requests::send_or_validate(client, change, false, &mut sent).await?;
+    let before = BeforeStep::new(client);
+    let mut result = requests::send_or_validate(client, change, false, &mut sent).await.map_err(OpsError::from);
+    if before.has_lost_response(client) {
+        result = Box::pin(lost_responses::settle(client, change, result, &mut sent)).await;
+    }
+    result?;
     wait_for_current_metadata(client).await;
 
     let undo = undo::of(change, &sent, &[], &|target| sent.may_be_made(target));

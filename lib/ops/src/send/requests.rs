@@ -7,10 +7,11 @@ use std::num::NonZeroU32;
 use kr_client::admin::{
     CredentialChange, NewPartitions, QuotaEdits, QuotaEntity, Reassignment, TopicPartition, TrimTarget,
 };
-use kr_client::{Client, Error};
+use kr_client::{Client, Error, ErrorCode};
 use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, Offset};
 
+use super::lost_responses::{self, BeforeStep};
 use super::moves::PlanExecution;
 use super::{SendOptions, Sent, Target, offsets, planned_leaders};
 use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves, Token, Trim};
@@ -34,11 +35,7 @@ pub async fn send(
     observer: &mut dyn Observer,
 ) -> Result<(), OpsError> {
     match change {
-        Change::CreateTopics(_)
-        | Change::AddPartitions(_)
-        | Change::SetConfigs(..)
-        | Change::SetQuotas(_)
-        | Change::SetFeatures(..) => send_or_validate(client, change, false, sent).await?,
+        _ if change.has_validation() => send_or_validate(client, change, false, sent).await?,
         Change::TrimPartitions(trims) => trim(client, trims, sent).await,
         Change::DeleteTopics(topics) => {
             let topics: Vec<_> = topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect();
@@ -245,7 +242,13 @@ async fn cancel(
     observer: &mut dyn Observer,
 ) -> Result<(), OpsError> {
     let cancellations = under_way.keys().map(|name| (name.clone(), None)).collect_map();
+    let before = BeforeStep::new(client);
     sent.record(client.alter_reassignments(&cancellations).await?, Target::Partition);
+    if before.has_lost_response(client) {
+        let code = ErrorCode::NO_REASSIGNMENT_IN_PROGRESS;
+        let cancelled = lost_responses::cancelled(client, under_way, sent.failed_with(code)).await;
+        sent.count_as_made(&cancelled, code);
+    }
 
     // A move that has finished in the meantime is left out, because this request would copy it back.
     let reordered = origins.iter().filter(|(name, origin)| {

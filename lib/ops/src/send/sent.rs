@@ -57,12 +57,26 @@ impl Sent {
         self.failed.get(target) != Some(&true)
     }
 
-    /// Removes the failures with an error that the caller accepts, and returns their objects.
+    /// Removes the failures with an error that the caller accepts, and returns their objects. One with an unknown outcome stays.
     pub fn accept(&mut self, code: ErrorCode) -> BTreeSet<Target> {
         self.failures
-            .extract_if(.., |(_, failure)| failure.code == Some(code.0))
+            .extract_if(.., |(_, failure)| failure.code == Some(code.0) && !failure.may_have_succeeded)
             .map(|(target, _)| target)
             .collect()
+    }
+
+    /// Removes the failures with this error of objects that were changed nevertheless.
+    pub(super) fn count_as_made(&mut self, made: &BTreeSet<Target>, code: ErrorCode) {
+        self.failures.retain(|(target, failure)| failure.code != Some(code.0) || !made.contains(target));
+        self.failed.retain(|target, _| !made.contains(target));
+    }
+
+    /// Marks the selected failures as having an unknown outcome.
+    pub(super) fn count_as_unknown(&mut self, is_selected: impl Fn(&Failure) -> bool) {
+        for (target, failure) in self.failures.iter_mut().filter(|(_, failure)| is_selected(failure)) {
+            failure.may_have_succeeded = true;
+            self.failed.insert(target.clone(), false);
+        }
     }
 
     /// Returns the objects that have failed with this error.
@@ -77,7 +91,8 @@ impl Sent {
         let is_unchanged =
             error.code().is_some() && !error.may_have_been_done() && !matches!(target, Target::User(_));
         self.failed.insert(target.clone(), is_unchanged);
-        self.failures.push((target, Failure::of(name, error)));
+        let may_have_succeeded = error.may_have_been_done();
+        self.failures.push((target, Failure { may_have_succeeded, ..Failure::of(name, error) }));
     }
 
     /// Records the failures among results, and returns the others.

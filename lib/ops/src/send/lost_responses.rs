@@ -1,0 +1,131 @@
+//! Finds the outcome of a step whose response was lost. The client has repeated the request, and the cluster rejects a
+//! change that it has made already.
+//!
+//! The review has seen the objects before the change. So one that is now as the step wants it counts as changed by the step.
+//! Without such evidence, the outcome is unknown.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{Reassignment, TopicPartition};
+use kr_client::{Client, ErrorCode};
+use kr_wire::ids::NodeId;
+
+use super::{Sent, Target, conflicts};
+use crate::change::Change;
+use crate::error::OpsError;
+
+/// Point in time before a step, from which on lost responses count.
+#[derive(Clone, Copy)]
+pub(super) struct BeforeStep {
+    unconfirmed_attempts: u64,
+}
+
+impl BeforeStep {
+    pub fn new(client: &Client) -> Self {
+        Self { unconfirmed_attempts: client.unconfirmed_attempts() }
+    }
+
+    /// Returns true if the cluster may have processed a request of the step without saying so.
+    pub fn has_lost_response(self, client: &Client) -> bool {
+        client.unconfirmed_attempts() > self.unconfirmed_attempts
+    }
+}
+
+/// Returns the error with which the cluster rejects a step that it has made, if there is one.
+fn error_of_repetition(change: &Change) -> Option<ErrorCode> {
+    Some(match change {
+        Change::AddPartitions(_) => ErrorCode::INVALID_PARTITIONS,
+        Change::DeleteTopics(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+        // A group ends with its last offset.
+        Change::DeleteGroups(_) | Change::SetOffsets(_) => ErrorCode::GROUP_ID_NOT_FOUND,
+        Change::DeleteCredentials(_) => ErrorCode::RESOURCE_NOT_FOUND,
+        Change::RemoveMembers { .. } => ErrorCode::UNKNOWN_MEMBER_ID,
+        Change::ElectLeaders(..) => ErrorCode::ELECTION_NOT_NEEDED,
+        Change::CancelMoves(..) => ErrorCode::NO_REASSIGNMENT_IN_PROGRESS,
+        Change::ExpireTokens(..) => ErrorCode::DELEGATION_TOKEN_NOT_FOUND,
+        Change::AddVoter { .. } => ErrorCode::DUPLICATE_VOTER,
+        Change::RemoveVoter { .. } => ErrorCode::VOTER_NOT_FOUND,
+        Change::UnregisterBroker(_) => ErrorCode::BROKER_ID_NOT_REGISTERED,
+        Change::UnregisterController(_) => ErrorCode::CONTROLLER_ID_NOT_REGISTERED,
+        Change::AbortTransactions(_) => ErrorCode::INVALID_TXN_STATE,
+        _ => return None,
+    })
+}
+
+/// Corrects the result of a step after a lost response: its failures become successes, or get an unknown outcome.
+pub(super) async fn settle(
+    client: &Client,
+    change: &Change,
+    result: Result<(), OpsError>,
+    sent: &mut Sent,
+) -> Result<(), OpsError> {
+    let repetition = error_of_repetition(change);
+    if let Err(error) = result {
+        let is_quorum_change = matches!(change, Change::AddVoter { .. } | Change::RemoveVoter { .. });
+        let code = error.client_error().and_then(kr_client::Error::code);
+        return if is_quorum_change && code == repetition {
+            Ok(())
+        } else {
+            Err(error.with_unknown_outcome())
+        };
+    }
+
+    if let Some(code) = repetition {
+        let made = made(client, change, sent.failed_with(code)).await;
+        sent.count_as_made(&made, code);
+    }
+    // Any other rejection of the retry is also the answer to the first attempt.
+    sent.count_as_unknown(|failure| {
+        let code = failure.code.map(ErrorCode);
+        code == repetition || code.is_none_or(|code| code.is_retriable() && failure.unknown.is_none())
+    });
+    Ok(())
+}
+
+/// Returns those of the rejected objects that are as the step wants them, and were not in the review.
+async fn made(client: &Client, change: &Change, mut rejected: BTreeSet<Target>) -> BTreeSet<Target> {
+    match change {
+        _ if rejected.is_empty() => rejected,
+        Change::AddPartitions(increases) => conflicts::grown(client, increases, &rejected).await,
+        Change::DeleteCredentials(old) => conflicts::without_credentials(client, old, rejected).await,
+        Change::SetOffsets(groups) => {
+            let edits =
+                groups.iter().flat_map(|group| group.offsets.iter().map(move |edit| (&group.group, edit)));
+            let deleted = edits.filter(|(_, edit)| edit.after.is_none() && edit.before.is_some());
+            let targets = deleted.map(|(group, edit)| Target::Offset(group.clone(), edit.partition.clone()));
+            &targets.collect() & &rejected
+        }
+        Change::RemoveMembers { members, .. } => {
+            for absent in members.iter().filter(|member| member.client.is_none()) {
+                rejected.remove(&Target::Named(absent.name.to_string()));
+            }
+            rejected
+        }
+        // The review has not seen that a token exists, and a transaction may have been committed instead. The sender of a
+        // cancellation has asked [`cancelled`] already.
+        Change::ExpireTokens(..) | Change::AbortTransactions(_) | Change::CancelMoves(..) => BTreeSet::new(),
+        // The rejection itself reports the wanted state, and no read could be more recent.
+        _ => rejected,
+    }
+}
+
+/// Returns the rejected partitions that have their earlier replicas. The move of any other may have finished instead.
+pub(super) async fn cancelled(
+    client: &Client,
+    under_way: &BTreeMap<TopicPartition, Reassignment>,
+    mut rejected: BTreeSet<Target>,
+) -> BTreeSet<Target> {
+    client.catch_up_to_change(&[]).await;
+    let topics: BTreeSet<&str> = under_way.keys().map(|name| &*name.topic).collect();
+    // A partition that cannot be read is not known to be cancelled.
+    let described =
+        BTreeMap::from_iter(client.describe_topics(&Vec::from_iter(topics)).await.unwrap_or_default());
+
+    let is_cancelled = |name: &TopicPartition| {
+        let partition = described.get(&*name.topic)?.as_ref().ok()?.partition(name.partition)?;
+        let replicas: BTreeSet<NodeId> = partition.replicas.iter().copied().collect();
+        Some(replicas == under_way.get(name)?.origin().into_iter().collect())
+    };
+    rejected.retain(|target| matches!(target, Target::Partition(name) if is_cancelled(name) == Some(true)));
+    rejected
+}
