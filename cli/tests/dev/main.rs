@@ -60,6 +60,7 @@ mod throttle_cleanup;
 mod throttled_move;
 mod topic_formats;
 mod trace;
+mod twins;
 #[expect(dead_code, reason = "the tests in `it` use the rest")]
 #[path = "../it/typing.rs"]
 mod typing;
