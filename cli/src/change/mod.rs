@@ -37,7 +37,6 @@ use kr_ops::review::verdict::Warning;
 use kr_ops::review::{Review, Risk, read};
 use kr_ops::send::{SendOptions, Sent, Target};
 use kr_text::causes::with_causes;
-use kr_text::list::remainder;
 
 use crate::args::ChangeArgs;
 use crate::change::permission::{PermittedChange, check_and_confirm};
@@ -47,9 +46,6 @@ use crate::context::open_change::open_journal_entry;
 use crate::error::{CliError, Exit};
 use crate::inputs::cluster_files::passwords;
 use crate::output::Item;
-
-/// Maximum number of effects that a dry run prints at the start of its list, and again at the end. JSON has all.
-const EFFECTS_MAX: usize = 15;
 
 /// Reviews a change and prints its warnings. Fails with exit code 6 if it is refused.
 pub async fn review(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
@@ -109,26 +105,14 @@ fn document(review: &Review) -> serde_json::Value {
     })
 }
 
-/// Shows in a dry run what the question at a terminal would show, except what the table of the result repeats.
+/// Prints in a dry run everything that the question at a terminal would print.
 fn print_verdict(context: &mut Context, review: &Review) {
-    let has_table = context.view.format.is_for_people() && context.view.columns.is_empty();
-    let is_shown = |(index, _): &(usize, &String)| !has_table || !review.row_effects.contains(index);
-    let effects: Vec<&String> =
-        review.effects.iter().enumerate().filter(is_shown).map(|(_, text)| text).collect();
-
     let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
     let place =
         confirm::place(context, &review.operations).map(|place| format!(" {place}")).unwrap_or_default();
     context.note(&format!("would {}{place}{needs}:", review.action));
-    let hidden = EFFECTS_MAX..effects.len().saturating_sub(EFFECTS_MAX);
-    for (index, effect) in effects.iter().enumerate() {
-        if !hidden.contains(&index) {
-            context.note(&format!("  {effect}"));
-        } else if index == hidden.start
-            && let Some(more) = remainder(hidden.len())
-        {
-            context.note(&format!("  {more}, which -o json lists"));
-        }
+    for effect in &review.effects {
+        context.note(&format!("  {effect}"));
     }
 
     context.review = Some(document(review));
@@ -150,7 +134,15 @@ pub async fn send<T>(
     mut fill: impl FnMut(&mut Report<T>, &mut Sent),
 ) -> Result<Sent, CliError> {
     report.applied = Some(!change.dry_run);
-    let mut sent = start(context, reviewed, change).await?;
+    if let Some(name) = reviewed.stray_word(&report.failures) {
+        context.warn(&format!(
+            "warning: nothing is changed, because the command deletes records and \"{name}\" may be a stray word"
+        ));
+        report.items.clear();
+        return Ok(Sent::default());
+    }
+
+    let mut sent = start(context, reviewed, change, &report.failures).await?;
     fill(report, &mut sent);
     report.failures.extend(sent.failures.drain(..).map(|(_, failure)| failure));
     if sent.steps == 0 && report.failures.is_empty() {
@@ -199,6 +191,7 @@ fn start<'a>(
     context: &'a mut Context,
     reviewed: &'a Reviewed,
     change: &'a ChangeArgs,
+    left_out: &'a [Failure],
 ) -> Pin<Box<dyn Future<Output = Result<Sent, CliError>> + 'a>> {
     Box::pin(async move {
         let review = reviewed.review();
@@ -207,7 +200,8 @@ fn start<'a>(
             return Ok(Sent::default());
         }
 
-        let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed, change).await? else {
+        let permitted = check_and_confirm(context, reviewed, change, left_out).await?;
+        let Some(PermittedChange { cluster_id }) = permitted else {
             return kr_ops::send::validate(&client, reviewed.intent()).await;
         };
         context.open_change = open_journal_entry(context, reviewed, cluster_id);
@@ -296,10 +290,9 @@ pub async fn carry_out<T>(
     report: &mut Report<T>,
     send: impl AsyncFnOnce(&mut Context, &mut Report<T>) -> Result<Option<UndoData>, CliError>,
 ) -> Result<bool, CliError> {
-    let Some(PermittedChange { cluster_id }) = check_and_confirm(context, reviewed, change).await? else {
-        return Ok(false);
-    };
-    context.open_change = open_journal_entry(context, reviewed.review(), cluster_id);
+    let permitted = check_and_confirm(context, reviewed, change, &report.failures).await?;
+    let Some(PermittedChange { cluster_id }) = permitted else { return Ok(false) };
+    context.open_change = open_journal_entry(context, reviewed, cluster_id);
     let sent = send(context, report).await;
     record_result(
         context,
@@ -322,7 +315,7 @@ fn record_result(
     failed: &mut [Failure],
 ) -> Result<(), CliError> {
     if let Some(mut entry) = context.open_change.take() {
-        let undo = if sent.as_ref().is_err_and(is_unknown) {
+        let undo = if sent.as_ref().is_err_and(CliError::is_unknown_outcome) {
             entry.take_possible_undo()
         } else {
             entry.so_far.take()
@@ -338,7 +331,7 @@ fn record_result(
     }
     match sent {
         Ok(_) => Ok(()),
-        Err(error) if is_unknown(&error) => Err(error.hint(UNKNOWN_OUTCOME)),
+        Err(error) if error.is_unknown_outcome() => Err(error.hint(UNKNOWN_OUTCOME)),
         Err(error) => Err(error),
     }
 }
@@ -362,7 +355,7 @@ fn change_end(
         }
         Err(error) => {
             // An interrupted change may have been made partly.
-            let outcome = if is_unknown(error) || error.kind == Kind::Interrupted {
+            let outcome = if error.is_unknown_outcome() || error.kind == Kind::Interrupted {
                 Outcome::Unknown
             } else if partial_undo.is_some() {
                 Outcome::Partly
@@ -391,12 +384,4 @@ fn with_effect(outcome: Outcome, sent: &Sent) -> Outcome {
         Outcome::Partly if !sent.has_effect => Outcome::Failed,
         outcome => outcome,
     }
-}
-
-/// Returns true if the cluster may have made the change although the request failed.
-fn is_unknown(error: &CliError) -> bool {
-    error.source.as_ref().is_some_and(|cause| {
-        cause.downcast_ref().is_some_and(kr_client::Error::may_have_been_done)
-            || cause.downcast_ref().is_some_and(kr_registry::Error::may_have_been_done)
-    })
 }

@@ -4,10 +4,13 @@ use kr_client::Client;
 use kr_client::options::service::Service;
 use kr_client::safety::Guard;
 use kr_connect::Connect;
+use kr_ops::change::Change;
 use kr_ops::error::Kind;
 use kr_ops::identity::Servers;
+use kr_ops::report::Failure;
 use kr_ops::review::{Review, Reviewed, Risk};
 use kr_registry::Registry;
+use kr_text::list::remainder;
 
 use super::confirm::{Question, confirm_for, destination, place, with_place};
 use super::print_verdict;
@@ -17,6 +20,12 @@ use crate::context::cluster_identity::cluster_identity;
 use crate::context::review_dialog::ReviewDialog;
 use crate::error::CliError;
 
+/// Warning of a dry run on a server that might make a change instead of validating it.
+const NOT_VALIDATED: &str = "warning: the server has not validated this change, because only Apache Kafka is known to do so without making it";
+
+/// Maximum number of failed targets that the question lists.
+const FAILURES_MAX: usize = 15;
+
 /// Change that was permitted.
 pub(super) struct PermittedChange {
     pub cluster_id: Option<String>,
@@ -24,23 +33,27 @@ pub(super) struct PermittedChange {
 
 /// Checks a change against the options, the context and the user's answer, and then lets the guards of the servers pass its
 /// operations. A dry run prints the verdict, checks the user's rights, and returns `None`.
+///
+/// The question lists `left_out`, the targets that have already failed.
 pub(super) async fn check_and_confirm(
     context: &mut Context,
     reviewed: &Reviewed,
     change: &ChangeArgs,
+    left_out: &[Failure],
 ) -> Result<Option<PermittedChange>, CliError> {
     let operations = &reviewed.review().operations;
     match context.config.check_project(operations) {
         Err(refusal) if change.dry_run => context.warn(&format!("warning: {}", refusal.message)),
         checked => checked?,
     }
-    permit(context, reviewed, change).await.map_err(|error| with_place(error, context, operations))
+    permit(context, reviewed, change, left_out).await.map_err(|error| with_place(error, context, operations))
 }
 
 async fn permit(
     context: &mut Context,
     reviewed: &Reviewed,
     change: &ChangeArgs,
+    left_out: &[Failure],
 ) -> Result<Option<PermittedChange>, CliError> {
     let review = reviewed.review();
     let servers = servers_of(context, review).await?;
@@ -79,6 +92,9 @@ async fn permit(
         guards(&servers).for_each(Guard::begin_dry_run);
         if let Some(client) = &servers.client {
             client.check_operations(&review.operations).await?;
+            if changes.iter().any(Change::has_validation) && !client.can_validate().await? {
+                context.warn(NOT_VALIDATED);
+            }
         }
         return Ok(None);
     }
@@ -86,7 +102,7 @@ async fn permit(
     // The user should know what the preview could not see before answering.
     context.print_incomplete();
     if is_asked {
-        ask(context, review, &server_name(&servers, cluster_id.as_deref()))?;
+        ask(context, review, left_out, &server_name(&servers, cluster_id.as_deref()))?;
     } else if let Some(place) = place(context, &review.operations) {
         context.note(&format!("{place}: {}", review.action));
     }
@@ -213,11 +229,15 @@ fn name_in_dialog(
 }
 
 /// Asks for confirmation. Fails without a terminal.
-fn ask(context: &mut Context, review: &Review, server: &str) -> Result<(), CliError> {
+fn ask(context: &mut Context, review: &Review, left_out: &[Failure], server: &str) -> Result<(), CliError> {
+    let mut effects = review.effects.clone();
+    effects.extend(left_out.iter().take(FAILURES_MAX).map(|failure| format!("error: {}", failure.message)));
+    effects.extend(remainder(left_out.len().saturating_sub(FAILURES_MAX)));
+
     let name_to_type = requires_name(context, review).then(|| target_name(context, review));
     let question = Question {
         action: &review.action,
-        effects: &review.effects,
+        effects: &effects,
         type_to_agree: name_to_type.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };

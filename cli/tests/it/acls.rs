@@ -161,6 +161,7 @@ fn dry_run_sends_no_write() {
     [stderr]
     warning: the ACL 'deny User:b all on topic "t"' takes this access away, even if another ACL allows it
     would add 1 ACL:
+      add: deny User:b all on topic "t"
     "#);
     assert_eq!(kr_on(&cluster, &["acl", "rm", "--principal", "a", "--dry-run"]).code, 0);
     assert_eq!((cluster.count(30), cluster.count(31)), (0, 0));

@@ -36,6 +36,8 @@ fn preferred_leaders_are_elected_if_necessary() {
     orders          1              2       1  would be elected
     [stderr]
     would elect preferred leaders of 2 partitions:
+      orders-0: leader 2 -> 1
+      orders-1: leader 2 -> 1
     ");
     assert_eq!(cluster.count(ELECT_LEADERS), 0);
     let ran = elect(&[]);

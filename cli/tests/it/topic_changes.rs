@@ -160,6 +160,7 @@ fn config_that_deletes_records_requires_yes() {
     [stderr]
     warning: retention.ms of topic "orders": older records will be deleted (3 at present)
     would change 1 config of orders, after a confirmation or with --yes:
+      orders: retention.ms: 100 (default) -> 5
     "#);
     assert!(cluster.state().topics["orders"].configs.is_empty());
     assert_eq!(set(&["--yes"]).code, 0);
@@ -244,6 +245,31 @@ fn partitions_are_added_with_a_warning_and_cannot_be_removed() {
     assert_eq!(add(&["6", "--assign", "1:2"]).code, 2);
 }
 
+/// Returns the offsets and configs of `orders`.
+fn describe_orders(cluster: &FakeCluster) -> [String; 2] {
+    [&["offset", "list", "orders"][..], &["topic", "config", "get", "orders"]]
+        .map(|args| kr_on(cluster, args).stdout)
+}
+
+#[test]
+fn missing_topic_stops_only_a_trim_or_a_config_that_deletes_records() {
+    for (line, is_stopped) in [
+        ("topic trim orders 1 --to end", true),
+        ("topic config set orders retention.ms=7 days", true),
+        ("topic config set orders nope retention.ms=7d", false),
+        ("topic delete orders nope", false),
+    ] {
+        let cluster = cluster();
+        let before = describe_orders(&cluster);
+        for mode in ["--dry-run", "--yes"] {
+            let ran = kr_on(&cluster, &line.split(' ').chain([mode]).collect::<Vec<_>>());
+            assert_eq!(ran.code, 1, "{line}: {}", ran.page());
+            assert_eq!(ran.stdout.contains("orders"), !is_stopped, "{line}: {}", ran.page());
+        }
+        assert_eq!(describe_orders(&cluster) == before, is_stopped, "{line}");
+    }
+}
+
 #[test]
 fn trim_deletes_only_the_displayed_records() {
     let cluster = cluster();
@@ -255,6 +281,7 @@ fn trim_deletes_only_the_displayed_records() {
     orders          1             0      0    0        0  unchanged
     [stderr]
     would delete up to 3 records of 1 partition, after a confirmation or with --yes:
+      orders-0: deletes 3 of 3 records, from 0 to 3
     ");
     assert_eq!(trim(&["--to", "2", "-p", "0"]).code, 6);
     assert_eq!(writes(&cluster), 0);

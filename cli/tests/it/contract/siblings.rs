@@ -75,12 +75,12 @@ fn offset_list_has_no_empty_columns() {
 }
 
 #[test]
-fn dry_run_lists_each_partition_once() {
+fn dry_run_lists_all_effects_in_each_format() {
     let test = TestRun::new();
     let run = |format| test.run("group reset", "billing -t orders:0 --to earliest --dry-run -o", &[format]);
 
     let table = run("table");
-    assert!(table.stdout.contains("orders") && !table.stderr.contains("orders"), "{}", table.page());
+    assert!(table.stdout.contains("orders") && table.stderr.contains("orders-0: 2 -> 0"), "{}", table.page());
     assert!(table.stderr.contains("in total, reads 2 records again"), "{}", table.page());
     assert!(run("name").stderr.contains("billing orders-0: 2 -> 0"));
 }

@@ -28,6 +28,7 @@ pub mod read;
 mod resend;
 mod schemas;
 pub mod state;
+mod stray_words;
 #[cfg(test)]
 mod tests;
 mod topics;

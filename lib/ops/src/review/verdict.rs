@@ -52,7 +52,7 @@ pub struct Review {
     pub deletes_records: bool,
     /// Details for the confirmation, one line each: objects, counts, affected clients.
     pub effects: Vec<String>,
-    /// Indexes of the effects that only repeat a row of the command's result.
+    /// Indexes of the effects on single objects. The dialog of `kr tui` shows the command's table in their place.
     pub row_effects: BTreeSet<usize>,
     /// Warnings, with one list for each kind.
     pub warnings: Vec<Vec<Warning>>,
@@ -153,7 +153,7 @@ pub(super) struct Step {
     pub action: String,
     pub operations: Vec<Operation>,
     pub risk: Risk,
-    /// Effects on single objects, which the command's result also has as rows. They come before the other effects.
+    /// Effects on single objects. They come before the other effects.
     pub rows: Vec<String>,
     pub effects: Vec<String>,
     pub targets: Vec<String>,
