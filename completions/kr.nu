@@ -3125,7 +3125,7 @@ module completions {
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets; -o applies only where it has none
-    --commit                  # Commit the offsets of printed records
+    --commit                  # Commit the offsets of the records that were read, including those that --key or --where leaves out
     --no-start-commit         # Do not commit the start offset of a partition in which no record was read, like librdkafka
     --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
     --share: string           # Join this share group, which gives each record to one of its members
@@ -5509,7 +5509,7 @@ module completions {
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets; -o applies only where it has none
-    --commit                  # Commit the offsets of printed records
+    --commit                  # Commit the offsets of the records that were read, including those that --key or --where leaves out
     --no-start-commit         # Do not commit the start offset of a partition in which no record was read, like librdkafka
     --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
     --share: string           # Join this share group, which gives each record to one of its members
@@ -5605,7 +5605,7 @@ module completions {
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets; -o applies only where it has none
-    --commit                  # Commit the offsets of printed records
+    --commit                  # Commit the offsets of the records that were read, including those that --key or --where leaves out
     --no-start-commit         # Do not commit the start offset of a partition in which no record was read, like librdkafka
     --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
     --share: string           # Join this share group, which gives each record to one of its members

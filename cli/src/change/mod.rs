@@ -134,12 +134,18 @@ pub async fn send<T>(
     mut fill: impl FnMut(&mut Report<T>, &mut Sent),
 ) -> Result<Sent, CliError> {
     report.applied = Some(!change.dry_run);
+    let unmatched = std::mem::take(&mut context.unmatched_patterns);
+    report.failures.extend(reviewed.unmatched_patterns(&unmatched));
     if let Some(name) = reviewed.stray_word(&report.failures) {
         context.warn(&format!(
             "warning: nothing is changed, because the command deletes records and \"{name}\" may be a stray word"
         ));
         report.items.clear();
         return Ok(Sent::default());
+    }
+
+    if reviewed.review().risk == Risk::Lossy {
+        warn_each(context, unmatched.iter().map(|pattern| format!("no topic matches \"{pattern}\"")));
     }
 
     let mut sent = start(context, reviewed, change, &report.failures).await?;
@@ -247,7 +253,8 @@ pub async fn send_to_dev_cluster(
     let reviewed = Reviewed::of(&state, Intent { is_unsafe: true, ..intent });
     if !is_new && !reviewed.review().targets.is_empty() {
         print_harm(context, reviewed.review());
-        context.open_change = open_journal_entry(context, &reviewed, cluster_identity(client, &context.environment));
+        context.open_change =
+            open_journal_entry(context, &reviewed, cluster_identity(client, &context.environment));
     }
     let mut sent = send_confirmed(context, client, &reviewed).await?;
     let outcome = if sent.failures.is_empty() { Outcome::Done } else { Outcome::Partly };

@@ -135,7 +135,9 @@ fn binding(context: &str, entry: &ContextEntry, environment: &Environment) -> De
         clusters = clusters_named(name, &roots);
     }
     if let Some(own) = clusters.iter().find(|cluster| cluster.root() == data_dir) {
-        return DevBinding::Cluster(own.clone());
+        // A long path of a socket is replaced by its hash, so the directory must be spelled as `kr dev` spells it.
+        let as_spelled = environment.clusters_dir().and_then(|root| std::path::absolute(root).ok());
+        return DevBinding::Cluster(ClusterDir::of(&as_spelled.unwrap_or(data_dir), &own.name()));
     }
     match clusters.as_slice() {
         [] if !is_chosen => DevBinding::Unbound,

@@ -106,6 +106,8 @@ pub struct Context {
     pub throttle_alarm: ThrottleAlarm,
     /// Names that do not exist in the cluster.
     pub(crate) unknown: Vec<kr_client::ResourceName>,
+    /// Patterns of topics that have matched nothing, although others have.
+    pub(crate) unmatched_patterns: Vec<String>,
     /// Listener that warns when brokers throttle the client.
     quota_warning: kr_client::tap::Tap,
     /// Standard error for the listeners.
@@ -178,6 +180,7 @@ impl Context {
             step_progress: None,
             throttle_alarm: ThrottleAlarm::default(),
             unknown: Vec::new(),
+            unmatched_patterns: Vec::new(),
             last_incomplete: Vec::new(),
             review: None,
             undo_hints: Vec::new(),

@@ -39,6 +39,7 @@ mod recipes;
 mod recovery;
 mod regex;
 mod rehearse;
+mod rejected_retries;
 mod resend;
 mod restarts;
 mod review;

@@ -81,6 +81,12 @@ impl TopicSelection {
         let mut topics = client.list_topics_for(&scopes).await?;
         let matches = |topic: &Topic| patterns.iter().any(|pattern| pattern.matches(&topic.name));
         topics.retain(|topic| matches(topic) && (with_internal || !topic.is_internal));
+        if !topics.is_empty() {
+            let is_unmatched =
+                |pattern: &NamePattern| topics.iter().all(|topic| !pattern.matches(&topic.name));
+            let unmatched = names.iter().zip(&patterns).filter(|(_, pattern)| is_unmatched(pattern));
+            context.unmatched_patterns = unmatched.map(|(name, _)| name.clone()).collect();
+        }
         if self.is_for_deletion && !with_internal {
             leave_out_system_topics(&mut topics, &patterns, context);
         }

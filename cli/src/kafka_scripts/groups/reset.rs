@@ -51,7 +51,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     if !reset.executes && !call.consent.is_dry_run {
         call.context.warn("warning: without --execute, the offsets are not changed");
     }
-    call.context.global.quiet = true;
+    // After `kr`, a dry run shows the review that `--execute` asks about. Kafka's own script prints only the table.
+    call.context.global.quiet |= call.is_link || reset.executes;
 
     let client = call.context.client().await?;
     let (mut groups, mut failures) =

@@ -59,7 +59,9 @@ impl Wording {
 
     pub fn assert_in_question(&self, question: &str) {
         assert_contains(question, &self.place());
-        assert_sources(question, &self.changed);
+        // This warning is about the registry of a copy's source.
+        let of_target = question.lines().filter(|line| !line.starts_with("warning: the schemas of context"));
+        assert_sources(&of_target.collect::<Vec<_>>().join("\n"), &self.changed);
     }
 
     /// Checks the TUI's dialog, which puts no quotes around the name of a context.

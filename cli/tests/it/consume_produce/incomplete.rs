@@ -55,15 +55,16 @@ fn open_transaction_is_reported_if_the_end_is_reached() {
             (request, response)
             && request.isolation_level == 1
         {
-            response.topics[0].partitions.iter_mut().for_each(|found| found.offset = found.offset.min(1));
+            response.topics[0].partitions.iter_mut().for_each(|found| found.offset = found.offset.min(2));
         }
     });
     let ran = kr_on(&cluster, &["consume", "t"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
     one
+    two
     [stderr]
-    warning: an open transaction hides offsets 1 to 2 of t-0
+    warning: an open transaction hides offset 2 of t-0
     hint: --uncommitted prints these records; `kr txn hung` finds transactions that do not end
     ");
     assert_eq!(kr_on(&cluster, &["consume", "t", "--tail", "5"]).page(), ran.page());

@@ -254,7 +254,7 @@ impl ClusterCopy {
             if !failed.contains(&Target::Configs(ConfigTarget::Topic(topic.name.clone()))) {
                 for (key, value) in configs {
                     observer.note(format!(
-                        "{} now has {key}={value}, to keep records as long as its source",
+                        "{} now has {key}={value}, so that it keeps the records of its source",
                         topic.name
                     ));
                     topic.configs.insert(key, value);

@@ -55,6 +55,9 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let skips_unread = copy.skips.iter().any(|skip| skip.has_offset);
     if replaces_offsets || skips_unread || copy.follows_source || is_restored_in_vain(copy) {
         step.risk = Risk::Lossy;
+        if skips_unread || copy.follows_source {
+            step.effects.push("a script without --yes only copies the records, and makes no change that needs a confirmation".to_owned());
+        }
     } else if appends || !losses.is_empty() || !deletions.is_empty() || !copy.superseded_schemas.is_empty() {
         step.risk = Risk::Careful;
     }

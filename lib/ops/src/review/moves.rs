@@ -8,7 +8,7 @@ use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
 use kr_text::count::counted;
 use kr_text::duration::show_seconds;
-use kr_text::list::comma_separated;
+use kr_text::list::{comma_separated, first_few};
 use kr_text::shell::operand;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
@@ -25,6 +25,9 @@ use crate::reassign::requested::directories;
 
 /// Size of a partition that a new replica copies with one request (`replica.fetch.max.bytes`).
 const ONE_FETCH_BYTES: u64 = 1 << 20;
+
+/// Maximum number of partitions that the review of a reassignment names.
+const PARTITIONS_NAMED: usize = 10;
 
 /// Describes a reassignment, adds its warnings and refusals to the review, and starts its moves in the predicted state.
 pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> Step {
@@ -270,7 +273,8 @@ fn loses_copies(change: &Move, state: &State) -> bool {
 /// Describes the cost of the moves, their changes to replicas and preferred leaders, and the throttle.
 fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec<String> {
     let costs = remaining_cost(moves, state);
-    let mut effects = vec![costs.line()];
+    let partitions = first_few(moves.iter().map(|change| &change.partition), PARTITIONS_NAMED);
+    let mut effects = vec![format!("reassigns {partitions}"), costs.line()];
     effects.extend(costs.lines());
 
     let removed: Vec<NodeId> = moves.iter().flat_map(Move::removing).collect();

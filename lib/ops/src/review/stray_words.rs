@@ -8,7 +8,21 @@ use super::{Reviewed, Risk};
 use crate::change::{Change, Source};
 use crate::report::Failure;
 
+/// Name of the failure of a pattern.
+const NO_MATCH: &str = "NO_MATCH";
+
 impl Reviewed {
+    /// Returns the failures of patterns that match no topic beside others, if these count as stray words.
+    ///
+    /// They do not stop a trim, because a regular clean-up lists patterns that sometimes match nothing.
+    pub fn unmatched_patterns(&self, patterns: &[String]) -> Vec<Failure> {
+        let is_lossy_config = matches!(self.intent.changes.as_slice(), [Change::SetConfigs(..)])
+            && self.review.risk == Risk::Lossy;
+        let failure =
+            |pattern: &String| Failure::new(NO_MATCH, pattern, format!("no topic matches \"{pattern}\""));
+        patterns.iter().filter(|_| is_lossy_config).map(failure).collect()
+    }
+
     /// Returns the name that stops the whole change. `failures` are the targets that the command has left out.
     pub fn stray_word<'a>(&self, failures: &'a [Failure]) -> Option<&'a str> {
         let loses_records = match self.intent.changes.as_slice() {
@@ -27,5 +41,6 @@ fn may_be_no_topic(failure: &Failure) -> bool {
     // Brokers do not tell a user without permissions whether a topic exists.
     let codes = [ErrorCode::INVALID_TOPIC_EXCEPTION, ErrorCode::TOPIC_AUTHORIZATION_FAILED];
     matches!(failure.unknown.as_deref(), Some(ResourceName::Topic(_)))
+        || failure.name == NO_MATCH
         || failure.code.is_some_and(|code| codes.contains(&ErrorCode(code)))
 }

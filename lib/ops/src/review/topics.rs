@@ -27,6 +27,10 @@ const COORDINATORS_MOVE: &str = "the topic is internal: after a restart, brokers
 pub fn create(topics: &[NewTopic], state: &mut State) -> Step {
     topics.iter().for_each(|topic| predict::create_topic(&mut state.facts, topic, &state.defaults));
     let effect = |topic: &NewTopic| {
+        if kr_kafka::topic_name::check(&topic.name).is_err() {
+            return format!("\"{}\" is no legal name, so it is not created", topic.name);
+        }
+
         let amount = |count: Option<i64>, noun| {
             count.map_or_else(|| format!("the default number of {noun}s"), |count| counted(count, noun))
         };

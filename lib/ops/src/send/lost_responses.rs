@@ -13,6 +13,7 @@ use kr_wire::ids::NodeId;
 use super::{Sent, Target, conflicts};
 use crate::change::Change;
 use crate::error::OpsError;
+use crate::report::Failure;
 
 /// Point in time before a step, from which on lost responses count.
 #[derive(Clone, Copy)]
@@ -74,12 +75,23 @@ pub(super) async fn settle(
         let made = made(client, change, sent.failed_with(code)).await;
         sent.count_as_made(&made, code);
     }
-    // Any other rejection of the retry is also the answer to the first attempt.
-    sent.count_as_unknown(|failure| {
-        let code = failure.code.map(ErrorCode);
-        code == repetition || code.is_none_or(|code| code.is_retriable() && failure.unknown.is_none())
-    });
+    sent.count_as_unknown(|failure| !rejects_every_attempt(failure));
     Ok(())
+}
+
+/// Returns true if the first attempt must have failed too. Most rejections depend on a state that may have changed since.
+fn rejects_every_attempt(failure: &Failure) -> bool {
+    const INVALID: [ErrorCode; 7] = [
+        ErrorCode::INVALID_CONFIG,
+        ErrorCode::INVALID_REPLICA_ASSIGNMENT,
+        ErrorCode::INVALID_REPLICATION_FACTOR,
+        ErrorCode::INVALID_REQUEST,
+        ErrorCode::INVALID_TOPIC_EXCEPTION,
+        ErrorCode::POLICY_VIOLATION,
+        // The client has compared the topic with the state before its first attempt.
+        ErrorCode::TOPIC_ALREADY_EXISTS,
+    ];
+    failure.code.is_some_and(|code| INVALID.contains(&ErrorCode(code)))
 }
 
 /// Returns those of the rejected objects that are as the step wants them, and were not in the review.

@@ -94,7 +94,8 @@ pub async fn send(
             before_wait = Some(BeforeWait::read(client, reviewed, remaining).await);
         }
         let before = BeforeStep::new(client);
-        let mut result = Box::pin(throttles::send_step(client, change, reviewed, options, &mut sent, observer)).await;
+        let mut result =
+            Box::pin(throttles::send_step(client, change, reviewed, options, &mut sent, observer)).await;
         // A reassignment mostly polls, and keeps track of its own requests.
         if before.has_lost_response(client) && !matches!(change, Change::MoveReplicas(_)) {
             result = Box::pin(lost_responses::settle(client, change, result, &mut sent)).await;
@@ -164,7 +165,8 @@ impl UndoOfSteps {
 pub async fn alter_topics(client: &Client, change: &Change) -> Result<(Sent, Vec<UndoData>), OpsError> {
     let mut sent = Sent::default();
     let before = BeforeStep::new(client);
-    let mut result = requests::send_or_validate(client, change, false, &mut sent).await.map_err(OpsError::from);
+    let mut result =
+        requests::send_or_validate(client, change, false, &mut sent).await.map_err(OpsError::from);
     if before.has_lost_response(client) {
         result = Box::pin(lost_responses::settle(client, change, result, &mut sent)).await;
     }
