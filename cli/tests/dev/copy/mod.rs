@@ -227,6 +227,29 @@ fn undo_removes_the_topic_of_a_copy() {
 }
 
 #[test]
+fn undo_says_that_appended_records_stay() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("consume orders -c old -g billing --commit");
+    clusters.done("copy orders --from old --to new");
+    assert!(!text(&clusters.kr("undo last -c new --dry-run").stderr).contains("stay"));
+
+    clusters.done("copy orders --from new --to old --append -g billing --yes");
+    clusters.says("undo last -c old --dry-run", 0, &["records that the copy added to existing topics stay"]);
+}
+
+#[test]
+fn undo_counts_skipped_records_from_the_current_offset() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("consume orders -c old -g billing --commit");
+    clusters.done("group reset billing -t orders --to earliest -c old --yes");
+    clusters.says("undo last -c old --dry-run", 0, &[", skips "]);
+
+    clusters.done("consume orders -c old -g billing --commit");
+    let review = text(&clusters.kr("undo last -c old --dry-run --unsafe").stderr);
+    assert!(review.contains("would undo") && !review.contains(", skips "), "{review}");
+}
+
+#[test]
 fn share_group_continues_at_its_start_offset() {
     let clusters = Clusters::with_orders("");
     clusters.done("group config set workers share.auto.offset.reset=earliest -c old --yes");

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kr_client::Client;
-use kr_client::admin::{Acl, CommittedOffset, ConfigTarget, GroupType, NewOffset};
+use kr_client::admin::{Acl, ConfigTarget, GroupType, NewOffset};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::{AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, UndoData};
@@ -130,15 +130,10 @@ pub async fn of_parts(
 }
 
 fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
-    let edit = |offset: &OffsetBefore| {
+    let edit = |group: &str, offset: &OffsetBefore| {
         let leader_epoch = offset.leader_epoch.map(LeaderEpoch);
         let metadata = offset.metadata.clone().unwrap_or_default();
-        let now = offset.after.map(|now| CommittedOffset {
-            offset: Offset(now),
-            leader_epoch: None,
-            metadata: String::new(),
-            lag: None,
-        });
+        let now = plan.offsets.get(&(group.to_owned(), topic_partition(offset))).cloned();
         let old = offset.before.map(|old| NewOffset { offset: Offset(old), leader_epoch, metadata });
         OffsetEdit::new(topic_partition(offset), now, old)
     };
@@ -147,7 +142,7 @@ fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
         group: group.to_owned(),
         state: None,
         group_type: GroupType::Classic,
-        offsets: offsets.iter().map(edit).collect(),
+        offsets: offsets.iter().map(|offset| edit(group, offset)).collect(),
     };
     let groups = offsets_of(undo).into_iter().map(group).collect();
 

@@ -9,6 +9,7 @@ use kr_client::undo::{TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
 use kr_text::count::counted;
 
+use super::undo_plan::offsets_of;
 use crate::error::OpsError;
 use crate::manifest::config_value::is_throttle;
 use crate::observer::Observer;
@@ -37,6 +38,9 @@ pub async fn read(
     observer: &mut dyn Observer,
 ) -> Result<Leftovers, OpsError> {
     let mut leftovers = Leftovers::default();
+    if has_appended(entry, undo) {
+        observer.warn("the records that the copy added to existing topics stay".to_owned());
+    }
     let UndoData::Parts { parts } = undo else { return Ok(leftovers) };
     // Entries of earlier releases have no `Irreversible` parts, even if the change had such steps.
     if !parts.iter().any(|part| matches!(part, UndoData::Irreversible { .. })) {
@@ -71,6 +75,18 @@ pub async fn read(
         }
     }
     Ok(leftovers)
+}
+
+/// Returns true if a change has written to a topic that its undo does not delete.
+fn has_appended(entry: &JournalEntry, undo: &UndoData) -> bool {
+    let is_reverted = |target: &String| {
+        undo.parts().iter().any(|part| match part {
+            UndoData::DeleteTopics { topics, .. } => topics.contains_key(target),
+            _ => offsets_of(part).contains_key(target.as_str()),
+        })
+    };
+    let has_written = entry.begun.operations.iter().any(|name| name == Operation::PRODUCE.name());
+    has_written && !entry.begun.targets.iter().all(is_reverted)
 }
 
 /// Warns of what may remain. Earlier releases recorded only the operations of such parts, and not whether they were sent.

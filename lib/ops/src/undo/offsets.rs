@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use kr_client::Client;
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{CommittedOffset, TopicPartition};
 use kr_client::undo::OffsetBefore;
 use kr_wire::ids::PartitionId;
 
@@ -25,8 +25,15 @@ pub fn name(groups: &OffsetsByGroup<'_>, group: &str, partition: impl Display) -
     if groups.len() > 1 { format!("group \"{group}\" in {partition}") } else { partition.to_string() }
 }
 
-/// Compares committed offsets with those to restore.
-pub async fn compare(client: &Client, groups: &OffsetsByGroup<'_>) -> Result<Vec<RestoredValue>, OpsError> {
+/// Current offsets, by group and partition.
+pub type CurrentOffsets = BTreeMap<(String, TopicPartition), CommittedOffset>;
+
+/// Compares committed offsets with those to restore, and adds them to `current`.
+pub async fn compare(
+    client: &Client,
+    groups: &OffsetsByGroup<'_>,
+    current: &mut CurrentOffsets,
+) -> Result<Vec<RestoredValue>, OpsError> {
     let ids: Vec<String> = groups.keys().map(|id| (*id).to_owned()).collect();
     let show = |offset: Option<i64>| offset.map_or("nothing".to_owned(), |offset| offset.to_string());
     let mut steps = Vec::new();
@@ -42,6 +49,7 @@ pub async fn compare(client: &Client, groups: &OffsetsByGroup<'_>) -> Result<Vec
                 is_as_left: now == offset.after,
             });
         }
+        current.extend(committed.into_iter().map(|(partition, offset)| ((group.clone(), partition), offset)));
     }
     Ok(steps)
 }

@@ -12,7 +12,7 @@ use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::NodeId;
 
-use super::offsets::{self, OffsetsByGroup};
+use super::offsets::{self, CurrentOffsets, OffsetsByGroup};
 use super::value::RestoredValue;
 use crate::config::edit;
 use crate::config::key_change::{KeyChange, restoring, target};
@@ -31,6 +31,8 @@ pub struct UndoPlan {
     pub steps: Vec<RestoredValue>,
     /// Changes of configs, if the undo restores any.
     pub configs: Vec<KeyChange>,
+    /// Committed offsets of the groups whose offsets it restores.
+    pub offsets: CurrentOffsets,
 }
 
 /// Returns the committed offsets that an undo restores; empty for other changes.
@@ -48,13 +50,14 @@ impl UndoPlan {
     /// Reads the current state for a change without parts, or for one part.
     pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, OpsError> {
         let mut changes = Vec::new();
+        let mut current = CurrentOffsets::new();
         let steps = match undo {
             UndoData::Configs { resources } => configs(client, resources, &mut changes).await?,
             UndoData::DeleteTopics { topics, written } => created(client, topics, written).await?,
             UndoData::CreateTopics { topics } => deleted(client, topics).await?,
             UndoData::Assignment { partitions, .. } => replicas(client, partitions).await?,
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
-                offsets::compare(client, &offsets_of(undo)).await?
+                offsets::compare(client, &offsets_of(undo), &mut current).await?
             }
             UndoData::Acls { added, removed } => super::acls::compare_acls(client, added, removed).await?,
             UndoData::Quotas { quotas } => super::quotas::compare_quotas(client, quotas).await?,
@@ -64,7 +67,7 @@ impl UndoPlan {
                 return Err(nested_parts());
             }
         };
-        Ok(Self { steps, configs: changes })
+        Ok(Self { steps, configs: changes, offsets: current })
     }
 }
 
