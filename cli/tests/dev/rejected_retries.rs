@@ -21,6 +21,23 @@ fn rejected_retry_has_an_unknown_outcome_unless_the_request_is_invalid() {
 }
 
 #[test]
+fn rejected_retry_of_a_reset_is_done_if_the_offset_has_moved() {
+    let user = User::new();
+    user.done(&words("dev up -d -n 1 --port 0 --topic orders:1"));
+    user.produce("orders", 0..3);
+    user.done(&words("group create billing --topic orders --to earliest"));
+    let reset_after = |loss: &str| {
+        user.done(&words(&format!("dev fault add --from kr --once --api OffsetCommit --close {loss}")));
+        user.done(&words("dev fault add --from kr --once --api OffsetCommit --error UNKNOWN_MEMBER_ID"));
+        words("group reset billing --all-topics --to +1 --yes")
+    };
+
+    assert!(user.fails(&reset_after("before")).1.contains("may have made the change"));
+    user.done(&reset_after("after"));
+    user.done(&words("undo last --yes"));
+}
+
+#[test]
 fn stray_word_among_patterns_stops_only_a_config_that_deletes_records() {
     let user = User::new();
     user.done(&words("dev up -d -n 1 --port 0 --topic orders:1"));
@@ -31,5 +48,6 @@ fn stray_word_among_patterns_stops_only_a_config_that_deletes_records() {
     assert!(!user.done(&words("export")).contains("retention.ms"));
 
     user.done(&words("topic config set orders other --prefix retention.ms=30d --yes"));
+    user.done(&words("topic config set orders other --prefix retention.ms=1h --yes"));
     user.done(&words("topic trim --prefix orders other --to end --yes"));
 }

@@ -171,7 +171,8 @@ impl ClusterCopy {
         let skips = self.skipped_records(&moves, observer).await?;
 
         let skips_more = |id: &str| unread_records(&skips, id) > unread_records(&self.skips, id);
-        for (id, _) in groups.extract_if(.., |id, _| skips_more(id)) {
+        for id in Vec::from_iter(groups.keys().filter(|id| skips_more(id)).cloned()) {
+            groups.remove(&id);
             let unread = counted(unread_records(&skips, &id), "unread record");
             let message = format!(
                 "did not move group \"{id}\": the target has changed since the review, so the group would skip {unread}"

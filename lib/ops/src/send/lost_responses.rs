@@ -6,12 +6,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{Reassignment, TopicPartition};
+use kr_client::admin::{CommittedOffset, Reassignment, TopicPartition};
 use kr_client::{Client, ErrorCode};
 use kr_wire::ids::NodeId;
 
 use super::{Sent, Target, conflicts};
-use crate::change::Change;
+use crate::change::{Change, GroupOffsets, OffsetEdit};
 use crate::error::OpsError;
 use crate::report::Failure;
 
@@ -75,8 +75,32 @@ pub(super) async fn settle(
         let made = made(client, change, sent.failed_with(code)).await;
         sent.count_as_made(&made, code);
     }
+    if let Change::SetOffsets(groups) = change {
+        let committed = committed(client, groups, sent).await;
+        sent.failures.retain(|(target, _)| !committed.contains(target));
+        sent.failed.retain(|target, _| !committed.contains(target));
+    }
     sent.count_as_unknown(|failure| !rejects_every_attempt(failure));
     Ok(())
+}
+
+/// Returns the rejected offsets that have moved to their wanted values. One that cannot be read is not known to have moved.
+async fn committed(client: &Client, groups: &[GroupOffsets], sent: &Sent) -> BTreeSet<Target> {
+    let mut moved = BTreeSet::new();
+    for GroupOffsets { group, offsets, .. } in groups {
+        let target = |edit: &OffsetEdit| Target::Offset(group.clone(), edit.partition.clone());
+        if !offsets.iter().any(|edit| sent.failed.contains_key(&target(edit))) {
+            continue;
+        }
+        let Ok(now) = client.committed_offsets(group).await else { continue };
+        let has_moved = |edit: &&OffsetEdit| {
+            let Some(wanted) = &edit.after else { return false };
+            let is_wanted = |committed: &CommittedOffset| committed.offset == wanted.offset;
+            now.get(&edit.partition).is_some_and(is_wanted) && !edit.before.as_ref().is_some_and(is_wanted)
+        };
+        moved.extend(offsets.iter().filter(has_moved).map(target));
+    }
+    moved
 }
 
 /// Returns true if the first attempt must have failed too. Most rejections depend on a state that may have changed since.
