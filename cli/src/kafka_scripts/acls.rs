@@ -86,6 +86,11 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
 fn resource_selection(options: &mut ScriptOptions, action: &str) -> Result<Vec<String>, CliError> {
     let mut selection = resources(options);
     let pattern = options.value("resource-pattern-type")?.map(|name| name.to_lowercase());
+    let pattern = pattern.as_deref().unwrap_or("literal");
+    // Kafka's script ignores --cluster with any other pattern type.
+    if pattern != "literal" {
+        selection.retain(|option| option != "--cluster");
+    }
     if selection.is_empty() {
         return if action == "list" {
             Ok(selection)
@@ -94,8 +99,13 @@ fn resource_selection(options: &mut ScriptOptions, action: &str) -> Result<Vec<S
         };
     }
 
-    match (action, pattern.as_deref().unwrap_or("literal")) {
+    let has_wildcard = selection.iter().any(|option| option.ends_with("=*"));
+    match (action, pattern) {
         ("add", "literal") => {}
+        // For Kafka's script, `*` is then an ordinary character. `kr acl add` would grant access to all resources.
+        ("add", "prefixed") if has_wildcard => {
+            return Err(options.missing("the pattern type literal for the name *"));
+        }
         ("add", "prefixed") => selection.push("--prefix".to_owned()),
         ("add", _) => return Err(options.missing("the pattern type literal or prefixed")),
         // Kafka's pattern type `match` is called `applies` in `kr`.

@@ -20,7 +20,7 @@ Examples:
   kr acl add --file acls.json";
 
 /// Ids of the options that describe ACLs.
-const RULE_OPTIONS: [&str; 14] = [
+const RULE_OPTIONS: [&str; 16] = [
     "allow",
     "deny",
     "operations",
@@ -32,6 +32,8 @@ const RULE_OPTIONS: [&str; 14] = [
     "users",
     "prefix",
     "hosts",
+    "allow_hosts",
+    "deny_hosts",
     "producer",
     "consumer",
     "idempotent",

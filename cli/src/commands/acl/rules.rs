@@ -116,8 +116,14 @@ pub struct RuleArgs {
     #[arg(long, help_heading = RESOURCES)]
     prefix: bool,
     /// IP address or subnet of the client; may be repeated [default: *]
-    #[arg(long = "host", aliases = ["allow-host", "deny-host"], value_name = "ADDRESS")]
+    #[arg(long = "host", value_name = "ADDRESS")]
     hosts: Vec<String>,
+    /// Like --host, but only for the principals of --allow
+    #[arg(long = "allow-host", value_name = "ADDRESS")]
+    allow_hosts: Vec<String>,
+    /// Like --host, but only for the principals of --deny
+    #[arg(long = "deny-host", value_name = "ADDRESS")]
+    deny_hosts: Vec<String>,
     #[command(flatten)]
     roles: RoleArgs,
 }
@@ -127,32 +133,51 @@ impl RuleArgs {
     ///
     /// Returns a usage error if something is missing or an operation does not apply to a resource.
     pub fn acls(&self) -> Result<Vec<Acl>, CliError> {
-        let allowed = self.allow.iter().map(|name| (Permission::Allow, principal(name)));
-        let denied = self.deny.iter().map(|name| (Permission::Deny, principal(name)));
-        let principals: Vec<(Permission, String)> = allowed.chain(denied).collect();
-        if principals.is_empty() {
-            return Err(CliError::usage("specify a principal").hint("use --allow or --deny"));
-        }
-
-        let hosts = if self.hosts.is_empty() { vec!["*".to_owned()] } else { self.hosts.clone() };
+        let clients = self.clients()?;
         let mut acls = Vec::new();
         for (resource_type, resource_name, operation) in self.subjects()? {
-            for (permission, principal) in &principals {
-                acls.extend(hosts.iter().map(|host| Acl {
-                    resource_type,
-                    resource_name: name_in_acls(resource_type, resource_name),
-                    pattern: self.pattern_type(resource_type, resource_name),
-                    principal: principal.clone(),
-                    host: host.clone(),
-                    operation,
-                    permission: *permission,
-                }));
-            }
+            acls.extend(clients.iter().map(|(permission, principal, host)| Acl {
+                resource_type,
+                resource_name: name_in_acls(resource_type, resource_name),
+                pattern: self.pattern_type(resource_type, resource_name),
+                principal: principal.clone(),
+                host: (*host).to_owned(),
+                operation,
+                permission: *permission,
+            }));
         }
 
         acls.sort();
         acls.dedup();
         Ok(acls)
+    }
+
+    /// Returns each principal with its permission and each of its hosts. As in `kafka-acls`, allowed and denied
+    /// principals have their own hosts, which are `*` by default.
+    fn clients(&self) -> Result<Vec<(Permission, String, &str)>, CliError> {
+        if self.allow.is_empty() && self.deny.is_empty() {
+            return Err(CliError::usage("specify a principal").hint("use --allow or --deny"));
+        }
+
+        let mut clients = Vec::new();
+        for (permission, names, own_hosts) in [
+            (Permission::Allow, &self.allow, &self.allow_hosts),
+            (Permission::Deny, &self.deny, &self.deny_hosts),
+        ] {
+            if names.is_empty() && !own_hosts.is_empty() {
+                let message = format!("--{permission}-host applies only to the principals of --{permission}");
+                return Err(CliError::usage(message).hint(format!("add --{permission} PRINCIPAL")));
+            }
+
+            let mut hosts: Vec<&str> = self.hosts.iter().chain(own_hosts).map(String::as_str).collect();
+            if hosts.is_empty() {
+                hosts.push("*");
+            }
+            for name in names {
+                clients.extend(hosts.iter().map(|host| (permission, principal(name), *host)));
+            }
+        }
+        Ok(clients)
     }
 
     /// Returns the pattern type of a resource.
@@ -317,10 +342,21 @@ impl FilterArgs {
         let spellings =
             |(kind, name): (ResourceType, &str)| [(kind, name.to_owned()), (kind, name_in_acls(kind, name))];
         let named: BTreeSet<_> = self.resources.named().into_iter().flat_map(spellings).collect();
+        let given_pattern = if self.prefix { Some(Pattern::Prefixed) } else { self.pattern };
+
+        // Without a name to compare, the pattern type is a filter of its own.
+        if named.iter().all(|(kind, _)| *kind == ResourceType::Cluster) {
+            match given_pattern {
+                Some(Pattern::Literal) => acls.retain(|acl| acl.pattern == PatternType::Literal),
+                Some(Pattern::Prefixed) => acls.retain(|acl| acl.pattern == PatternType::Prefixed),
+                Some(Pattern::Any | Pattern::Applies) | None => {}
+            }
+        }
         if named.is_empty() {
             return acls;
         }
-        let pattern = if self.prefix { Pattern::Prefixed } else { self.pattern.unwrap_or(default) };
+
+        let pattern = given_pattern.unwrap_or(default);
         let mut applying = BTreeSet::new();
         if pattern == Pattern::Applies {
             let index = AclIndex::new(&acls, true);
@@ -384,6 +420,23 @@ mod tests {
     }
 
     #[test]
+    fn allowed_and_denied_principals_have_their_own_hosts() {
+        let with_hosts = |options: &str| rules(&format!("--op read --topic t {options}")).unwrap();
+        assert_eq!(
+            with_hosts("--allow a --allow-host 10.0.0.1 --deny a --deny-host 10.0.0.2"),
+            [
+                "allow User:a read on topic \"t\" from 10.0.0.1",
+                "deny User:a read on topic \"t\" from 10.0.0.2"
+            ]
+        );
+        assert_eq!(
+            with_hosts("--allow a --deny a --deny-host 10.0.0.2"),
+            ["allow User:a read on topic \"t\"", "deny User:a read on topic \"t\" from 10.0.0.2"]
+        );
+        assert_eq!(with_hosts("--allow a --allow-host 10.0.0.1"), with_hosts("--allow a --host 10.0.0.1"));
+    }
+
+    #[test]
     fn user_resource_is_named_by_its_principal() {
         assert_eq!(
             rules("--allow a --op create-tokens --user b").unwrap(),
@@ -419,6 +472,8 @@ mod tests {
         for (line, message) in [
             ("--op read --topic t", "specify a principal"),
             ("--allow a --topic t", "specify an operation"),
+            ("--allow a --deny-host h", "--deny-host applies only to the principals of --deny"),
+            ("--deny a --allow-host h", "--allow-host applies only to the principals of --allow"),
             ("--allow a --op read", "specify a resource"),
             ("--allow a --op write --group g", "\"write\" is not an operation on a group"),
             (
@@ -437,6 +492,7 @@ mod tests {
             "--allow a --op write --topic ord",
             "--deny a --op read --topic *",
             "--allow b --op read --group orders",
+            "--allow c --op alter --cluster",
         ]
         .map(|line| Rules::try_parse_from(format!("x {line}").split(' ')).unwrap().rules.acls().unwrap());
         args.filter.select(acls.concat(), default).iter().map(Acl::to_string).collect()
@@ -444,11 +500,23 @@ mod tests {
 
     #[test]
     fn filter_matches_by_all_given_options() {
-        assert_eq!(found("", Pattern::Any).len(), 4);
+        assert_eq!(found("", Pattern::Any).len(), 5);
         assert_eq!(found("--principal a", Pattern::Any).len(), 3);
         assert_eq!(found("--allow a", Pattern::Any).len(), 2);
         assert_eq!(found("--allow a --deny a --op read", Pattern::Any).len(), 2);
         assert_eq!(found("--type group", Pattern::Any), ["allow User:b read on group \"orders\""]);
+    }
+
+    #[test]
+    fn pattern_type_filters_without_a_name() {
+        assert_eq!(
+            found("--principal a --prefix", Pattern::Literal),
+            ["allow User:a read on topic \"ord\"..."]
+        );
+        assert_eq!(found("--principal a --pattern literal", Pattern::Any).len(), 2);
+        assert_eq!(found("--principal a", Pattern::Literal).len(), 3);
+        assert_eq!(found("--cluster --prefix", Pattern::Literal).len(), 0);
+        assert_eq!(found("--cluster --topic ord --prefix", Pattern::Literal).len(), 2);
     }
 
     #[test]
