@@ -8,7 +8,7 @@ use kr_text::count::counted;
 
 use super::state::AccessState;
 use super::verdict::{Review, Risk, Step, Warning};
-use crate::acl::access::ANY_HOST;
+use crate::acl::access::{ANY_HOST, verdict};
 use crate::acl::name;
 
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
@@ -42,6 +42,7 @@ pub fn remove(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> St
         return Step::default();
     }
     warn_if_not_enforced(access, review);
+    review.warn(gained_access(acls, access));
     if let Some(known) = &mut access.acls {
         for acl in acls {
             known.remove(acl);
@@ -113,6 +114,87 @@ fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
         format!("{principal} loses {} on {resource}", Vec::from_iter(operations).join(", "))
     };
     lost.into_iter().map(warning).collect()
+}
+
+/// Describes the access that these ACLs deny, and that the other ones allow. `access` is the state before the removal.
+fn gained_access(removed: &[Acl], access: &AccessState) -> BTreeSet<String> {
+    let denials: Vec<Acl> =
+        removed.iter().filter(|acl| acl.permission == Permission::Deny).cloned().collect();
+    if denials.is_empty() || access.not_enforced.is_some() {
+        return BTreeSet::new();
+    }
+    let Some(known) = &access.acls else { return BTreeSet::new() };
+
+    let removed = BTreeSet::from_iter(removed);
+    let remaining: Vec<Acl> = known.iter().filter(|acl| !removed.contains(acl)).cloned().collect();
+    let before = AclIndex::new(&Vec::from_iter(known.iter().cloned()), access.knows_subnets);
+    let after = AclIndex::new(&remaining, access.knows_subnets);
+
+    let mut gained = BTreeSet::new();
+    for overlap in overlaps(&denials, &remaining, access.knows_subnets) {
+        let Overlap { principal, host, resource_type, resource: (example_name, description) } = &overlap;
+        if access.is_super_user(principal) {
+            continue;
+        }
+
+        let is_gained = |operation: &&AclOperation| {
+            let question = AclQuestion {
+                principal,
+                host: if host == "*" { ANY_HOST } else { host },
+                operation: **operation,
+                resource_type: *resource_type,
+                resource_name: example_name,
+            };
+            // A resource that keeps no ACL has a warning of its own.
+            let is_allowed = |acls| verdict(acls, &question, None).is_allowed(None) == Some(true);
+            is_allowed(&after) && !is_allowed(&before)
+        };
+        let operations: Vec<&str> =
+            resource_type.operations().iter().filter(is_gained).map(|operation| operation.name()).collect();
+        if !operations.is_empty() {
+            let from = if host == "*" { String::new() } else { format!(" from {host}") };
+            gained.insert(format!("{principal} gains {} on {description}{from}", operations.join(", ")));
+        }
+    }
+    gained
+}
+
+/// Client and resource that both a denying and an allowing ACL may apply to.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Overlap {
+    principal: String,
+    host: String,
+    resource_type: ResourceType,
+    /// Result of [`resource`].
+    resource: (String, String),
+}
+
+/// Returns the overlaps of the denials with the allowing ACLs among `others`. Either ACL can have the narrower resource,
+/// principal or host.
+fn overlaps(denials: &[Acl], others: &[Acl], knows_subnets: bool) -> BTreeSet<Overlap> {
+    let grants: Vec<Acl> = others.iter().filter(|acl| acl.permission == Permission::Allow).cloned().collect();
+    let mut overlaps = BTreeSet::new();
+    for (narrower, wider) in [(denials, &grants[..]), (&grants[..], denials)] {
+        let wider = AclIndex::new(wider, knows_subnets);
+        for acl in narrower {
+            let resource = resource(acl);
+            for other in wider.about(acl.resource_type, &resource.0) {
+                let principal = match (acl.principal.as_str(), other.principal.as_str()) {
+                    ("User:*", principal) | (principal, "User:*") => principal,
+                    (principal, same) if principal == same => principal,
+                    _ => continue,
+                };
+                let with_host = [acl, other].into_iter().filter(|acl| acl.has_possible_host(knows_subnets));
+                overlaps.extend(with_host.map(|Acl { host, .. }| Overlap {
+                    principal: principal.to_owned(),
+                    host: host.clone(),
+                    resource_type: acl.resource_type,
+                    resource: resource.clone(),
+                }));
+            }
+        }
+    }
+    overlaps
 }
 
 /// Describes the resources of these ACLs that may be open to everyone in this state, because they have no ACL.

@@ -205,6 +205,31 @@ fn removed_acls_name_the_access_that_no_other_acl_keeps() {
 }
 
 #[test]
+fn removed_denial_names_only_the_access_that_is_gained() {
+    let denial = "{principal: eve, deny: all, topic: or, pattern: prefixed}";
+    let gained = |others: &str| {
+        let state = secured(&format!("{OPS}, {denial}, {others}"), Some("User:ops"), ALTER);
+        warnings(&of(&state, [Change::RemoveAcls(acls(denial))])).join("; ")
+    };
+
+    assert_eq!(
+        gained("{principal: '*', allow: read, topic: '*'}"),
+        "User:eve gains read, describe on topic prefix \"or\""
+    );
+    assert_eq!(
+        gained("{principal: eve, allow: describe, topic: orders, host: 10.0.0.1}"),
+        "User:eve gains describe on topic \"orders\" from 10.0.0.1"
+    );
+
+    assert_eq!(gained("{principal: bob, allow: read, topic: orders}"), "");
+    assert_eq!(gained("{principal: eve, allow: read, topic: other}"), "");
+    assert_eq!(
+        gained("{principal: eve, allow: read, topic: orders}, {principal: '*', deny: all, topic: '*'}"),
+        ""
+    );
+}
+
+#[test]
 fn right_that_a_later_step_needs_must_not_be_lost() {
     let first = Change::AddAcls(acls("{principal: b, allow: read, topic: t}"));
     let review = of(&open("User:ops", None), [first, deletion("t", 0, 0)]);
