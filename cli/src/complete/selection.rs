@@ -26,7 +26,7 @@ pub(super) fn finished_words(
     environment: &Environment,
 ) -> Vec<String> {
     let [program, finished @ .., _] = words else { return Vec::new() };
-    let SplitLine { command, leading, path, between, rest } = SplitLine::of(root, finished);
+    let SplitLine { command, leading, path, between, rest, .. } = SplitLine::of(root, finished);
     let before_command = [leading, between].concat();
     let after_cursor = words_after_cursor(later, environment);
     let mut added_options = global_and_name_options(root, command, &after_cursor);

@@ -7,13 +7,14 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
 
 use crate::args::GlobalArgs;
+use crate::commands::connect::ConnectCommand;
 use crate::commands::{self, Cli, dev};
 use crate::output::options::{ViewArgs, with_metrics};
 use crate::output::schemas;
 use crate::output::{metrics, watch_option};
 use crate::parse::config_pair;
 use crate::process::discard::discard;
-use crate::syntax::split_line::needs_verb;
+use crate::syntax::split_line::{SplitLine, needs_verb};
 use crate::syntax::vocabulary;
 
 /// Options that print the version. Prompts and scripts use them often, so they are handled without building the command
@@ -85,7 +86,14 @@ fn only_named_command(words: &[OsString]) -> Option<Command> {
 
 fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Parsed {
     let matches = tree.try_get_matches_from_mut(words)?;
-    Ok((Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?, matches))
+    let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?;
+
+    // Clap does not report which alias was typed.
+    if let commands::Command::Connect(ConnectCommand::Apply(args)) = &mut cli.command {
+        let typed: Vec<String> = words[1..].iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        args.is_create = SplitLine::of(tree, &typed).typed_name == "create";
+    }
+    Ok((cli, matches))
 }
 
 fn parse_with(tree: &mut Command, words: &[OsString]) -> Parsed {

@@ -13,6 +13,8 @@ pub(crate) struct SplitLine<'c> {
     pub(crate) leading: Vec<String>,
     /// Names of the commands, with aliases resolved.
     pub(crate) path: Vec<String>,
+    /// Name or alias of the innermost command, as it was typed.
+    pub(crate) typed_name: String,
     /// Global options between and directly after the commands.
     pub(crate) between: Vec<String>,
     /// Remaining words.
@@ -25,12 +27,14 @@ impl<'c> SplitLine<'c> {
         let mut command = root;
         let mut leading = Vec::new();
         let mut path = Vec::new();
+        let mut typed_name = String::new();
         let mut between = Vec::new();
         while command.has_subcommands()
             && let Some(word) = words.first()
         {
             if let Some(inner) = command.find_subcommand(word) {
                 path.push(inner.get_name().to_owned());
+                typed_name.clone_from(word);
                 command = inner;
                 words = &words[1..];
                 continue;
@@ -45,7 +49,7 @@ impl<'c> SplitLine<'c> {
             options.extend_from_slice(option);
             words = rest;
         }
-        Self { command, leading, path, between, rest: words.to_vec() }
+        Self { command, leading, path, typed_name, between, rest: words.to_vec() }
     }
 
     /// Returns the indexes of the remaining words that are neither options nor their values.

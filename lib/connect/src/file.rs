@@ -114,12 +114,23 @@ fn of_json(object: Value, name: Option<&str>) -> Result<Definition, String> {
         }
     }
 
-    let state = object.get("initial_state").and_then(Value::as_str).unwrap_or("running");
-    let state = TargetState::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(state));
-    let state = state.ok_or("\"initial_state\" must be RUNNING, PAUSED or STOPPED")?;
-
+    let state = initial_state(&object)?;
     object.retain(|key, value| !is_of_envelope(key, value));
     Ok(Definition { ignored_keys: object.keys().cloned().collect(), ..definition(values, name, state)? })
+}
+
+/// Returns the state in `initial_state`, or else the one that `kr connect describe` has reported.
+fn initial_state(envelope: &Map<String, Value>) -> Result<TargetState, &'static str> {
+    let parse =
+        |name: &str| TargetState::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name));
+    if let Some(name) = envelope.get("initial_state").and_then(Value::as_str) {
+        return parse(name).ok_or("\"initial_state\" must be RUNNING, PAUSED or STOPPED");
+    }
+
+    // If `state` is `failed` or `changing`, the first instance still has the state of the connector itself.
+    let own_state = envelope.get("instances").and_then(|instances| instances.pointer("/0/state"));
+    let mut reported = envelope.get("state").into_iter().chain(own_state).filter_map(Value::as_str);
+    Ok(reported.find_map(parse).unwrap_or(TargetState::Running))
 }
 
 fn is_of_envelope(key: &str, value: &Value) -> bool {
@@ -189,6 +200,20 @@ mod tests {
                 format!("{} {:?}", parsed.name, parsed.config),
                 r#"a {"connector.class": "C", "name": "a", "tasks.max": "1"}"#
             );
+        }
+    }
+
+    #[test]
+    fn described_connector_keeps_its_state() {
+        for (envelope, state) in [
+            (r#""state": "stopped""#, TargetState::Stopped),
+            (r#""state": "failed", "instances": [{"state": "PAUSED"}]"#, TargetState::Paused),
+            (r#""state": "failed", "instances": [{"state": "FAILED"}]"#, TargetState::Running),
+            (r#""state": "running""#, TargetState::Running),
+            (r#""state": "stopped", "initial_state": "RUNNING""#, TargetState::Running),
+        ] {
+            let text = format!(r#"{{{envelope}, "config": {{"connector.class": "C"}}}}"#);
+            assert_eq!(parse(&text, Some("a")).unwrap()[0].initial_state, state, "{envelope}");
         }
     }
 

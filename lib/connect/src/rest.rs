@@ -51,7 +51,9 @@ fn rejection(status: StatusCode, body: &ErrorBody) -> Option<Error> {
             ErrorKind::Rejected(UNKNOWN_PATH),
             "initial_state needs workers of Kafka 3.7 or newer",
         );
-        return Some(error.with_hint("remove it from the file, and pause the connector after its creation"));
+        return Some(
+            error.with_hint("set it to RUNNING in the file, and pause the connector after its creation"),
+        );
     }
     match status {
         // The web server answers for a path that it does not know.

@@ -15,6 +15,8 @@ pub struct ConnectorSteps {
     pub actions: BTreeMap<String, ConnectorAction>,
     /// Id of the workers' Kafka cluster, if it is not the selected one.
     pub other_cluster: Option<String>,
+    /// Warnings of effects that the command line does not ask for. They need a confirmation, even in a script.
+    pub side_effects: Vec<String>,
 }
 
 /// Change of one connector.

@@ -1,7 +1,7 @@
 //! `kr connect apply`: creates or updates connectors from files. Nothing is changed unless all of them are valid.
 
-use kr_connect::Connect;
 use kr_connect::file::{self, Definition};
+use kr_connect::{Connect, TargetState};
 use kr_ops::connectors::ConnectorAction;
 
 use super::outcome::{Plan, WaitingChangeArgs};
@@ -29,6 +29,9 @@ pub struct ApplyArgs {
     name: Option<String>,
     #[command(flatten)]
     change: WaitingChangeArgs,
+    /// True if the command was typed as `kr connect create`.
+    #[arg(skip)]
+    pub(crate) is_create: bool,
 }
 
 /// Runs `kr connect apply`.
@@ -38,7 +41,7 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let mut plan = Plan::default();
     for definition in definitions {
-        add_to_plan(&connect, definition, &mut plan).await?;
+        add_to_plan(&connect, definition, args, &mut plan, context).await?;
     }
     plan.make_and_wait(&connect, &args.change, context).await
 }
@@ -69,7 +72,13 @@ fn read_files(args: &ApplyArgs, context: &mut Context) -> Result<Vec<Definition>
 }
 
 /// Adds a connector to the plan as unchanged, to be configured, or to be created. Fails if the worker rejects its config.
-async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan) -> Result<(), CliError> {
+async fn add_to_plan(
+    connect: &Connect,
+    definition: Definition,
+    args: &ApplyArgs,
+    plan: &mut Plan,
+    context: &mut Context,
+) -> Result<(), CliError> {
     let Definition { name, config, initial_state, .. } = definition;
     let current = connect.find(&name).await?;
     let mut config = config.unmasked(current.as_ref().map(|current| &current.config)).map_err(|key| {
@@ -95,11 +104,22 @@ async fn add_to_plan(connect: &Connect, definition: Definition, plan: &mut Plan)
 
     let action = match current {
         Some(mut current) => {
+            if args.is_create {
+                plan.add_side_effect(format!(
+                    "connector \"{name}\" already exists: its whole config is replaced"
+                ));
+            }
             // A key that is a password in either config must be masked in both.
             current.config.share_password_keys(&mut config);
             ConnectorAction::Configure { current: current.into(), config }
         }
-        None => ConnectorAction::Create(config, initial_state),
+        None => {
+            if initial_state != TargetState::Running {
+                let state = initial_state.name();
+                context.note(&format!("note: the new connector \"{name}\" is {state}, as in its file"));
+            }
+            ConnectorAction::Create(config, initial_state)
+        }
     };
     plan.add(&name, action);
     Ok(())

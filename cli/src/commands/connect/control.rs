@@ -117,9 +117,15 @@ pub async fn set_state(
     for connector in args.selection.read(&connect, &mut plan).await? {
         // A worker shows only the failure of such a connector, and not whether it was paused.
         let is_target_known = !connector.has_failed_itself && connector.state != State::Unassigned;
+        let is_stopped_and_unnamed = args.selection.all && connector.target == TargetState::Stopped;
         // Pausing would start the tasks of a stopped connector.
-        let stays_stopped =
-            args.selection.all && after == TargetState::Paused && connector.target == TargetState::Stopped;
+        let stays_stopped = is_stopped_and_unnamed && after == TargetState::Paused;
+        if is_stopped_and_unnamed && after == TargetState::Running {
+            plan.add_side_effect(format!(
+                "--all also starts connector \"{}\", which is stopped",
+                connector.name
+            ));
+        }
 
         if (connector.target != after || !is_target_known) && !stays_stopped {
             plan.add(&connector.name, ConnectorAction::SetState { before: connector.target, after });

@@ -93,6 +93,7 @@ pub(super) struct Plan {
     actions: BTreeMap<String, ConnectorAction>,
     /// States to wait for.
     goals: BTreeMap<String, TargetState>,
+    side_effects: Vec<String>,
     report: Report<ConnectorOutcome>,
 }
 
@@ -139,6 +140,11 @@ impl Plan {
             result,
             differences: Vec::new(),
         });
+    }
+
+    /// Warns of an effect that the command line does not ask for. The changes then need a confirmation.
+    pub(super) fn add_side_effect(&mut self, warning: String) {
+        self.side_effects.push(warning);
     }
 
     pub(super) fn fail(&mut self, failure: Failure) {
@@ -198,7 +204,7 @@ impl Plan {
         change: &ChangeArgs,
         context: &mut Context,
     ) -> Result<Report<ConnectorOutcome>, CliError> {
-        let Self { actions, mut report, .. } = self;
+        let Self { actions, side_effects, mut report, .. } = self;
         report.applied = Some(!change.dry_run);
         if actions.is_empty() {
             return Ok(report);
@@ -207,6 +213,7 @@ impl Plan {
         let steps = ConnectorSteps {
             actions: actions.clone(),
             other_cluster: context.other_cluster_of(connect).await,
+            side_effects,
         };
         let reviewed = change::review(context, Change::Connectors(steps).into()).await?;
         change::carry_out(context, &reviewed, change, &mut report, async |context, report| {

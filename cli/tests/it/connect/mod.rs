@@ -329,7 +329,45 @@ fn offsets_are_reset_only_after_a_stop() {
     project.expect("connect offset list mirror", 0, "no offsets");
     project.expect("undo apply last --yes", 0, "1 offset");
     project.expect("connect offset list mirror", 0, "orders-0   7");
+    project.expect("connect resume mirror", 0, "mirror     resumed  running");
+}
+
+#[test]
+fn resume_of_all_starts_a_stopped_connector_only_after_a_confirmation() {
+    let project = Project::new();
+    project.expect("connect pause mirror", 0, "paused");
     project.expect("connect resume --all", 0, "mirror     resumed  running");
+
+    project.expect("connect stop mirror", 0, "stopped");
+    project.expect("connect resume --all", 6, "also starts connector \"mirror\"");
+    project.expect("connect list mirror", 0, "stopped");
+    project.expect("connect resume --all --yes", 0, "mirror     resumed  running");
+}
+
+#[test]
+fn create_replaces_a_config_only_after_a_confirmation() {
+    let project = Project::new();
+    project.write("a.json", r#"{"connector.class": "FileStreamSink", "file": "/a"}"#);
+    project.expect("connect create ~/a.json --name new", 0, "created");
+    project.expect("connect create ~/a.json --name new", 0, "unchanged");
+
+    project.expect("connect -c prod create ~/a.json --name mirror", 6, "already exists");
+    assert_eq!(project.config("mirror")["file"], "/out");
+    project.expect("connect create ~/a.json --name mirror --yes", 0, "updated");
+
+    project.add("create", json!({"file": "/out"}));
+    project.expect("connect apply ~/a.json --name create", 0, "updated");
+}
+
+#[test]
+fn stopped_connector_is_recreated_stopped_from_its_description() {
+    let project = Project::new();
+    project.expect("connect stop mirror", 0, "stopped");
+    project.write("a.json", &project.run("connect describe mirror -o json").stdout);
+    project.expect("connect delete mirror --yes", 0, "deleted");
+
+    project.expect("connect apply ~/a.json --dry-run", 0, "is stopped");
+    project.expect("connect apply ~/a.json", 0, "created  stopped");
 }
 
 #[test]

@@ -42,6 +42,10 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
     }
     step.action = format!("{} {}", verbs.join(" or "), counted(steps.actions.len(), "connector"));
 
+    if !steps.side_effects.is_empty() {
+        warnings.extend_from_slice(&steps.side_effects);
+        step.risk = Risk::Lossy;
+    }
     if !steps.actions.is_empty()
         && let Some(id) = &steps.other_cluster
     {
