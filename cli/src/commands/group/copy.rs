@@ -9,7 +9,7 @@ use kr_maps::CollectMap;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::{self, RequestedPositions};
 use kr_ops::group::reset::plan::RequestedPosition;
-use kr_ops::group::reset::positions::offsets_of_other;
+use kr_ops::group::reset::positions::{OtherGroup, offsets_of_other};
 use kr_ops::group::reset::whole;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_text::duration::parse_duration;
@@ -53,19 +53,20 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let client = context.client().await?;
-    let mut copied = offsets_of_other(&client, &args.from).await?;
+    let OtherGroup { group_type, offsets: mut copied } = offsets_of_other(&client, &args.from).await?;
     topics::check_choices(&args.topics, copied.keys(), &format!("group \"{}\"", args.from))?;
     copied.retain(|partition, _| {
         args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
     });
 
-    let (found, mut failures) = changeable::find_changeable_groups(
+    let (mut found, mut failures) = changeable::find_changeable_groups(
         &client,
         std::slice::from_ref(&args.to),
         "set the offsets of",
         args.wait_empty,
     )
     .await;
+    found.values_mut().for_each(|group| group.inherit_type(group_type));
     let (mut offsets, more) = changes::offsets_of(&client, &found).await;
     failures.extend(more);
 

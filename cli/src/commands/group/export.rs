@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::ErrorCode;
-use kr_client::admin::{Offsets, TopicPartition};
+use kr_client::admin::{GroupType, Offsets, TopicPartition};
 use kr_ops::group::hidden_offsets::note_if_all_hidden;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_ops::topic::lookup::missing_topics;
@@ -51,6 +51,9 @@ struct ExportedOffsetRow {
     leader_epoch: Option<i32>,
     /// Metadata that was committed with the offset.
     metadata: String,
+    /// `Share` for a share group, so that an import can recreate it; absent for all other groups.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group_type: Option<&'static str>,
 }
 
 impl Item for ExportedOffsetRow {
@@ -103,8 +106,14 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     let matched: Vec<_> = exported.values().flat_map(Offsets::keys).collect();
     report.failures.extend(missing_topics(&client, &filter, matched).await?);
 
+    let is_share_group = |group: &String| types.get(group) == Some(&GroupType::Share);
+
     // The default output is the CSV file of `kafka-consumer-groups`, not a table.
     if !args.json && context.view.format == Format::Table {
+        if let Some(group) = exported.keys().find(|group| is_share_group(group)) {
+            context.warn(&format!("warning: this format does not record that \"{group}\" is a share group"));
+            context.warn("hint: use -o json, so that an import can recreate the group with its type");
+        }
         return write_lines(context, &exported, args.pick.is_many(), &report.failures);
     }
     for (group, offsets) in exported {
@@ -115,6 +124,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
             offset: committed.offset.0,
             leader_epoch: committed.leader_epoch.map(|epoch| epoch.0),
             metadata: committed.metadata,
+            group_type: is_share_group(&group).then(|| GroupType::Share.name()),
         }));
     }
     if args.json {

@@ -9,9 +9,9 @@
 //! `-o jsonl` and `-o yaml` is accepted as well. Blanks around a group's name count only between quotes.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{CommittedOffset, TopicPartition};
+use kr_client::admin::{CommittedOffset, GroupType, TopicPartition};
 use kr_ops::group::reset::positions::FileOffsets;
 use kr_text::whole::Whole;
 use kr_text::{document, escape, file, names, spreadsheet};
@@ -45,6 +45,18 @@ pub enum FileError {
     TooLarge,
 }
 
+/// Types by group (`None` if the file contains no groups).
+pub type GroupTypes = BTreeMap<Option<String>, GroupType>;
+
+/// Content of a file of offsets.
+#[derive(Default)]
+pub struct OffsetsFile {
+    /// Offsets of each group.
+    pub offsets: FileOffsets,
+    /// Types that the file states. The format of Kafka's tool has none.
+    pub types: GroupTypes,
+}
+
 /// Positions of the columns in a table.
 #[derive(Clone, Copy)]
 struct Columns {
@@ -54,6 +66,7 @@ struct Columns {
     offset: usize,
     leader_epoch: Option<usize>,
     metadata: Option<usize>,
+    group_type: Option<usize>,
 }
 
 #[derive(Deserialize)]
@@ -69,21 +82,41 @@ struct Entry {
     offset: Whole<i64>,
     leader_epoch: Option<Whole<i64>>,
     metadata: Option<String>,
+    group_type: Option<String>,
 }
 
-/// Reads a file in any of the formats.
+/// Reads only the offsets of a file.
 pub fn read(text: &str) -> Result<FileOffsets, FileError> {
-    let is_yaml = text.lines().any(|line| line.trim_end() == "items:");
-    let offsets = if text.trim_start().starts_with('{') {
-        of_entries(read_json(text)?)?
-    } else if is_yaml {
-        let documents: Vec<Document> =
-            document::yaml(text).map_err(|error| FileError::Document(error.to_string()))?;
-        of_entries(items(documents))?
-    } else {
-        read_table(text)?
-    };
-    if offsets.is_empty() { Err(FileError::Empty) } else { Ok(offsets) }
+    OffsetsFile::parse(text).map(|file| file.offsets)
+}
+
+impl OffsetsFile {
+    /// Reads a file in any of the formats.
+    pub fn parse(text: &str) -> Result<Self, FileError> {
+        let is_yaml = text.lines().any(|line| line.trim_end() == "items:");
+        let file = if text.trim_start().starts_with('{') {
+            of_entries(read_json(text)?)?
+        } else if is_yaml {
+            let documents: Vec<Document> =
+                document::yaml(text).map_err(|error| FileError::Document(error.to_string()))?;
+            of_entries(items(documents))?
+        } else {
+            read_table(text)?
+        };
+        if file.offsets.is_empty() { Err(FileError::Empty) } else { Ok(file) }
+    }
+
+    /// Adds an offset. Returns false if the group already has one for the partition.
+    fn add(&mut self, line: OffsetLine) -> Result<bool, FileError> {
+        let OffsetLine { group, group_type, topic_partition, offset } = line;
+        self.types.extend(group_type.map(|group_type| (group.clone(), group_type)));
+        let is_new = self.offsets.entry(group).or_default().insert(topic_partition, offset).is_none();
+        if self.offsets.len() > GROUPS_MAX { Err(FileError::TooLarge) } else { Ok(is_new) }
+    }
+}
+
+fn parse_group_type(name: &str) -> Option<GroupType> {
+    GroupType::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
 }
 
 /// Reads JSON documents, or one JSON object per line.
@@ -99,9 +132,9 @@ fn items(documents: Vec<Document>) -> Vec<Entry> {
     documents.into_iter().flat_map(|document| document.items).collect()
 }
 
-fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
-    let mut offsets = FileOffsets::new();
-    for Entry { group, topic, partition, offset, leader_epoch, metadata } in entries {
+fn of_entries(entries: Vec<Entry>) -> Result<OffsetsFile, FileError> {
+    let mut file = OffsetsFile::default();
+    for Entry { group, topic, partition, offset, leader_epoch, metadata, group_type } in entries {
         let partition = partition.0.to_string();
         let offset = offset.0.to_string();
         let wrong = |reason: String| FileError::Document(format!("{topic}-{partition}: {reason}"));
@@ -113,11 +146,12 @@ fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
 
         let topic_partition = TopicPartition::new(topic.trim(), PartitionId(index));
         let offset = saved_offset(offset, leader_epoch.map(|epoch| epoch.0), metadata);
-        if !add(&mut offsets, group, (topic_partition.clone(), offset))? {
+        let group_type = group_type.as_deref().and_then(parse_group_type);
+        if !file.add(OffsetLine { group, group_type, topic_partition: topic_partition.clone(), offset })? {
             return Err(FileError::Document(format!("duplicate entry for {topic_partition}")));
         }
     }
-    Ok(offsets)
+    Ok(file)
 }
 
 fn saved_offset(offset: i64, leader_epoch: Option<i64>, metadata: Option<String>) -> CommittedOffset {
@@ -129,18 +163,8 @@ fn saved_offset(offset: i64, leader_epoch: Option<i64>, metadata: Option<String>
     }
 }
 
-/// Adds an offset. Returns false if the group already has one for the partition.
-fn add(
-    offsets: &mut FileOffsets,
-    group: Option<String>,
-    (partition, offset): (TopicPartition, CommittedOffset),
-) -> Result<bool, FileError> {
-    let is_new = offsets.entry(group).or_default().insert(partition, offset).is_none();
-    if offsets.len() > GROUPS_MAX { Err(FileError::TooLarge) } else { Ok(is_new) }
-}
-
 /// Parses offsets from CSV or an aligned table. A header row names the columns; without one, each row's fields decide.
-fn read_table(text: &str) -> Result<FileOffsets, FileError> {
+fn read_table(text: &str) -> Result<OffsetsFile, FileError> {
     if text.lines().enumerate().any(|(at, line)| at >= LINES_MAX || line.len() > LINE_BYTES_MAX) {
         return Err(FileError::TooLarge);
     }
@@ -158,7 +182,7 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
     let first_header =
         records().position(|record| record.is_ok_and(|record| Columns::named(&trimmed(&record)).is_some()));
 
-    let mut offsets = FileOffsets::new();
+    let mut file = OffsetsFile::default();
     let mut header_columns = None;
     for (at, record) in records().enumerate() {
         let record = &record.map_err(|error| FileError::Document(error.to_string()))?;
@@ -177,14 +201,14 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
             continue;
         }
 
-        let OffsetLine { group, topic_partition, offset } =
-            OffsetLine::parse(record, &fields, header_columns, text).map_err(wrong)?;
-        let is_new = add(&mut offsets, group, (topic_partition.clone(), offset))?;
+        let row = OffsetLine::parse(record, &fields, header_columns, text).map_err(wrong)?;
+        let topic_partition = row.topic_partition.clone();
+        let is_new = file.add(row)?;
         if !is_new {
             return Err(wrong(format!("duplicate entry for {topic_partition}")));
         }
     }
-    Ok(offsets)
+    Ok(file)
 }
 
 /// Returns the text of a table and its delimiter. Tables for the terminal are aligned with a varying number of blanks,
@@ -202,6 +226,7 @@ fn with_delimiter(text: &str) -> (Cow<'_, str>, u8) {
 /// Row of a table with an offset.
 struct OffsetLine {
     group: Option<String>,
+    group_type: Option<GroupType>,
     topic_partition: TopicPartition,
     offset: CommittedOffset,
 }
@@ -239,7 +264,8 @@ impl OffsetLine {
 
         let leader_epoch = columns.leader_epoch.and_then(|column| number(field(column)));
         let metadata = columns.metadata.map(|column| unescaped(exact_if_quoted(record, column, text)));
-        Ok(Self { group, topic_partition, offset: saved_offset(offset, leader_epoch, metadata) })
+        let group_type = columns.group_type.and_then(|column| parse_group_type(field(column)));
+        Ok(Self { group, group_type, topic_partition, offset: saved_offset(offset, leader_epoch, metadata) })
     }
 }
 
@@ -281,6 +307,7 @@ impl Columns {
             offset: find(&["offset", "current-offset"])?,
             leader_epoch: find(&["leader_epoch"]),
             metadata: find(&["metadata"]),
+            group_type: find(&["group_type"]),
         })
     }
 
@@ -305,6 +332,7 @@ impl Columns {
             offset: first + 2,
             leader_epoch: None,
             metadata: None,
+            group_type: None,
         })
     }
 }

@@ -26,6 +26,16 @@ pub struct ChangeableGroup {
     pub state: Option<String>,
 }
 
+impl ChangeableGroup {
+    /// Makes a new group a share group if its offsets come from one. Share consumers cannot join any other group, whereas
+    /// all other members can take over a classic one.
+    pub fn inherit_type(&mut self, source: GroupType) {
+        if self.state.is_none() && source == GroupType::Share {
+            self.group_type = GroupType::Share;
+        }
+    }
+}
+
 /// Returns the groups that may be changed. Groups with members and those that cannot be described are among the
 /// failures. `verb` names the change in a refusal. With `max_wait`, waits for members to leave.
 pub async fn find_changeable_groups(

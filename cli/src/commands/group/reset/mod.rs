@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::TopicPartition;
-use kr_ops::group::changeable;
+use kr_ops::group::changeable::{self, ChangeableGroup};
 use kr_ops::group::reset::changes;
 use kr_ops::group::reset::plan::RequestedPosition;
 use kr_ops::group::reset::positions::{
@@ -29,7 +29,7 @@ use kr_text::duration::parse_duration;
 use kr_text::list::first_few;
 use kr_text::shell::option;
 
-use super::offsets_file;
+use super::offsets_file::{GroupTypes, OffsetsFile};
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
@@ -126,7 +126,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
             .hint("use --topic TOPIC[:PARTITIONS], or --all-topics for all topics with committed offsets"));
     }
 
-    let file = read_file(&target, context)?;
+    let (file, saved_types) = read_file(&target, context)?.map(|file| (file.offsets, file.types)).unzip();
     let has_group_selection = !args.pick.names.is_empty() || args.pick.is_many();
     let mut names = if file.is_some() && !has_group_selection {
         named_in(file.as_ref())
@@ -150,8 +150,9 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
         readers = Some(found);
     }
 
-    let (standing, mut failures) =
+    let (mut standing, mut failures) =
         changeable::find_changeable_groups(&client, &names, "reset the offsets of", args.wait_empty).await;
+    inherit_types(&mut standing, &source, &saved_types.unwrap_or_default());
     let (mut wanted, more) =
         requested_positions(&client, &source, &args.topics.topics, args.topics.all_topics, standing).await?;
     failures.extend(more);
@@ -185,6 +186,20 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     let words = Words { action: "reset the offsets of", step: Change::SetOffsets };
     apply::run::<ResetRow>(context, &words, changes, failures, &args.change).await
+}
+
+/// Gives new groups the type of the other group, or the type that the file has saved for them.
+fn inherit_types(groups: &mut BTreeMap<String, ChangeableGroup>, source: &Source, saved: &GroupTypes) {
+    for (name, group) in groups {
+        let source_type = match source {
+            Source::Group(other) => Some(&other.group_type),
+            Source::File(_) => saved.get(&Some(name.clone())).or(saved.get(&None)),
+            Source::Position(_) => None,
+        };
+        if let Some(source_type) = source_type {
+            group.inherit_type(*source_type);
+        }
+    }
 }
 
 /// Returns a failure for each topic without a reader, except those that have failed, for example because they do not exist.
@@ -240,11 +255,11 @@ fn parse_target(text: &str) -> Result<Target, CliError> {
     })
 }
 
-fn read_file(target: &Target, context: &mut Context) -> Result<Option<FileOffsets>, CliError> {
+fn read_file(target: &Target, context: &mut Context) -> Result<Option<OffsetsFile>, CliError> {
     let Target::File(path) = target else { return Ok(None) };
     let text = read_text(&path.to_string_lossy(), context)
         .map_err(|error| error.hint("name the file before the group: `kr offset import FILE GROUP`"))?;
-    let parsed = offsets_file::read(&text).map_err(|error| {
+    let parsed = OffsetsFile::parse(&text).map_err(|error| {
         CliError::usage(format!("cannot use the offsets in {}", path.display())).caused_by(error)
     });
     parsed.map(Some)

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use kr_client::admin::{CommittedOffset, Offsets, TopicPartition};
+use kr_client::admin::{CommittedOffset, GroupType, Offsets, TopicPartition};
 use kr_client::{Attempt, Client, Error, ErrorCode};
 use kr_maps::CollectMap;
 use kr_text::count::counted;
@@ -50,9 +50,17 @@ pub enum Source {
     /// Position that applies to all partitions.
     Position(Target),
     /// Offsets of another group.
-    Group(Offsets),
+    Group(OtherGroup),
     /// Offsets in a file.
     File(FileOffsets),
+}
+
+/// Group whose offsets are copied.
+pub struct OtherGroup {
+    /// Type of the group.
+    pub group_type: GroupType,
+    /// Committed offsets, or the start offsets of a share group.
+    pub offsets: Offsets,
 }
 
 impl Source {
@@ -60,7 +68,7 @@ impl Source {
     pub fn check_choices(&self, choices: &[TopicChoice]) -> Result<(), OpsError> {
         match self {
             Self::Position(_) => Ok(()),
-            Self::Group(offsets) => topics::check_choices(choices, offsets.keys(), "the other group"),
+            Self::Group(other) => topics::check_choices(choices, other.offsets.keys(), "the other group"),
             Self::File(file) => {
                 topics::check_choices(choices, file.values().flat_map(BTreeMap::keys), "the file")
             }
@@ -72,7 +80,7 @@ impl Source {
     pub fn common_topics<'a>(&'a self, choices: &'a [TopicChoice]) -> BTreeSet<&'a str> {
         let copied = match self {
             Self::Position(_) => None,
-            Self::Group(offsets) => Some(offsets),
+            Self::Group(other) => Some(&other.offsets),
             Self::File(file) if !file.contains_key(&None) => return BTreeSet::new(),
             Self::File(file) => file.get(&None),
         };
@@ -95,9 +103,10 @@ pub async fn source(client: &Client, target: Target, file: Option<FileOffsets>) 
 }
 
 /// Returns the offsets of another group to copy.
-pub async fn offsets_of_other(client: &Client, other: &str) -> Result<Offsets, OpsError> {
+pub async fn offsets_of_other(client: &Client, other: &str) -> Result<OtherGroup, OpsError> {
     let group = client.describe_group(other).await?;
-    let existing = ChangeableGroup { group_type: group.group_type, state: Some(group.state.clone()) };
+    let group_type = group.group_type;
+    let existing = ChangeableGroup { group_type, state: Some(group.state.clone()) };
     client.check_subscriptions(&BTreeMap::from([(other.to_owned(), Ok(group))])).await?;
 
     let standing = BTreeMap::from([(other.to_owned(), existing)]);
@@ -109,7 +118,7 @@ pub async fn offsets_of_other(client: &Client, other: &str) -> Result<Offsets, O
     if offsets.is_empty() {
         return Err(OpsError::new(Kind::Failed, format!("group \"{other}\" has no offsets")));
     }
-    Ok(offsets)
+    Ok(OtherGroup { group_type, offsets })
 }
 
 /// Combines the requested positions with the committed offsets of each group. `all_topics` selects the
@@ -155,8 +164,9 @@ pub async fn requested_positions(
                 .filter_map(|partition| Some((partition.clone(), *shared_positions.get(partition)?)))
                 .collect_map(),
             Source::Position(_) => shared_positions.clone(),
-            Source::Group(source_offsets) => {
-                let copied = source_offsets
+            Source::Group(other) => {
+                let copied = other
+                    .offsets
                     .iter()
                     .map(|(partition, committed)| (partition.clone(), committed.offset.0));
                 chosen(copied, choices)
@@ -248,15 +258,15 @@ pub async fn warn_of_new_groups(
     changes: &[changes::GroupChange],
     observer: &mut dyn Observer,
 ) {
-    let created = changes.iter().filter(|change| change.state.is_none()).map(|change| change.group.as_str());
-    let created: Vec<&str> = created.collect();
+    let created: Vec<_> = changes.iter().filter(|change| change.state.is_none()).collect();
     if created.is_empty() {
         return;
     }
     // Without the list of groups, only the suggestion is missing.
     let known = client.visible_groups().await.map(|(groups, _)| groups).unwrap_or_default();
-    for name in created.iter().take(GROUPS_NAMED) {
-        observer.warn(format!("group \"{name}\" does not exist: it will be created"));
+    for changes::GroupChange { group: name, group_type, .. } in created.iter().take(GROUPS_NAMED) {
+        let kind = if *group_type == GroupType::Share { "share" } else { "consumer" };
+        observer.warn(format!("group \"{name}\" does not exist: it will be created as a {kind} group"));
         if let Some(near) = spelling::nearest(name, known.iter().map(|group| group.id.as_str())) {
             observer.notify(Event::Hint(format!("did you mean \"{near}\"?")));
         }
