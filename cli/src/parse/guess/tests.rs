@@ -25,7 +25,7 @@ reassign --reassignment-json-file p.json --verify => reassign show p.json
 -t t => did you mean `kr consume t --follow` or `kr produce t --binary --skip-empty`?
 group reset g -t t --to-datetime 2026-01-31T12:00:00 => group reset g -t t --to 2026-01-31T12:00:00 --utc
 group seek g --to start => group reset g --to start --all-topics
-group seek g --to end --topics t => group reset g --topics t --to end
+group seek g --to end --topics t => group reset g --to end --topics t
 topic create t -c cleanup.policy=compact => topic create t -C cleanup.policy=compact
 topic alter-config t --set retention.ms=1 => topic config set t retention.ms=1
 topic alter t retention.ms=1d => topic config set t retention.ms=1d
@@ -71,9 +71,6 @@ fn guesses_get_the_command_with_their_meaning() {
 /// Each line has a guess and the line that is offered.
 const OFFERED: &str = r"
 dev up --brokers 3 => dev up --nodes 3
-group seek billing --to start => group reset billing --to start --all-topics
-group seek billing --to 1622505600 => group reset billing --to @1622505600 --all-topics
-group seek g --to end --topics a,b => group reset g --to end --topic a --topic b
 topic describe --under-replicated-partitions => partition list --under-replicated
 topic alter-config t --set retention.ms=1 => topic config set t retention.ms=1
 topic alter-config t --set cleanup.policy=[compact,delete] => topic config set t cleanup.policy=compact,delete
@@ -94,7 +91,7 @@ rpk topic trim-prefix t -o 5 -p 0,1 => topic trim t --to 5 --partition 0,1
 rpk topic consume t => consume t --json --uncommitted --follow
 rpk topic consume t -o 5:10 -f %v\n --read-committed => consume t --offset 5 --until 10 --format %v\n
 rpk topic produce t -H a:b=c -k k -z none => produce t --key k --header a=b=c --compression none --partitioner murmur2 --binary
-rpk group seek g --to start --topics a,b => group reset g --to earliest --topic a --topic b
+rpk group seek g --to start --topics a,b --allow-new-topics => group reset g --to earliest --topic a --topic b
 rpk security acl delete --allow-principal a,b => acl remove --pattern any --allow a --allow b
 -b a:1 -Cet t -o-5 -c1 => consume t --offset -5 --limit 1 -b a:1
 kcat -G g t => consume t --group g --commit --no-start-commit -X auto.offset.reset=latest --follow
@@ -124,7 +121,14 @@ rpk topic delete -r a|b => argument 'a|b' of rpk => rpk topic delete -r a b
 rpk topic delete a --regex=false => --regex false of rpk => rpk topic delete a --regex
 rpk topic alter-config t --set a=b --delete c => option --delete c of rpk => rpk topic alter-config t --delete c
 rpk group describe -c g => option -c of rpk => rpk group describe -s g
-rpk group seek g --to 1622505600000000000 => option --to 1622505600000000000 => rpk group seek g --to 1622505600000
+rpk group seek g --to 1622505600000000000 --topics t --allow-new-topics => option --to 1622505600000000000 => rpk group seek g --to 1622505600000 --topics t --allow-new-topics
+rpk group seek g --to end => option --to end => rpk group seek g --to 1622505600000 --topics t --allow-new-topics
+rpk group seek g --to end --topics t => option --topics t => rpk group seek g --to 1622505600000 --topics t --allow-new-topics
+rpk group seek g --to end --topics t:0 --allow-new-topics => option --topics t:0 => rpk group seek g --to 1622505600000 --topics t --allow-new-topics
+rpk topic add-partitions _schemas -n 1 => argument _schemas => rpk topic add-partitions t -n 1
+rpk acl create --topic * --resource-pattern-type prefixed => --resource-pattern-type prefixed => rpk acl create --topic t --resource-pattern-type prefixed
+rpk acl delete --cluster --resource-pattern-type prefixed => --resource-pattern-type prefixed => rpk acl delete --cluster
+rpk acl delete --deny-principal Group:a => --deny-principal Group:a => rpk acl delete --deny-principal User:a,b
 rpk acl create --allow-principal a --deny-principal b --allow-host h => --allow-host h => rpk acl create --allow-principal a --allow-host h
 rpk profile list => this command of rpk has no exact => profile list
 kcat -G g t -o beginning => option -o beginning of kcat => kcat -G g t -o stored
@@ -144,7 +148,8 @@ kcat -t t -s key=s => option -s key=s of kcat => kcat -t t -o 5
 topic alter-config t --set a=b --dry => option --dry has no translation for `kr topic config set` => topic alter-config t --set a=b --dry-run
 topic alter-config t --set a=b -X tls.enabled=true =>  => topic alter-config t --set a=b -X client.id=a
 topic alter t --partitions 5 --config retention.ms=1 =>  => topic alter t --partitions 5
-group seek g --to 1622505600000000000 =>  => group seek g --to 1622505600
+group seek g --to end =>  => rpk group seek g --to 1622505600000 --topics t --allow-new-topics
+group seek g --to 1622505600 --topics t =>  => rpk group seek g --to 1622505600000 --topics t --allow-new-topics
 consume t -G g -o beginning =>  => read t -g g
 read t --timeout-ms 5 =>  => read t
 kafkactl consume t =>  => read t
