@@ -51,6 +51,8 @@ pub enum NotText {
     },
     /// UTF-16 with an incomplete character.
     Utf16,
+    /// UTF-16 with lines in UTF-8 before or after it.
+    Mixed,
     /// More settings than this.
     TooLong(usize),
     /// Data with NUL bytes.
@@ -69,6 +71,7 @@ impl fmt::Display for NotText {
                 write!(f, "line {line} is not UTF-8 (byte 0x{byte:02x}): save the file as UTF-8")
             }
             Self::Utf16 => f.write_str("damaged UTF-16: save the file as UTF-8"),
+            Self::Mixed => f.write_str("it mixes UTF-8 and UTF-16: write all its lines in UTF-8"),
             Self::TooLong(most) => write!(f, "a file of settings is limited to {most} lines or values"),
             Self::Binary => f.write_str("it contains NUL bytes, so it is not text"),
             Self::Fence { line } => {
@@ -100,6 +103,39 @@ impl ByteOrder {
             Self::Little => u16::from_le_bytes(bytes),
             Self::Big => u16::from_be_bytes(bytes),
         }
+    }
+}
+
+/// Finds lines of UTF-8 in little-endian UTF-16, which `>>` of Windows PowerShell 5 appends to any file.
+///
+/// The line feed of such a line is the high byte of a unit, as in Gurmukhi and Gujarati letters. But those do not follow
+/// units that consist of two bytes of text, such as Chinese characters. Lines with an odd number of bytes in all need no
+/// search, because they leave an incomplete unit at the end.
+#[derive(Debug, Default)]
+pub(crate) struct MixedTextCheck {
+    /// Number of units in a row that consist of two bytes of text.
+    text_units: usize,
+}
+
+impl MixedTextCheck {
+    /// CR and LF of UTF-8 as one unit, which Unicode has not assigned.
+    const CRLF: u16 = 0x0a0d;
+
+    /// Checks the next units of a text.
+    pub(crate) fn check(&mut self, units: &[u16], order: ByteOrder) -> Result<(), NotText> {
+        if order == ByteOrder::Big {
+            return Ok(());
+        }
+        for &unit in units {
+            let [low, high] = unit.to_le_bytes();
+            if unit == Self::CRLF || (high == b'\n' && self.text_units >= 2) {
+                return Err(NotText::Mixed);
+            }
+            let is_surrogate = (0xd800..0xe000).contains(&unit);
+            let is_text = low >= b' ' && high >= b' ' && !is_surrogate;
+            self.text_units = if is_text { self.text_units + 1 } else { 0 };
+        }
+        Ok(())
     }
 }
 
@@ -298,7 +334,8 @@ fn utf16(bytes: &[u8], order: ByteOrder) -> Result<String, NotText> {
     if !rest.is_empty() {
         return Err(NotText::Utf16);
     }
-    let units = units.iter().map(|unit| order.unit(*unit));
+    let units: Vec<u16> = units.iter().map(|unit| order.unit(*unit)).collect();
+    MixedTextCheck::default().check(&units, order)?;
     char::decode_utf16(units).collect::<Result<_, _>>().map_err(|_| NotText::Utf16)
 }
 
@@ -344,6 +381,20 @@ mod tests {
     fn damaged_utf16_is_refused() {
         assert_eq!(decode(b"\xff\xfea\0b".to_vec()), Err(NotText::Utf16));
         assert_eq!(decode(b"\xff\xfe\0\xd8a\0".to_vec()), Err(NotText::Utf16));
+    }
+
+    #[test]
+    fn utf8_lines_in_utf16_are_refused_but_no_script_is() {
+        let utf16 = utf16_bytes(&"name=value\r\n".repeat(5), u16::to_le_bytes);
+        for utf8 in ["id=1\r\n", "id=12\n", "a=1\r\nb=2\r\n", "k=größe\n"].map(str::as_bytes) {
+            assert_eq!(decode([utf8, &utf16].concat()), Err(NotText::Mixed));
+            assert_eq!(decode([b"\xff\xfe", &utf16[..], utf8].concat()), Err(NotText::Mixed));
+        }
+        for text in ["中文上海\n", "ありがとう《\n", "ਪੰਜਾਬੀ 😀😀ਪ…ਪ\n", "ગુજરાતી\n"]
+        {
+            let marked = utf16_bytes(&format!("\u{feff}{text}"), u16::to_le_bytes);
+            assert_eq!(decode(marked).as_deref(), Ok(text));
+        }
     }
 
     #[test]

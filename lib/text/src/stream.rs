@@ -5,7 +5,7 @@
 
 use std::io::{self, Read};
 
-use crate::file::{ByteOrder, NotText, Opening, SAMPLE_BYTES};
+use crate::file::{ByteOrder, MixedTextCheck, NotText, Opening, SAMPLE_BYTES};
 
 /// Bytes of UTF-16 that are read at once.
 const READ_BYTES: usize = 64 * 1024;
@@ -27,7 +27,7 @@ enum State {
     /// Passes bytes through, starting with those that were read to detect the encoding.
     Plain { opening: Vec<u8> },
     /// UTF-16: bytes that were read and not yet decoded, and text that was not yet taken.
-    Utf16 { order: ByteOrder, undecoded: Vec<u8>, decoded: Vec<u8> },
+    Utf16 { order: ByteOrder, check: MixedTextCheck, undecoded: Vec<u8>, decoded: Vec<u8> },
 }
 
 impl<R: Read> TextStream<R> {
@@ -56,8 +56,9 @@ impl<R: Read> TextStream<R> {
             Opening::Utf16(order) => (order, opening),
         };
         let mut decoded = Vec::new();
-        decode(order, &mut undecoded, &mut decoded, false)?;
-        Ok(State::Utf16 { order, undecoded, decoded })
+        let mut check = MixedTextCheck::default();
+        decode(order, &mut check, &mut undecoded, &mut decoded, false)?;
+        Ok(State::Utf16 { order, check, undecoded, decoded })
     }
 }
 
@@ -73,13 +74,13 @@ impl<R: Read> Read for TextStream<R> {
             State::Start => Ok(0),
             State::Plain { opening } if opening.is_empty() => self.inner.read(buffer),
             State::Plain { opening } => Ok(take(opening, buffer)),
-            State::Utf16 { order, undecoded, decoded } => {
+            State::Utf16 { order, check, undecoded, decoded } => {
                 while decoded.is_empty() {
                     let filled = undecoded.len();
                     undecoded.resize(filled + READ_BYTES, 0);
                     let count = read(&mut self.inner, &mut undecoded[filled..])?;
                     undecoded.truncate(filled + count);
-                    decode(*order, undecoded, decoded, count == 0)?;
+                    decode(*order, check, undecoded, decoded, count == 0)?;
                     if count == 0 {
                         break;
                     }
@@ -91,7 +92,13 @@ impl<R: Read> Read for TextStream<R> {
 }
 
 /// Decodes all complete characters. At the end of the text, nothing may be left.
-fn decode(order: ByteOrder, undecoded: &mut Vec<u8>, decoded: &mut Vec<u8>, is_end: bool) -> io::Result<()> {
+fn decode(
+    order: ByteOrder,
+    check: &mut MixedTextCheck,
+    undecoded: &mut Vec<u8>,
+    decoded: &mut Vec<u8>,
+    is_end: bool,
+) -> io::Result<()> {
     let mut units: Vec<u16> = undecoded.as_chunks::<2>().0.iter().map(|unit| order.unit(*unit)).collect();
     // Keep a high surrogate until the low one arrives.
     if !is_end && units.last().is_some_and(|unit| (0xd800..0xdc00).contains(unit)) {
@@ -101,6 +108,7 @@ fn decode(order: ByteOrder, undecoded: &mut Vec<u8>, decoded: &mut Vec<u8>, is_e
     if is_end && !undecoded.is_empty() {
         return Err(NotText::Utf16.into());
     }
+    check.check(&units, order)?;
     for c in char::decode_utf16(units) {
         let c = c.map_err(|_| NotText::Utf16)?;
         decoded.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes());
@@ -169,6 +177,14 @@ mod tests {
     #[test]
     fn utf16_that_ends_within_a_character_is_an_error() {
         assert_eq!(read_slowly(b"\xff\xfea\0b", 3).unwrap_err().kind(), io::ErrorKind::InvalidData);
+    }
+
+    #[test]
+    fn utf8_line_after_utf16_is_an_error_however_it_arrives() {
+        for step in 1..20 {
+            let error = read_slowly(b"\xff\xfea\0\n\0id=12\n", step).unwrap_err();
+            assert_eq!(error.to_string(), NotText::Mixed.to_string());
+        }
     }
 
     #[test]
