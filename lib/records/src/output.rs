@@ -326,6 +326,12 @@ impl RecordOutput {
         self.tested != Fields::default()
     }
 
+    /// Returns true if the filter tests a part of the JSON of keys or values.
+    pub fn tests_paths(&self) -> bool {
+        let paths = self.selection.filter.as_ref().map(Filter::missing_paths).unwrap_or_default();
+        paths.paths().any(|path| path.fields() != Fields::default())
+    }
+
     /// Returns true if the layout prints a part of the JSON of keys or values.
     pub fn prints_paths(&self) -> bool {
         self.layout.paths().iter().any(|path| path.fields() != Fields::default())

@@ -1,7 +1,7 @@
 //! Decides if `kr consume` decodes records with their schemas, and reports those that it could not decode.
 //!
 //! Scripts get the stored bytes unless they ask for decoding. At a terminal, a configured registry or a stored format is
-//! enough. With a stored format, `--where` and `--key` always test the decoded data.
+//! enough. With a stored format, or a field in `--where`, records are always selected by their decoded data.
 
 use std::sync::Arc;
 
@@ -36,7 +36,8 @@ pub async fn prepare(
         follows: args.follow,
     };
     let has_format = topics.iter().any(|topic| args.schemas.format_of(topic, context).describes_data());
-    if has_format && output.tests_data() && !args.raw && !args.schemas.decodes(flags) {
+    let tests_decoded_data = output.tests_paths() || (has_format && output.tests_data());
+    if tests_decoded_data && !args.raw && !args.schemas.decodes(flags) {
         let decoder =
             args.schemas.decoder(DecodeFlags { is_implied: true, ..flags }, topics, context).await?;
         output.decode_with(decoder, DecodingPurpose::Selection);

@@ -83,19 +83,26 @@ fn records_are_decoded_at_a_terminal_or_on_request_with_one_request_per_schema()
     assert_eq!(lookups(), 1);
     assert_eq!(shop.at_terminal("consume u").stdout, expected);
     assert_eq!(shop.read("consume u --decode --tail 1 --where value.id<2 -f %V:%v").stdout, "8:{\"id\":1}");
-    assert!(shop.read("consume u --where value.id<2").stderr.contains("use --decode"));
+    assert_eq!(shop.read("consume u --where value.id<2").page(), "[exit 0]\n\0\0\0\0\x01\x02\n");
+    assert_eq!(shop.read("consume u --where value.id!=1 -f %o").stdout, "1");
+    assert_eq!(shop.read("consume u --raw --where value.id<2").stdout, "");
 }
 
 #[test]
-fn filter_on_undecoded_keys_points_to_decode() {
+fn field_of_a_key_is_decoded_also_in_a_pipe() {
     let (shop, _registry) = shop(&[("u-key", Format::Avro, ORDER)]);
     shop.store(&[(b"\0\0\0\0\x01\x80\x10", b"{}"), (b"\0\0\0\0\x01\x80\x80\x10", b"{}")]);
-    assert_eq!(
-        shop.read("consume u --where key.id==1024").stderr,
-        "hint: keys start with a schema id; use --decode to filter and print their fields\n"
-    );
+    assert_eq!(shop.read("consume u --where key.id==1024").page(), "[exit 0]\n{}\n");
     assert_eq!(shop.read("consume u --decode --where key.id==1024").stdout, "{}\n");
     assert!(!shop.read("consume u --where value.id==1").stderr.contains("--decode"));
+
+    let without_registry = Shop { url: None, ..shop };
+    assert!(
+        without_registry
+            .read("consume u --where key.id==1024")
+            .stderr
+            .contains("keys start with a schema id")
+    );
 }
 
 #[test]
