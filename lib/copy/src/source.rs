@@ -21,7 +21,7 @@ use kr_ops::manifest::config_value::is_throttle;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, failures, hidden_failure};
 use kr_ops::review::copies::RETAINING_CONFIGS;
-use kr_ops::topic::retention::COMPACTION_DELAYS;
+use kr_ops::topic::retention::{COMPACTION_DELAYS, has_policy};
 use kr_records::newest;
 use kr_records::schemas::{DecoderOptions, RecordDecoder};
 use kr_registry::Registry;
@@ -450,6 +450,7 @@ impl Source {
         let active = self.active_groups.iter().filter(|id| self.contents.groups.contains_key(*id));
         let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
         warn_each(observer, active.map(|id| format!("group \"{id}\" {outdated}")));
+        self.warn_of_dropped_tombstones(observer);
 
         let mut tally = Tally::default();
         tally.failures = std::mem::take(&mut self.failures);
@@ -465,6 +466,38 @@ impl Source {
         }
         tally.differ(self.shortcomings.drain(..), observer);
         tally
+    }
+
+    /// Warns of the compacted topics whose tombstones the filter leaves out.
+    fn warn_of_dropped_tombstones(&self, observer: &mut dyn Observer) {
+        if !self.converter.filter.as_ref().is_some_and(|(filter, _)| filter.rejects_tombstones()) {
+            return;
+        }
+
+        let topics = self.contents.topics.iter();
+        let compacted =
+            topics.filter(|(_, topic)| has_policy(&topic.effective_configs, "compact") == Some(true));
+        let effect = "so deleted keys can return in the copy; add `|| value == null` to keep them";
+        warn_each(
+            observer,
+            compacted.map(|(name, _)| format!("--where leaves out the tombstones of {name}, {effect}")),
+        );
+    }
+
+    /// Describes the offsets after `next`, the end of the previous run, that are too old for the tail.
+    pub(crate) fn describe_tail_gap(
+        &self,
+        partition: &TopicPartition,
+        selected: &Range<i64>,
+        next: i64,
+    ) -> Option<String> {
+        let start = self.continue_at(selected, next);
+        (next < start).then(|| {
+            format!(
+                "--tail skips offsets {next} to {} of {partition}, which are new since the previous run",
+                start - 1
+            )
+        })
     }
 
     /// Returns the offset at which a partition continues after `next`. The newest records may start later.

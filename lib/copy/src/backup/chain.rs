@@ -44,9 +44,11 @@ impl ArchiveCopy {
         self.source.contents.known_ends = KnownEnds::between(&earlier.contents, &self.source.contents);
 
         let mut unknown = Vec::new();
+        let mut gaps = Vec::new();
         for (partition, selected) in self.ranges.clone() {
             if let Some(stored) = stored_end(&earlier.contents, &self.source.contents, &partition) {
                 let Some(next) = self.next_offset(&partition, stored).await else { continue };
+                gaps.extend(self.source.describe_tail_gap(&partition, &selected, next));
                 self.ranges.insert(partition, self.source.continue_at(&selected, next)..selected.end);
             } else if let Some(known) = self.source.contents.known_ends.get(&partition) {
                 self.follow_known_end(&partition, known, EARLIER_FILE).await;
@@ -55,6 +57,7 @@ impl ArchiveCopy {
             }
         }
 
+        warn_each(observer, gaps);
         self.keep_replaced_records(earlier, observer);
         unknown
     }

@@ -72,7 +72,16 @@ impl ClusterCopy {
             }
         }
         warn_each(observer, warnings);
+        self.warn_of_tail_gaps(observer);
         Ok(())
+    }
+
+    fn warn_of_tail_gaps(&self, observer: &mut dyn Observer) {
+        let gaps = self.ranges().into_keys().filter_map(|partition| {
+            let next = self.progress(&partition)?.next;
+            self.source.describe_tail_gap(&partition, &self.selected(&partition), next)
+        });
+        warn_each(observer, gaps);
     }
 
     /// Gives up the targets of new copies that have records in partitions which their sources lack. A source that is created
