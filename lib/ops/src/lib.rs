@@ -42,3 +42,4 @@ pub mod topic;
 pub mod topic_creation;
 mod topic_query;
 pub mod undo;
+pub mod written;

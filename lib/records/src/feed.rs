@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use kr_client::admin::ConfigTarget;
 use kr_client::produce::Reservation;
-use kr_client::{BoxFuture, Client, Producer};
+use kr_client::{BoxFuture, Client, NewRecord, Producer};
 
 use crate::deliveries::{Deliveries, MAX_PENDING, Progress, RecordFailure, RecordSize};
 use crate::input::{
@@ -93,12 +93,15 @@ pub struct RecordFeed {
 impl RecordFeed {
     /// Sends records until the input ends, a failure stops the command or the transaction must be aborted.
     ///
+    /// `observe` sees each record after it is encoded.
+    ///
     /// Whenever the future ends or is dropped, each record is either in `inputs` or in `deliveries`.
     pub fn send_all<'a>(
         &'a mut self,
         inputs: &'a mut Inputs,
         deliveries: &'a mut Deliveries,
         warn: &'a mut (dyn FnMut(&Origin, FeedWarning) + Send),
+        observe: &'a mut (dyn FnMut(&NewRecord) + Send),
     ) -> BoxFuture<'a, Result<(), FeedError>> {
         Box::pin(async move {
             let mut taken = 0;
@@ -131,7 +134,7 @@ impl RecordFeed {
                     }
 
                     // A record that ends the command is also added to `deliveries`, before its error is returned.
-                    let (progress, outcome) = match self.send(input, &mut reservation, warn).await {
+                    let (progress, outcome) = match self.send(input, &mut reservation, warn, observe).await {
                         Ok(progress) => (progress, Ok(())),
                         Err(error) => (Progress::Invalid, Err(error)),
                     };
@@ -159,6 +162,7 @@ impl RecordFeed {
         input: &mut Input,
         reservation: &mut Option<Reservation>,
         warn: &mut (dyn FnMut(&Origin, FeedWarning) + Send),
+        observe: &mut (dyn FnMut(&NewRecord) + Send),
     ) -> Result<Progress, FeedError> {
         let origin = &input.origin;
         // `TooLong(0)` is only a placeholder for the record that is moved out.
@@ -175,6 +179,7 @@ impl RecordFeed {
             return Err(FeedError::Unencoded { origin: origin.clone(), error: Box::new(error) });
         }
 
+        observe(&record);
         if let Some(encoding) = input.encoding {
             warn(origin, FeedWarning::Encoding(encoding));
         }

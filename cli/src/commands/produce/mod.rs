@@ -398,6 +398,7 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
             }
             let mut inputs = Inputs::read(args.sources(context)?, rules, sending.feed.length_limit(topic));
             let sent = sending.send(&mut inputs, &mut deliveries, context).await;
+            sending.review(&deliveries, context).await;
             (inputs, sent, Some(sending.feed.limits))
         }
         Err(error) if !saves_input_after(&error, &args, context) => return Err(error),

@@ -5,7 +5,9 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::{Producer, Transaction};
+use kr_client::{NewRecord, Producer, Transaction};
+use kr_ops::observer::warn_each;
+use kr_ops::written::{Partitioning, WrittenSample};
 use kr_records::deliveries::Deliveries;
 use kr_records::feed::{FeedError, FeedWarning, RecordFeed, SizeLimits};
 use kr_records::input::{Inputs, JsonLayout, Origin, OtherEncoding};
@@ -24,6 +26,8 @@ const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) struct Sending {
     /// The producer with the steps that precede it.
     pub feed: RecordFeed,
+    client: Client,
+    sample: WrittenSample,
     transaction: Option<Transaction>,
     is_json: bool,
     /// True until the warning about a split document, unless an option has asked for the split.
@@ -71,7 +75,28 @@ impl Sending {
         };
         let has_stored_format = RecordField::BOTH.into_iter().any(|field| args.encoding.is_stored(field));
         let warns_of_fragments = args.json_layout() == JsonLayout::Documents;
-        Ok(Self { feed, transaction, is_json: args.json, warns_of_fragments, has_stored_format })
+        let sample = WrittenSample::new(Partitioning {
+            partitioner: args.producer.partitioner,
+            is_partitioner_requested: args.partitioner.is_some(),
+            is_partition_requested: args.partition.is_some(),
+        });
+        Ok(Self {
+            feed,
+            client,
+            sample,
+            transaction,
+            is_json: args.json,
+            warns_of_fragments,
+            has_stored_format,
+        })
+    }
+
+    /// Warns if the written records do not fit their topics.
+    pub async fn review(&self, deliveries: &Deliveries, context: &mut Context) {
+        if deliveries.acknowledged() > 0 {
+            let warnings = finish(self.sample.review(&self.client)).await;
+            warn_each(context, warnings.unwrap_or_default());
+        }
     }
 
     /// Sends the input, waits for the result of each record that it took, and commits or aborts the transaction.
@@ -160,7 +185,10 @@ impl Sending {
             context.warn(&format!("warning: {origin} {reason}"));
             context.warn(&format!("hint: {hint}"));
         };
-        let Err(error) = self.feed.send_all(inputs, deliveries, &mut warn).await else { return Ok(()) };
+        let mut observe = |record: &NewRecord| self.sample.add(record);
+        let Err(error) = self.feed.send_all(inputs, deliveries, &mut warn, &mut observe).await else {
+            return Ok(());
+        };
         Err(match error {
             FeedError::Unreadable(error) => CliError::failed(error.to_string()).caused_by(error.source),
             FeedError::Invalid { .. } if self.is_json => CliError::failed(error.to_string())

@@ -11,6 +11,7 @@ mod nights;
 mod random;
 mod rights;
 mod schemas;
+mod shared_checks;
 mod standby;
 mod targets;
 mod verify;

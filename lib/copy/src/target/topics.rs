@@ -14,6 +14,7 @@ use kr_ops::error::{Kind, OpsError};
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, failures};
+use kr_ops::review::copies::describe_misplaced_keys;
 use kr_ops::topic::retention::{CLEANUP_POLICY, TopicConfigs, configs_to_keep_as_much};
 use kr_os::errors::too_many_open_files;
 use kr_text::count::counted;
@@ -377,10 +378,8 @@ impl ClusterCopy {
                 );
             } else if has < needs && self.options.appends {
                 self.drop_topic(source, cannot_fit(name, has, needs));
-            } else if has > needs {
-                warnings.push(format!(
-                    "topic \"{name}\" has {has} partitions, and its source {needs}: producers will put the same keys into other partitions"
-                ));
+            } else {
+                warnings.extend(describe_misplaced_keys(name, has, needs));
             }
         }
         warn_each(observer, warnings);

@@ -1,4 +1,6 @@
 //! The step that copies records into topics, and the configs with which a target would change or delete them.
+//!
+//! `kr produce` shares the rules for misplaced keys and overdue records, through [`crate::written`].
 
 use kr_client::safety::Operation;
 use kr_text::count::counted;
@@ -7,7 +9,7 @@ use kr_text::size::human_bytes;
 
 use super::verdict::{Review, Risk, Step};
 use crate::change::{CopiedTopic, RecordCopy, SkippedRecords, SupersededSchema};
-use crate::topic::retention::{Retention, has_policy, limit};
+use crate::topic::retention::{Retention, TopicConfigs, has_policy, limit};
 
 /// Configs that decide which records a topic accepts and keeps.
 pub const RETAINING_CONFIGS: [&str; 5] =
@@ -96,18 +98,39 @@ pub fn describe_missed_tombstones(topic: &str, count: usize) -> String {
     )
 }
 
+/// Describes a target with more partitions than the source of the records, which keep their partitions.
+pub fn describe_misplaced_keys(topic: &str, partitions: i32, source_partitions: i32) -> Option<String> {
+    (partitions > source_partitions).then(|| {
+        format!(
+            "topic \"{topic}\" has {partitions} partitions, and its source {source_partitions}: producers will put the \
+             same keys into other partitions"
+        )
+    })
+}
+
+/// Describes a target whose retention is shorter than the age of the oldest record that it gets.
+pub(crate) fn describe_overdue_records(
+    topic: &str,
+    configs: &TopicConfigs,
+    oldest_ms: i64,
+    now_ms: i64,
+) -> Option<String> {
+    loss_by_age(configs, oldest_ms, now_ms).map(|loss| loss.describe(topic, configs))
+}
+
 /// Returns true if retention would delete all records right after their restore from an archive.
 fn is_restored_in_vain(copy: &RecordCopy) -> bool {
     let is_overdue = |topic: &CopiedTopic| {
         let retention = Retention::of(&topic.target_configs);
-        !replaces_timestamps(topic) && topic.newest_ms.is_some_and(|ms| retention.is_overdue(ms, copy.now_ms))
+        !replaces_timestamps(&topic.target_configs)
+            && topic.newest_ms.is_some_and(|ms| retention.is_overdue(ms, copy.now_ms))
     };
     let mut restored = copy.topics.iter().filter(|topic| topic.restored_bytes > Some(0)).peekable();
     restored.peek().is_some() && restored.all(is_overdue)
 }
 
-fn replaces_timestamps(topic: &CopiedTopic) -> bool {
-    topic.target_configs.get("message.timestamp.type").is_some_and(|kind| kind == "LogAppendTime")
+fn replaces_timestamps(configs: &TopicConfigs) -> bool {
+    configs.get("message.timestamp.type").is_some_and(|kind| kind == "LogAppendTime")
 }
 
 /// Describes how the target would change, reject or delete the copied records.
@@ -123,10 +146,7 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
     losses.extend(loss_by_compaction(topic));
     losses.extend(loss_by_message_size(topic));
 
-    let describe = |Loss { effect, key, safe_value }: Loss| {
-        format!("{name} {effect} ({key}={}); {key}={safe_value} prevents that", target_configs[key])
-    };
-    let mut warnings: Vec<String> = losses.into_iter().map(describe).collect();
+    let mut warnings: Vec<String> = losses.iter().map(|loss| loss.describe(name, target_configs)).collect();
     // Every topic has this config, so it is missing only if the configs could not be read.
     if !target_configs.contains_key("retention.ms") {
         warnings.push(format!(
@@ -147,10 +167,15 @@ impl Loss {
     fn new(effect: impl Into<String>, key: &'static str, safe_value: impl ToString) -> Self {
         Self { effect: effect.into(), key, safe_value: safe_value.to_string() }
     }
+
+    fn describe(&self, topic: &str, configs: &TopicConfigs) -> String {
+        let Self { effect, key, safe_value } = self;
+        format!("{topic} {effect} ({key}={}); {key}={safe_value} prevents that", configs[*key])
+    }
 }
 
 fn loss_by_timestamps(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
-    if replaces_timestamps(topic) {
+    if replaces_timestamps(&topic.target_configs) {
         let effect = "replaces the timestamps with the time of the copy";
         return Some(Loss::new(effect, "message.timestamp.type", "CreateTime"));
     }
@@ -166,16 +191,22 @@ fn loss_by_timestamps(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
     ))
 }
 
+fn loss_by_age(configs: &TopicConfigs, oldest_ms: i64, now_ms: i64) -> Option<Loss> {
+    if replaces_timestamps(configs) || !Retention::of(configs).is_overdue(oldest_ms, now_ms) {
+        return None;
+    }
+    let effect = format!("will soon delete old records, such as those from {}", show_time(oldest_ms));
+    Some(Loss::new(effect, "retention.ms", "-1"))
+}
+
 fn loss_by_retention_time(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
-    let key = "retention.ms";
-    if !replaces_timestamps(topic)
-        && let Some(oldest_ms) = topic.oldest_ms
-        && is_exceeded_in_target(topic, key, now_ms.saturating_sub(oldest_ms))
+    if let Some(oldest_ms) = topic.oldest_ms
+        && let Some(loss) = loss_by_age(&topic.target_configs, oldest_ms, now_ms)
     {
-        let effect = format!("will soon delete old records, such as those from {}", show_time(oldest_ms));
-        return Some(Loss::new(effect, key, "-1"));
+        return Some(loss);
     }
 
+    let key = "retention.ms";
     let target_ms = limit(&topic.target_configs, key)?;
     let source_never_deletes = has_policy(&topic.source_configs, "delete") == Some(false);
     let source_ms = if source_never_deletes { i64::MAX } else { limit(&topic.source_configs, key)? };
