@@ -9,6 +9,12 @@ const KNOWN: [Partitioner; 3] = [Partitioner::Murmur2, Partitioner::Consistent, 
 /// Maximum number of times that partitions are taken to have been added. With more, any keys would fit.
 const GROWTHS_MAX: usize = 2;
 
+/// Number of misplaced keys that each growth needs as evidence. One key fits by chance in up to half of all cases.
+const KEYS_PER_GROWTH_MIN: usize = 10;
+
+/// Smallest earlier number of partitions. With one, any producer that chooses partition 0 would fit.
+const EARLIER_COUNT_MIN: i32 = 2;
+
 /// Key of a stored record, with its partition.
 pub(super) type Sample = (Vec<u8>, PartitionId);
 
@@ -77,16 +83,18 @@ fn misplaced<'a>(samples: &[&'a Sample], partitioner: Partitioner, count: i32) -
     samples.iter().copied().filter(|sample| !fits(sample, partitioner, count)).collect()
 }
 
-/// Returns the earlier numbers of partitions that explain all misplaced keys, or `None` if there are no such numbers.
+/// Returns the earlier numbers of partitions that explain all misplaced keys, or `None` without strong evidence for any.
 fn earlier_counts(mut unexplained: Vec<&Sample>, partitioner: Partitioner, count: i32) -> Option<Vec<i32>> {
+    let growths_max = GROWTHS_MAX.min(unexplained.len() / KEYS_PER_GROWTH_MIN);
     let mut counts = Vec::new();
     // The key in the highest partition leaves the fewest numbers to try.
     while let Some(&highest) = unexplained.iter().max_by_key(|(_, partition)| *partition) {
-        if counts.len() == GROWTHS_MAX {
+        if counts.len() == growths_max {
             return None;
         }
 
-        let possible = (highest.1.0 + 1..count).filter(|earlier| fits(highest, partitioner, *earlier));
+        let smallest = EARLIER_COUNT_MIN.max(highest.1.0 + 1);
+        let possible = (smallest..count).filter(|earlier| fits(highest, partitioner, *earlier));
         let (earlier, rest) = possible
             .map(|earlier| (earlier, misplaced(&unexplained, partitioner, earlier)))
             .min_by_key(|(_, rest)| rest.len())?;
@@ -120,6 +128,19 @@ mod tests {
                 assert_eq!(pattern(&before), grown);
                 assert_eq!(pattern(&[now, before].concat()), grown);
             }
+        }
+    }
+
+    #[test]
+    fn keys_that_were_placed_by_hand_are_no_sign_of_added_partitions() {
+        let regions =
+            ["eu", "us", "asia"].into_iter().zip(0..).map(|(key, id)| (key.into(), PartitionId(id)));
+        let all_in_first = written(0..100, Partitioner::Murmur2, 1);
+        let two_strays =
+            [written(0..100, Partitioner::Murmur2, 12), written(100..102, Partitioner::Murmur2, 7)];
+
+        for (samples, count) in [(regions.collect(), 3), (all_in_first, 6), (two_strays.concat(), 12)] {
+            assert_eq!(KeyPattern::infer(&samples, count, None).fit, Fit::Mixed, "{count} partitions");
         }
     }
 
