@@ -2,13 +2,14 @@
 //!
 //! [`kr_ops::resend`] selects and sends the records. This file adds `--where`, `--rate` and interrupts.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::ConsumedRecord;
-use kr_ops::change::Resend;
+use kr_ops::change::{Resend, ResentKeys};
 use kr_ops::resend::plan::{self, ResendPlan};
 use kr_ops::resend::send::Resender;
 use kr_ops::resend::tally::Tally;
@@ -72,6 +73,9 @@ pub struct ResendArgs {
     /// Only select records that an interrupted run may have sent
     #[arg(long, conflicts_with = "again")]
     unconfirmed: bool,
+    /// Leave out records whose key was updated or deleted in a compacted target
+    #[arg(long, conflicts_with = "skip")]
+    exclude_outdated: bool,
     /// Group that stores the progress
     #[arg(short = 'g', long, value_name = "GROUP", default_value = DEFAULT_GROUP, add = Names::GROUPS)]
     group: String,
@@ -119,6 +123,7 @@ impl ResendArgs {
                 None => Destination::Origin,
             },
             group: self.group.clone(),
+            excluded: BTreeSet::new(),
         })
     }
 }
@@ -135,6 +140,9 @@ struct ResendRow {
     knows_all_groups: bool,
     /// Topics from which originals are read in place of incomplete dead letters.
     originals: Vec<String>,
+    /// Records whose key was updated or deleted in the topic, as PARTITION:OFFSET. They are sent unless --exclude-outdated
+    /// is given.
+    outdated: Vec<String>,
 }
 
 impl Item for ResendRow {
@@ -154,9 +162,32 @@ impl Item for ResendRow {
 
 published!(ResendRow, "resend");
 
-/// Returns a row for each target that has records in the tally.
-fn rows(resend: &Resend, tally: &Tally) -> Vec<ResendRow> {
+/// Positions of the outdated records for each target that has any.
+type OutdatedRecords = BTreeMap<String, BTreeSet<(PartitionId, Offset)>>;
+
+fn add_outdated(outdated: &mut OutdatedRecords, findings: &[ResentKeys]) {
+    for keys in findings.iter().filter(|keys| !keys.outdated.is_empty()) {
+        outdated.entry(keys.topic.clone()).or_default().extend(&keys.outdated);
+    }
+}
+
+/// Reviewed run.
+struct PreparedResend {
+    plan: ResendPlan,
+    resend: Resend,
+    outdated: OutdatedRecords,
+    reviewed: change::Reviewed,
+}
+
+/// Returns a row for each target that has records in the tally, or outdated ones.
+fn rows(resend: &Resend, outdated: &OutdatedRecords, tally: &Tally) -> Vec<ResendRow> {
+    let mut counts = tally.records.clone();
+    for topic in outdated.keys() {
+        counts.entry(Some(topic.as_str().into())).or_default();
+    }
+
     let row = |(topic, records): (&Option<Arc<str>>, &u64)| {
+        let positions = topic.as_deref().and_then(|topic| outdated.get(topic)).into_iter().flatten();
         let target = resend.targets.iter().find(|target| topic.as_deref() == Some(&target.topic));
         ResendRow {
             topic: topic.as_deref().map(str::to_owned),
@@ -164,21 +195,22 @@ fn rows(resend: &Resend, tally: &Tally) -> Vec<ResendRow> {
             groups: target.map(|target| target.groups.clone()).unwrap_or_default(),
             knows_all_groups: target.is_none_or(|target| target.knows_all_groups),
             originals: target.map(|target| target.originals.clone()).unwrap_or_default(),
+            outdated: positions.map(|(partition, offset)| format!("{partition}:{offset}")).collect(),
         }
     };
-    tally.records.iter().map(row).collect()
+    counts.iter().map(row).collect()
 }
 
 /// Runs `kr resend`.
 pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
-    let (mut plan, resend, reviewed) = tokio::select! {
+    let PreparedResend { mut plan, resend, outdated, reviewed } = tokio::select! {
         prepared = prepare(args, context) => prepared?,
         () = signals::interrupted() => return Ok(Exit::INTERRUPTED),
     };
     let failures = plan.tally.take_failures();
-    let report = Report { failures, ..Report::of(rows(&resend, &plan.tally)) };
-    if !report.items.is_empty() && !args.change.dry_run && !args.change.confirm.yes {
+    let report = Report { failures, ..Report::of(rows(&resend, &outdated, &plan.tally)) };
+    if !plan.tally.records.is_empty() && !args.change.dry_run && !args.change.confirm.yes {
         // The user should know before answering which records are left out.
         report.failures.iter().for_each(|failure| context.warn(&format!("warning: {}", failure.message)));
     }
@@ -187,7 +219,7 @@ pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliEr
         let mut resender = Resender::new(&context.client().await?, plan, context.global.timeout);
         let sent = send(&mut resender, args.rate, &is_stopped).await;
         warn_of_notices(&resender.tally, context);
-        report.items = rows(&resend, &resender.tally);
+        report.items = rows(&resend, &outdated, &resender.tally);
         report.failures.extend(resender.tally.take_failures());
         report.failures.extend(sent.err().as_ref().map(Failure::of_command));
         Ok(None)
@@ -197,12 +229,9 @@ pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliEr
 }
 
 /// Selects the records, reports those that are left out, and reviews the change. Sends no record.
-async fn prepare(
-    args: &ResendArgs,
-    context: &mut Context,
-) -> Result<(ResendPlan, Resend, change::Reviewed), CliError> {
+async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedResend, CliError> {
     let now = Timestamp::now();
-    let request = args.request(now)?;
+    let mut request = args.request(now)?;
     if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
         context.warn(&warning);
     }
@@ -219,10 +248,17 @@ async fn prepare(
     let mut missing_paths = filter.as_ref().map(Filter::missing_paths).unwrap_or_default();
 
     let client = context.client().await?;
-    let matches = async |record: &ConsumedRecord| match &filter {
+    let mut matches = async |record: &ConsumedRecord| match &filter {
         Some(filter) => test(filter, &mut decoder, &mut missing_paths, record).await,
         None => Ok(true),
     };
+    let mut outdated = OutdatedRecords::new();
+    if args.exclude_outdated {
+        let partitioner = |topic: &str| context.config.topic_formats.of(topic).partitioner;
+        add_outdated(&mut outdated, &plan::check_keys(&client, &request, &mut matches, partitioner).await?);
+        request.excluded = outdated.values().flatten().copied().collect();
+        context.note(&format!("--exclude-outdated leaves out {}", counted(request.excluded.len(), "record")));
+    }
     let mut plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
 
     warn_of_notices(&plan.tally, context);
@@ -238,8 +274,14 @@ async fn prepare(
         decode_examples(&mut plan.tally.examples, &request.topic, context).await;
     }
     let resend = plan.describe(&client, |topic| context.config.topic_formats.of(topic).partitioner).await?;
+    add_outdated(&mut outdated, &resend.keys);
+    if !args.exclude_outdated && !outdated.is_empty() {
+        let records = counted(outdated.values().map(BTreeSet::len).sum::<usize>(), "outdated record");
+        context.note(&format!("selected {records}; --exclude-outdated leaves out such records"));
+    }
+
     let reviewed = change::review(context, Change::ResendRecords(resend.clone()).into()).await?;
-    Ok((plan, resend, reviewed))
+    Ok(PreparedResend { plan, resend, outdated, reviewed })
 }
 
 /// Decodes the records of the preview as far as that works. The stored bytes are sent either way.

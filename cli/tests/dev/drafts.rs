@@ -95,3 +95,25 @@ async fn written_record_has_the_schema_of_its_neighbours_or_a_warning() {
     let numbers = cluster.topic("numbers", &[&20_000_000_i64.to_be_bytes()]).await;
     assert_eq!(warnings(&cluster.new_record(&numbers, None).await, "text"), "");
 }
+
+#[tokio::test]
+async fn tombstone_gets_a_warning_if_its_key_has_several_schemas() {
+    let cluster = Cluster::start();
+    let warnings = async |value: &str| {
+        let draft =
+            Draft::from_topic("users".into(), &cluster.schemas(), Neighbours::default()).await.unwrap();
+        draft.finish([r#"{"id":12}"#, "", value]).unwrap().warnings.concat()
+    };
+    let register = |default: &str| {
+        let schema =
+            format!(r#"{{"type":"record","name":"Key","fields":[{{"name":"id","type":"int"{default}}}]}}"#);
+        cluster.user.done(&["schema", "register", "users-key", &cluster.file("key.avsc", schema.as_bytes())]);
+    };
+
+    register("");
+    assert_eq!(warnings("").await, "");
+
+    register(r#","default":0"#);
+    assert!(warnings("").await.contains("has the versions 1, 2"));
+    assert_eq!(warnings("text").await, "");
+}

@@ -277,6 +277,33 @@ fn old_version_of_a_compacted_key_causes_a_warning() {
 }
 
 #[test]
+fn outdated_letters_are_listed_and_can_be_left_out() {
+    let (user, _) = start("");
+    run(&user, "topic create table -p 1 -C cleanup.policy=compact");
+    let record = |key: &str, value: Option<&str>| json!({"key": key, "value": value});
+    let letters = ["updated", "deleted", "compacted", "current"].map(|key| record(key, Some("1")));
+    write(&user, "dead", letters);
+    write(
+        &user,
+        "table",
+        [record("updated", Some("2")), record("deleted", None), record("current", Some("1"))],
+    );
+    let outdated = |options: &str| {
+        user.item(&words(&format!("resend dead --to table --dry-run {options}")))["outdated"].clone()
+    };
+
+    assert_eq!(warnings(&user, "dead --to table").lines().count(), 3);
+    assert_eq!(warnings(&user, "dead --to table --exclude-outdated"), "");
+    assert_eq!(outdated(""), json!(["0:0", "0:1", "0:2"]));
+    assert_eq!(outdated("--exclude-outdated"), outdated(""));
+
+    expect(&user, "dead --to table --exclude-outdated -n 1", 0, "table=1");
+    expect(&user, "dead --to table --exclude-outdated", 0, "table=0");
+    assert_eq!(run(&user, "consume table --offset 3 -f %k"), "current");
+    expect(&user, "dead --to table", 0, "table=3");
+}
+
+#[test]
 fn records_without_a_former_partition_follow_the_keys_of_their_target() {
     let (user, _) = start("");
     let keyed =

@@ -433,6 +433,8 @@ pub struct ResentKeys {
     pub topic: String,
     /// Records with a finding, by their position as `PARTITION:OFFSET`.
     pub doubtful: Vec<(String, Placement)>,
+    /// Positions of the records that are not the newest of their keys, in ascending order.
+    pub outdated: Vec<(PartitionId, Offset)>,
     /// Number of records whose keys were not searched, although the topic may be compacted.
     pub unchecked: u64,
 }

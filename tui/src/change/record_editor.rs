@@ -78,7 +78,7 @@ impl RecordEditor {
         let start = match &source {
             DraftSource::Sample(..) => SourceRecord::default(),
             DraftSource::Copy(found) | DraftSource::Correction(found) => {
-                SourceRecord::new(found, draft.topic())
+                SourceRecord::new(found, draft.start())
             }
         };
         Self {
@@ -126,9 +126,10 @@ impl RecordEditor {
         DraftPart::ALL.into_iter().zip(&self.texts).any(|(part, area)| area.text() != self.draft.text(part))
     }
 
-    /// Returns true if the record would undo changes that its key has had since the start of the edit.
-    pub fn reverts_something(&self) -> bool {
-        self.newest.as_ref().is_some_and(|newest| !newest.comparison.reverted.is_empty())
+    /// Returns true if the record would undo newer changes of its key, and the edit can be applied to the newest record.
+    pub fn can_rebase(&self) -> bool {
+        let comparison = self.newest.as_ref().map(|newest| &newest.comparison);
+        comparison.is_some_and(|comparison| !comparison.reverted.is_empty() && comparison.rebased.is_ok())
     }
 
     /// Returns the editor for the newest record of the key, with the user's changes.
@@ -136,7 +137,7 @@ impl RecordEditor {
         let NewestRecord { found, draft, comparison } = self.newest.as_deref()?;
         let newest =
             Self::new(DraftSource::Correction(Arc::clone(found)), draft.clone(), self.letter.clone());
-        let texts = comparison.rebased.clone().map(|text| TextArea::new(text, usize::MAX));
+        let texts = comparison.rebased.clone().ok()?.map(|text| TextArea::new(text, usize::MAX));
         // The changed fields can come from an aborted record.
         let start = SourceRecord { transaction: self.start.transaction, ..newest.start };
         Some(Self { texts, start, ..newest })
@@ -147,8 +148,9 @@ impl RecordEditor {
         match self.draft.finish(self.texts.each_ref().map(TextArea::text)) {
             Ok(edited) => {
                 let record = edited.record.clone();
-                let write =
-                    RecordWrite { record, letter: self.letter.clone(), source: self.start, placement: None };
+                let version = if record.key == self.draft.start().key { self.start.version } else { None };
+                let source = SourceRecord { version, ..self.start };
+                let write = RecordWrite { record, letter: self.letter.clone(), source, placement: None };
                 self.newest = None;
                 self.edited = Some(Arc::new(edited));
                 self.error = None;

@@ -235,7 +235,7 @@ fn confirmation_key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec
     // A plain `n` can be part of a name.
     let wants_newest = matches!(key.code, KeyCode::Char('n' | 'N'))
         && (key.ctrl || (!key.alt && dialog.word.is_none() && dialog.typed.is_empty()));
-    let outdated = dialog.editor().filter(|editor| wants_newest && editor.reverts_something());
+    let outdated = dialog.editor().filter(|editor| wants_newest && editor.can_rebase());
     if let Some(rebased) = outdated.and_then(RecordEditor::rebased) {
         return review_record(model, Box::new(rebased));
     }

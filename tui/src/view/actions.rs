@@ -127,7 +127,7 @@ fn review_lines(theme: Theme, review: &ChangeReview, width: u16) -> Vec<Line<'st
 
 fn keys_hint(dialog: &Dialog) -> &'static str {
     let is_edited = dialog.editor().is_some();
-    let can_rebase = dialog.editor().is_some_and(RecordEditor::reverts_something);
+    let can_rebase = dialog.editor().is_some_and(RecordEditor::can_rebase);
     let has_form = dialog.form.is_some();
     match (&dialog.progress, &dialog.word) {
         (ChangeProgress::Trying, _) => "esc closes",

@@ -23,6 +23,9 @@ const UNFOCUSED_LINES: usize = 3;
 const CHANGES_MAX: usize = 200;
 const CHANGE_CHARACTERS: u16 = 400;
 
+/// Maximum number of lines of the value that a tombstone deletes.
+const DELETED_LINES_MAX: usize = 4;
+
 /// Draws the editor.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, editor: &RecordEditor) {
     let theme = model.theme;
@@ -159,12 +162,26 @@ pub fn preview(theme: Theme, editor: &RecordEditor, width: u16) -> Vec<Line<'sta
     let warnings =
         edited.warnings.iter().map(|warning| theme.span(format!("warning: {warning}"), Tone::Warn));
     let mut lines: Vec<_> = warnings.flat_map(|warning| wrap(warning, width, 2)).collect();
+    let comparison = editor.newest.as_ref().map(|newest| &newest.comparison);
+    if let Some(Err(conflict)) = comparison.map(|comparison| &comparison.rebased) {
+        let path = start(&conflict.path, CHANGE_CHARACTERS);
+        let text = format!(
+            "warning: cannot apply your change to the newest record, because {path} has changed; edit that record instead"
+        );
+        lines.extend(wrap(theme.span(text, Tone::Warn), width, 2));
+    }
     lines.push(Line::default());
 
-    let comparison = editor.newest.as_ref().map(|newest| &newest.comparison);
+    let is_tombstone = edited.record.value.is_none();
+    let lines_max = if is_tombstone { DELETED_LINES_MAX } else { CHANGES_MAX };
+    let has_typed_key = edited.changes.iter().any(|line| line.part == DraftPart::Key);
+    if is_tombstone && !has_typed_key {
+        lines.extend(unchanged_key(theme, editor, width));
+    }
+
     if let Some(comparison) = comparison.filter(|comparison| !comparison.reverted.is_empty()) {
         lines.push(theme.line("Sending this record also reverts", Tone::Warn));
-        lines.extend(changed_lines(theme, &comparison.reverted, width));
+        lines.extend(changed_lines(theme, &comparison.reverted, lines_max, width));
         lines.push(theme.line("Your change", Part::Title));
     }
 
@@ -177,26 +194,49 @@ pub fn preview(theme: Theme, editor: &RecordEditor, width: u16) -> Vec<Line<'sta
         };
         lines.push(theme.line(text, Tone::Note));
     }
-    if comparison.is_some() {
-        // A comparison is between records of one key, so it lacks a key that the user has typed.
-        let of_key: Vec<ChangedLine> =
-            edited.changes.iter().filter(|line| line.part == DraftPart::Key).cloned().collect();
-        lines.extend(changed_lines(theme, &of_key, width));
+
+    // A comparison is between records of one key, so it lacks a key that the user has typed.
+    let of_key: Vec<ChangedLine> =
+        edited.changes.iter().filter(|line| line.part == DraftPart::Key).cloned().collect();
+    lines.extend(changed_lines(theme, &of_key, CHANGES_MAX, width));
+    for of_part in changes.chunk_by(|one, other| one.part == other.part) {
+        if of_part[0].part != DraftPart::Key {
+            lines.extend(changed_lines(theme, of_part, lines_max, width));
+        }
     }
-    lines.extend(changed_lines(theme, changes, width));
     lines
 }
 
-fn changed_lines(theme: Theme, changes: &[ChangedLine], width: u16) -> Vec<Line<'static>> {
+fn unchanged_key(theme: Theme, editor: &RecordEditor, width: u16) -> Vec<Line<'static>> {
+    let text = editor.texts[DraftPart::Key as usize].text();
+    let is_null = editor.draft.start().key.is_none();
+    let key = if is_null {
+        "null".to_owned()
+    } else {
+        text.lines().map(str::trim_start).collect::<Vec<_>>().join(" ")
+    };
+    wrap(
+        theme.line(format!("{:<11}{}", DraftPart::Key.name(), shortened(theme, &key)), Tone::Plain),
+        width,
+        11,
+    )
+}
+
+fn shortened(theme: Theme, text: &str) -> String {
+    let shown = start(text, CHANGE_CHARACTERS);
+    let cut = if shown.len() < text.len() { theme.symbols().cut } else { "" };
+    shown + cut
+}
+
+fn changed_lines(theme: Theme, changes: &[ChangedLine], lines_max: usize, width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    let (changes, more) = first_lines(changes, CHANGES_MAX);
+    let (changes, more) = first_lines(changes, lines_max);
     for of_part in changes.chunk_by(|one, other| one.part == other.part) {
         for (index, ChangedLine { part, is_added, text }) in of_part.iter().enumerate() {
             let name = theme.plain(format!("{:<9}", if index == 0 { part.name() } else { "" }));
             let (sign, tone) = if *is_added { ('+', Tone::Good) } else { ('-', Tone::Bad) };
-            let shown = start(text, CHANGE_CHARACTERS);
-            let cut = if shown.len() < text.len() { theme.symbols().cut } else { "" };
-            lines.extend(wrap(name + theme.span(format!("{sign} {shown}{cut}"), tone), width, 11));
+            let shown = shortened(theme, text);
+            lines.extend(wrap(name + theme.span(format!("{sign} {shown}"), tone), width, 11));
         }
     }
     lines.extend(more.map(|more| theme.line(more, Tone::Dim)));

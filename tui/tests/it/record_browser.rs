@@ -333,11 +333,7 @@ fn edit_starts_at_the_failed_field_and_survives_errors() {
     let mut robot = Robot::with_records(120, 35, vec![dead_letter()]);
     robot.press("W").loads().press("ctrl-w").write("5x").press("enter").expect("not valid JSON");
     robot.press("ctrl-x ctrl-x pagedown up backspace enter").loads().ends_command(0, "");
-    robot.expect_in_order(&[
-        "Send this record to orders in context prod?",
-        "- \"total\": -5",
-        "+ \"total\": 5",
-    ]);
+    robot.expect_in_order(&["Send this record to orders in context prod?", "- total: -5", "+ total: 5"]);
 
     let sent = robot.press("y").ends_command(1, "error: no leader");
     let ChangeRequest::WriteRecord(write) = sent.change else { panic!("{sent:?}") };
@@ -368,10 +364,10 @@ fn edit_of_an_old_version_shows_what_it_reverts_and_can_move_to_the_newest() {
     robot.finds_newest(new.clone()).ends_command(0, "");
     robot.expect_in_order(&[
         "also reverts",
-        "- \"email\": \"new@",
-        "+ \"email\": \"old@",
+        "- email: \"new@",
+        "+ email: \"old@",
         "Your change",
-        "+ \"limit\": 1000",
+        "+ limit: 1000",
     ]);
 
     robot.expect("n applies your change").press("n").finds_newest(new).ends_command(0, "");
@@ -386,6 +382,31 @@ fn edit_can_move_to_the_newest_while_the_dialog_waits_for_a_name() {
 
     robot.expect("ctrl-n applies your change").press("ctrl-n").finds_newest(new).ends_command(0, "");
     assert_eq!(sent_value(&mut robot), br#"{"limit":1000,"email":"new@example.org"}"#);
+}
+
+#[test]
+fn edit_of_an_item_that_has_changed_cannot_move_to_the_newest() {
+    let old = record(0, r#"{"items":[{"qty":1,"sku":"tea"}]}"#);
+    let new = ConsumedRecord { key: old.key.clone(), ..record(1, r#"{"items":[{"qty":1,"sku":"jam"}]}"#) };
+    let mut robot = Robot::with_records(100, 30, vec![old]);
+    robot.press("e").loads().press("down down 2 enter").finds_newest(new).ends_command(0, "");
+
+    robot.expect_in_order(&[
+        "value.items[0] has changed",
+        "- items[0].sku: \"jam\"",
+        "Your change",
+        "+ items[0].qty: 12",
+    ]);
+    assert!(!robot.text().contains("n applies"), "{}", robot.text());
+}
+
+#[test]
+fn tombstone_names_its_key_and_shortens_the_deleted_value() {
+    let stored = ConsumedRecord { key: Some("cart-7".into()), ..record(0, "[1,2,3,4,5,6,7,8,9]") };
+    let mut robot = Robot::with_records(80, 24, vec![stored.clone()]);
+    robot.press("e").loads().press("ctrl-x enter").finds_newest(stored).ends_command(0, "");
+
+    robot.expect_in_order(&["Send this record", "cart-7", "- [0]: 1", "and 5 more"]);
 }
 
 #[test]

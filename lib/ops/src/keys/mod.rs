@@ -6,9 +6,12 @@
 mod pattern;
 mod placement;
 mod search;
+mod source;
 #[cfg(test)]
 mod tests;
 
 pub use pattern::{Fit, KeyPattern};
 pub use placement::{Doubt, Gap, KeyQuery, Placement, Reason, TopicKeys};
 pub use search::{KeySearchProgress, SearchedTopic, is_outdated, search};
+pub(crate) use source::hash_value;
+pub use source::{KeySource, LetterFacts};

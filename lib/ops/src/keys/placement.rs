@@ -7,6 +7,7 @@ use kr_client::{ConsumedRecord, NewRecord};
 use kr_wire::ids::{Offset, PartitionId};
 
 use super::pattern::{Fit, KeyPattern};
+use super::source::KeySource;
 
 /// Key of a record that is about to be written.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,18 +16,23 @@ pub struct KeyQuery {
     is_tombstone: bool,
     /// Partition of the record that this one copies or corrects, if that is in the same topic and has the same key.
     partition: Option<PartitionId>,
-    /// Offset of that record, if it is known.
-    offset: Option<Offset>,
+    /// Record that this one copies or corrects, if it has the same key.
+    source: Option<KeySource>,
 }
 
 impl KeyQuery {
     /// Returns `None` for a record without a key. `offset` is that of its source in `record.partition`.
     pub fn new(record: &NewRecord, offset: Option<Offset>) -> Option<Self> {
+        Self::from_source(record, record.partition.and(offset).map(KeySource::Stored))
+    }
+
+    /// Returns `None` for a record without a key. The `source` can also be a dead letter.
+    pub fn from_source(record: &NewRecord, source: Option<KeySource>) -> Option<Self> {
         Some(Self {
             key: record.key.as_ref()?.to_vec(),
             is_tombstone: record.value.is_none(),
             partition: record.partition,
-            offset: record.partition.and(offset),
+            source,
         })
     }
 }
@@ -95,6 +101,10 @@ pub enum Doubt {
     Outdated(PartitionId, Offset),
     /// The key was deleted after the source was written.
     Deleted(PartitionId, Offset),
+    /// The key's newest record is not the original of the dead letter, and their order is unknown.
+    OtherValue(PartitionId, Offset),
+    /// The key of the dead letter has no record left, as after the compaction of its tombstone.
+    Vanished,
     /// The key has a record in another partition, which compaction keeps.
     AlsoIn(PartitionId),
     /// The key has a record or a tombstone in another partition that is newer than the replaced one.
@@ -107,6 +117,16 @@ pub enum Doubt {
     Unstable,
     /// Not all records were read that could matter.
     Incomplete(Gap),
+}
+
+impl Doubt {
+    /// Returns true if the source of the record is not the newest record of its key.
+    pub fn is_outdated(&self) -> bool {
+        matches!(
+            self,
+            Self::Outdated(..) | Self::Deleted(..) | Self::OtherValue(..) | Self::Vanished | Self::NewerIn(_)
+        )
+    }
 }
 
 impl TopicKeys {
@@ -234,22 +254,27 @@ impl TopicKeys {
         }
     }
 
+    /// Checks that the source of a record is still the newest record of its key.
+    fn check_source(&self, query: &KeyQuery, placement: &Placement) -> Option<Doubt> {
+        let source = query.source?;
+        if let Some(newest) = &placement.replaced {
+            let is_deleted_again = query.is_tombstone && newest.value.is_none();
+            return if is_deleted_again { None } else { source.compare(query.partition, newest) };
+        }
+
+        let was_written = self.ends.values().any(|end| *end > Offset::ZERO);
+        let is_absent = self.gap.is_none() && self.homes(query).all(|record| record.value.is_none());
+        let is_revived =
+            was_written && is_absent && !query.is_tombstone && !self.unstable.contains(&query.key);
+        (is_revived && source.expects_original()).then_some(Doubt::Vanished)
+    }
+
     fn add_effects_of_compaction(&self, query: &KeyQuery, placement: &mut Placement) {
         let in_partition = |partition| self.newest.get(&query.key)?.get(&partition);
         placement.replaced = placement.partition.and_then(in_partition).cloned();
         placement.valid_until = placement.partition.and_then(|partition| self.ends.get(&partition).copied());
 
-        if let Some(ConsumedRecord { partition, offset, value, .. }) = &placement.replaced
-            && let Some(source_partition) = query.partition
-            && (source_partition != *partition || query.offset.is_some_and(|source| source < *offset))
-        {
-            match value {
-                Some(_) => placement.doubts.push(Doubt::Outdated(*partition, *offset)),
-                None if !query.is_tombstone => placement.doubts.push(Doubt::Deleted(*partition, *offset)),
-                None => {}
-            }
-        }
-
+        placement.doubts.extend(self.check_source(query, placement));
         placement.doubts.extend(self.other_partition(query, placement));
         if self.unstable.contains(&query.key) {
             placement.doubts.push(Doubt::Unstable);

@@ -113,3 +113,61 @@ fn second_tombstone_reaches_the_partition_that_still_has_the_key() {
     assert_eq!(place(&first, None, None), (OF_LIBRDKAFKA, vec![Doubt::AlsoIn(ELSEWHERE)]));
     assert_eq!(place(&second, None, None).0, ELSEWHERE);
 }
+
+/// Returns a dead letter with the value `old`. The only record of a [`topic`] has the timestamp 0.
+fn letter(offset: Option<i64>, timestamp_ms: i64) -> LetterFacts {
+    LetterFacts {
+        value_hash: hash_value(Some(b"old")),
+        timestamp_ms: Some(timestamp_ms),
+        offset: offset.map(Offset),
+        is_redirected: false,
+    }
+}
+
+fn resend(keys: &TopicKeys, letter: LetterFacts) -> Vec<Doubt> {
+    let record = NewRecord {
+        key: Some(KEY.into()),
+        value: Some("edited".into()),
+        partition: letter.offset.map(|_| OF_LIBRDKAFKA),
+        ..NewRecord::default()
+    };
+    keys.place(&KeyQuery::from_source(&record, Some(KeySource::Letter(letter))).unwrap()).doubts
+}
+
+#[test]
+fn letter_is_outdated_unless_its_original_is_the_newest_record() {
+    let newest = |value| topic(EXACT, &[(OF_LIBRDKAFKA, 7, value)]);
+
+    // A letter may lack headers, and after a copy they may name any offset.
+    for offset in [None, Some(2), Some(7), Some(90)] {
+        let letter = letter(offset, -1);
+        assert_eq!(resend(&newest(Some("old")), letter), []);
+        assert_eq!(resend(&newest(Some("new")), letter), [Doubt::Outdated(OF_LIBRDKAFKA, Offset(7))]);
+        assert_eq!(resend(&newest(None), letter), [Doubt::Deleted(OF_LIBRDKAFKA, Offset(7))]);
+    }
+}
+
+#[test]
+fn letter_with_the_time_of_its_failure_is_judged_by_its_offset() {
+    let keys = topic(EXACT, &[(OF_LIBRDKAFKA, 7, Some("other bytes"))]);
+
+    assert_eq!(resend(&keys, letter(Some(7), 5)), []);
+    assert_eq!(resend(&keys, letter(Some(2), 5)), [Doubt::Outdated(OF_LIBRDKAFKA, Offset(7))]);
+    for offset in [None, Some(90)] {
+        assert_eq!(resend(&keys, letter(offset, 5)), [Doubt::OtherValue(OF_LIBRDKAFKA, Offset(7))]);
+    }
+}
+
+#[test]
+fn letter_is_outdated_if_compaction_has_removed_its_key() {
+    let mut keys = topic(EXACT, &[]);
+    assert_eq!(resend(&keys, letter(None, 0)), [], "the topic never had a record");
+
+    keys.ends.insert(OF_LIBRDKAFKA, Offset(9));
+    assert_eq!(resend(&keys, letter(None, 0)), [Doubt::Vanished]);
+    assert_eq!(resend(&keys, letter(Some(2), 0)), [Doubt::Vanished]);
+    assert_eq!(resend(&keys, LetterFacts { is_redirected: true, ..letter(None, 0) }), []);
+
+    keys.gap = Some(Gap::CutShort(5));
+    assert_eq!(resend(&keys, letter(None, 0)), [Doubt::Incomplete(Gap::CutShort(5))]);
+}

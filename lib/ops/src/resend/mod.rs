@@ -18,6 +18,7 @@ mod source;
 pub mod tally;
 pub mod write;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_client::{StartAt, StopBefore};
@@ -43,6 +44,8 @@ pub struct ResendRequest {
     pub destination: Destination,
     /// Group that stores the progress.
     pub group: String,
+    /// Positions of records that are left out.
+    pub excluded: BTreeSet<(PartitionId, Offset)>,
 }
 
 /// Part of a topic.

@@ -8,11 +8,11 @@ use kr_client::admin::{AclOperation, OffsetSpec, TopicPartition};
 use kr_client::produce::partitioner::Partitioner;
 use kr_client::{Client, ConsumedRecord, NewRecord, ReadPlan, StartAt, StopBefore};
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::Offset;
+use kr_wire::ids::{Offset, PartitionId};
 
 use super::originals::Originals;
 use super::progress::{Mark, Progress};
-use super::route::{Router, offset_in_target};
+use super::route::{Router, key_source};
 use super::source::{Letter, Source};
 use super::tally::{Tally, describe_example};
 use super::{Destination, History, ResendRequest, Scope, headers};
@@ -20,7 +20,7 @@ use crate::change::{Resend, ResendTarget, ResentKeys};
 use crate::denied;
 use crate::error::{Kind, OpsError};
 use crate::group::changeable::find_changeable_groups;
-use crate::keys::{self, KeyQuery, KeySearchProgress, SearchedTopic};
+use crate::keys::{self, Doubt, KeyQuery, KeySearchProgress, SearchedTopic, TopicKeys};
 use crate::report::{Failure, successes};
 use crate::topic::partition_set::unknown_partition;
 use crate::topic::usage::known_readers;
@@ -28,8 +28,9 @@ use crate::topic::usage::known_readers;
 /// Name of the failure of a single record that is done.
 pub(super) const ALREADY_SENT: &str = "ALREADY_SENT";
 
-/// Maximum number of keys that are searched in one target.
+/// Maximum number of keys that are searched in one target, and of the records that are checked for them.
 const KEYS_MAX: usize = 10_000;
+const CHECKED_RECORDS_MAX: usize = 500_000;
 
 /// Records that a run sends.
 #[derive(Debug)]
@@ -47,20 +48,51 @@ pub struct ResendPlan {
 /// Keys of the selected records for one target.
 #[derive(Debug, Default)]
 struct SelectedKeys {
-    /// Last record of each key, which is the one that compaction keeps, with its position as `PARTITION:OFFSET`.
-    last_records: BTreeMap<Vec<u8>, (String, KeyQuery)>,
-    /// Number of records whose keys exceed [`KEYS_MAX`].
+    /// Position and key of each record, in the order of sending.
+    records: Vec<((PartitionId, Offset), KeyQuery)>,
+    /// Index of the last record of each key, which is the one that compaction keeps.
+    last_records: BTreeMap<Vec<u8>, usize>,
+    /// Number of records that exceed the limits.
     unchecked: u64,
 }
 
 impl SelectedKeys {
     fn add(&mut self, stored: &ConsumedRecord, record: &NewRecord) {
-        let Some(query) = KeyQuery::new(record, offset_in_target(stored, &record.topic)) else { return };
-        if self.last_records.len() < KEYS_MAX || self.last_records.contains_key(&query.key) {
-            let position = format!("{}:{}", stored.partition, stored.offset);
-            self.last_records.insert(query.key.clone(), (position, query));
+        let Some(query) = KeyQuery::from_source(record, Some(key_source(stored, record))) else { return };
+        let is_searched = self.last_records.len() < KEYS_MAX || self.last_records.contains_key(&query.key);
+        if is_searched && self.records.len() < CHECKED_RECORDS_MAX {
+            self.last_records.insert(query.key.clone(), self.records.len());
+            self.records.push(((stored.partition, stored.offset), query));
         } else {
             self.unchecked += 1;
+        }
+    }
+
+    /// Returns the last record of each key.
+    fn last(&self) -> impl Iterator<Item = &((PartitionId, Offset), KeyQuery)> {
+        self.last_records.values().map(|index| &self.records[*index])
+    }
+
+    /// Judges the records by the keys that their target has.
+    fn judge(&self, topic: &str, found: &TopicKeys) -> ResentKeys {
+        let placements = self
+            .last()
+            .map(|((partition, offset), query)| (format!("{partition}:{offset}"), found.place(query)));
+
+        let is_outdated = |query| found.place(query).doubts.iter().any(Doubt::is_outdated);
+        let mut outdated: Vec<_> = self
+            .records
+            .iter()
+            .filter(|(_, query)| is_outdated(query))
+            .map(|(position, _)| *position)
+            .collect();
+        outdated.sort();
+
+        ResentKeys {
+            topic: topic.to_owned(),
+            doubtful: placements.filter(|(_, placement)| !placement.doubts.is_empty()).collect(),
+            outdated,
+            unchecked: if found.may_be_compacted() { self.unchecked } else { 0 },
         }
     }
 }
@@ -115,7 +147,8 @@ pub async fn plan(
 
         let mut matching = Vec::new();
         for letter in letters {
-            if !earlier_runs_allow(&letter, request, part, &mut plan.tally) {
+            let is_excluded = request.excluded.contains(&(letter.record.partition, letter.record.offset));
+            if is_excluded || !earlier_runs_allow(&letter, request, part, &mut plan.tally) {
                 continue;
             }
             match matches(&letter.record).await {
@@ -138,6 +171,23 @@ pub async fn plan(
         }
     }
     Ok(plan)
+}
+
+/// Returns the findings about the keys of all records that a request selects. It ignores the limit, so that current records
+/// can take the places of outdated ones.
+pub async fn check_keys(
+    client: &Client,
+    request: &ResendRequest,
+    matches: impl AsyncFnMut(&ConsumedRecord) -> Result<bool, Box<Failure>>,
+    stored_partitioner: impl Fn(&str) -> Option<Partitioner>,
+) -> Result<Vec<ResentKeys>, OpsError> {
+    let mut request = request.clone();
+    if let Scope::Range { limit, .. } = &mut request.scope {
+        *limit = None;
+    }
+
+    let is_dry_run = false;
+    plan(client, &request, is_dry_run, matches).await?.place_keys(client, stored_partitioner).await
 }
 
 /// Returns the selected partitions.
@@ -304,19 +354,14 @@ impl ResendPlan {
         stored_partitioner: impl Fn(&str) -> Option<Partitioner>,
     ) -> Result<Vec<ResentKeys>, OpsError> {
         let mut results = Vec::new();
-        for (name, SelectedKeys { last_records, unchecked }) in std::mem::take(&mut self.keys) {
+        for (name, selected) in std::mem::take(&mut self.keys) {
             let Ok(partition_count) = self.router.partitions(&name).await? else { continue };
             let topic =
                 SearchedTopic { name: &name, partition_count, stored_partitioner: stored_partitioner(&name) };
-            let (positions, queries): (Vec<String>, Vec<KeyQuery>) = last_records.into_values().unzip();
+            let queries: Vec<KeyQuery> = selected.last().map(|(_, query)| query.clone()).collect();
             let found = keys::search(client, topic, &queries, &KeySearchProgress::default()).await;
 
-            let placements = positions.into_iter().zip(queries.iter().map(|query| found.place(query)));
-            results.push(ResentKeys {
-                topic: name.to_string(),
-                doubtful: placements.filter(|(_, placement)| !placement.doubts.is_empty()).collect(),
-                unchecked: if found.may_be_compacted() { unchecked } else { 0 },
-            });
+            results.push(selected.judge(&name, &found));
             self.router.keys.insert(name, found);
         }
         Ok(results)

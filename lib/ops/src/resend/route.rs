@@ -18,7 +18,7 @@ use super::tally::Tally;
 use super::{Destination, ResendRequest, Scope};
 use crate::denied;
 use crate::error::Kind;
-use crate::keys::{KeyQuery, TopicKeys};
+use crate::keys::{KeyQuery, KeySource, LetterFacts, TopicKeys, hash_value};
 use crate::report::{Failure, failures};
 use crate::topic::internal::application_of;
 
@@ -238,12 +238,20 @@ fn needs_original(letter: &ConsumedRecord, origin: &Origin) -> bool {
     origin.writer == Writer::ShareGroup || (letter.key.is_none() && letter.value.is_none())
 }
 
-/// Returns the offset that a record, or the original of a dead letter, has in a topic.
-pub(super) fn offset_in_target(record: &ConsumedRecord, target: &str) -> Option<Offset> {
-    if *record.topic == *target {
-        return Some(record.offset);
+/// Describes a stored record as the source of its unedited `copy`.
+pub(super) fn key_source(stored: &ConsumedRecord, copy: &NewRecord) -> KeySource {
+    if stored.topic == copy.topic {
+        return KeySource::Stored(stored.offset);
     }
-    headers::origin(&record.headers, &record.topic).filter(|origin| *origin.topic == *target)?.offset
+
+    let origin = headers::origin(&stored.headers, &stored.topic);
+    let is_redirected = origin.as_ref().is_some_and(|origin| origin.topic != copy.topic);
+    KeySource::Letter(LetterFacts {
+        value_hash: hash_value(copy.value.as_deref()),
+        timestamp_ms: stored.timestamp_ms,
+        offset: if is_redirected { None } else { origin.and_then(|origin| origin.offset) },
+        is_redirected,
+    })
 }
 
 /// Returns the position of the record that has failed.

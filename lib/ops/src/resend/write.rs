@@ -2,6 +2,7 @@
 //! counts as resent.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,18 +12,17 @@ use kr_client::produce::partitioner::Partitioner;
 use kr_client::{
     Client, ConsumedRecord, Error, ErrorClass, NewRecord, Producer, ProducerOptions, TransactionState,
 };
-use kr_wire::ids::Offset;
 
 use super::plan::{self, ALREADY_SENT, ResendPlan, as_error};
 use super::progress::{Mark, Progress};
-use super::route::{Router, offset_in_target, partition_count, refusal};
+use super::route::{Router, key_source, partition_count, refusal};
 use super::send::{Resender, UNCONFIRMED};
 use super::source::Letter;
 use super::tally::Tally;
 use super::{DEFAULT_GROUP, Destination, History, ResendRequest, Scope};
 use crate::change::WrittenRecord;
 use crate::error::{Kind, OpsError};
-use crate::keys::{self, KeyQuery, KeySearchProgress, Placement, SearchedTopic};
+use crate::keys::{self, KeyQuery, KeySearchProgress, KeySource, Placement, SearchedTopic};
 use crate::report::{Failure, Report};
 
 /// Time for the retries of a record, unless the user has set one. Somebody waits for it.
@@ -44,16 +44,16 @@ pub struct RecordWrite {
 /// Stored record from which a new one was made. A record without such a source has the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SourceRecord {
-    /// Its offset in the target topic, if that is known. For a dead letter, this is the offset of the original.
-    pub offset: Option<Offset>,
+    /// Its place among the records of its key, unless the new record has another key.
+    pub version: Option<KeySource>,
     /// State of its transaction when it was read.
     pub transaction: TransactionState,
 }
 
 impl SourceRecord {
-    /// Describes a record as the source of a new one in `target`.
-    pub fn new(stored: &ConsumedRecord, target: &str) -> Self {
-        Self { offset: offset_in_target(stored, target), transaction: stored.batch.transaction }
+    /// Describes a stored record as the source of its unedited `copy`.
+    pub fn new(stored: &ConsumedRecord, copy: &NewRecord) -> Self {
+        Self { version: Some(key_source(stored, copy)), transaction: stored.batch.transaction }
     }
 }
 
@@ -74,6 +74,7 @@ impl DeadLetter {
             history: if self.is_repeated { History::Any } else { History::Unsent },
             destination: Destination::Origin,
             group: DEFAULT_GROUP.to_owned(),
+            excluded: BTreeSet::new(),
         }
     }
 
@@ -117,7 +118,7 @@ impl RecordWrite {
         let mut routed =
             Router::new(client, &letter.request(), is_dry_run).route(letters, &mut tally).await?;
         let record = routed.pop().and_then(|(_, record)| record).ok_or_else(|| first_failure(&mut tally))?;
-        let source = SourceRecord::new(&letter.stored, &record.topic);
+        let source = SourceRecord::new(&letter.stored, &record);
         Ok(Self { record, letter: Some(letter), source, placement: None })
     }
 
@@ -128,7 +129,7 @@ impl RecordWrite {
         stored_partitioner: Option<Partitioner>,
         progress: &KeySearchProgress,
     ) -> Result<Option<Placement>, OpsError> {
-        let Some(query) = KeyQuery::new(&self.record, self.source.offset) else { return Ok(None) };
+        let Some(query) = KeyQuery::from_source(&self.record, self.source.version) else { return Ok(None) };
         let name = &self.record.topic;
         let is_dry_run = false;
         let partition_count =

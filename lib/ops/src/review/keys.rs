@@ -12,11 +12,13 @@ pub(super) fn effects(placement: &Placement, is_tombstone: bool) -> Vec<String> 
         Vec::from_iter(partition.map(|id| format!("it goes to partition {id}{}", because(*reason))));
 
     let condition = if *is_policy_unknown { "if the topic is compacted, " } else { "" };
-    let has_warning = doubts.iter().any(|doubt| matches!(doubt, Doubt::Outdated(..) | Doubt::Deleted(..)));
+    let has_warning = doubts.iter().any(|doubt| {
+        matches!(doubt, Doubt::Outdated(..) | Doubt::Deleted(..) | Doubt::OtherValue(..) | Doubt::Vanished)
+    });
     let was_searched =
         valid_until.is_some() && !doubts.iter().any(|doubt| matches!(doubt, Doubt::Incomplete(_)));
     match replaced {
-        Some(_) if has_warning => {}
+        _ if has_warning => {}
         Some(record) if record.value.is_some() => {
             let verb = if is_tombstone { "deletes" } else { "replaces" };
             effects.push(format!("{condition}it {verb} the key's record at offset {}", record.offset));
@@ -66,6 +68,12 @@ pub(super) fn warning(doubt: &Doubt, is_policy_unknown: bool) -> String {
         }
         Doubt::Deleted(partition, offset) => {
             format!("the key was deleted at offset {offset} of partition {partition}; this record brings it back{condition}")
+        }
+        Doubt::OtherValue(partition, offset) => {
+            format!("the key has another value that may be newer, at offset {offset} of partition {partition}; this one replaces it{condition}")
+        }
+        Doubt::Vanished => {
+            format!("the key has no record, so it may have been deleted; this record brings it back{condition}")
         }
         Doubt::AlsoIn(partition) => {
             format!("the key also has a record in partition {partition}, which this one does not replace")

@@ -56,7 +56,7 @@ pub(super) fn send(
 }
 
 /// Returns one warning for each kind of finding, with the first record that has it.
-fn warnings_about_keys(ResentKeys { topic, doubtful, unchecked }: &ResentKeys) -> Vec<String> {
+fn warnings_about_keys(ResentKeys { topic, doubtful, unchecked, .. }: &ResentKeys) -> Vec<String> {
     // The first finding of each kind, its text, and the number of further records.
     let mut kinds: Vec<(&Doubt, String, u64)> = Vec::new();
     for (position, placement) in doubtful {

@@ -7,6 +7,7 @@ mod escaped;
 mod field;
 mod json_edit;
 mod neighbours;
+mod paths;
 mod rebase;
 #[cfg(test)]
 mod tests;
@@ -16,11 +17,11 @@ use std::sync::Arc;
 use kr_client::{ConsumedRecord, NewRecord};
 use similar::{ChangeTag, TextDiff};
 
-use crate::schemas::{Fields, RecordField, RecordSchemas};
+use crate::schemas::{Fields, RecordField, RecordSchemas, SchemaAdvisor, SchemaWarning};
 use field::{FieldDraft, Spelling, remaining_violation};
 pub use neighbours::{Neighbours, newest_records};
 use neighbours::{TopicForms, UnusableSchema};
-pub use rebase::Comparison;
+pub use rebase::{Comparison, MergeConflict};
 
 kr_text::named_enum! {
     /// Part of a record that has its own text.
@@ -55,7 +56,7 @@ pub struct ChangedLine {
     pub part: DraftPart,
     /// True if it is in the edited text.
     pub is_added: bool,
-    /// Text without its indent.
+    /// Text without its indent. A value in JSON has its path.
     pub text: String,
 }
 
@@ -81,6 +82,10 @@ pub struct Draft {
     uses_topic: Fields<bool>,
     /// Schemas of the record or its neighbours that cannot be used.
     unusable: Fields<Option<UnusableSchema>>,
+    /// Size of the neighbours' fields, if they look like binary numbers.
+    number_sizes: Fields<Option<usize>>,
+    /// Warning for a tombstone, if the keys of the topic can have several schema ids.
+    key_versions: Option<String>,
 }
 
 impl PartialEq for Draft {
@@ -99,16 +104,11 @@ impl Draft {
         neighbours: Neighbours<'_>,
     ) -> Result<Self, String> {
         let mut decoder = schemas.decoder().await?;
-        let TopicForms { forms: of_topic, unusable } =
-            TopicForms::load(&topic, schemas, neighbours, &mut decoder).await;
+        let forms = TopicForms::load(&topic, schemas, neighbours, &mut decoder).await;
+        let of_topic = &forms.forms;
         let fields = Fields { key: of_topic.key.clone()?, value: of_topic.value.clone()? };
-        Ok(Self {
-            start: NewRecord { topic, ..NewRecord::default() },
-            fields,
-            of_topic,
-            uses_topic: Fields::default(),
-            unusable,
-        })
+        let start = NewRecord { topic, ..NewRecord::default() };
+        Ok(Self::new(start, fields, forms, schemas).await)
     }
 
     /// Starts with a record, beside the [`newest_records`] of its topic. The error is a message for the user.
@@ -131,8 +131,8 @@ impl Draft {
         };
         let mut decoder = schemas.decoder().await?;
         let neighbours = Neighbours { selected: Some(&stored), newest };
-        let TopicForms { forms: of_topic, unusable } =
-            TopicForms::load(&start.topic, schemas, neighbours, &mut decoder).await;
+        let forms = TopicForms::load(&start.topic, schemas, neighbours, &mut decoder).await;
+        let of_topic = &forms.forms;
         // This has also loaded the schemas of the record.
         decoder.decode(&stored.borrow(), Fields::BOTH);
 
@@ -142,7 +142,25 @@ impl Draft {
                 FieldDraft { spelling, text: String::new(), stored: None }
             })
         });
-        Ok(Self { start, fields: Fields { key, value }, of_topic, uses_topic: Fields::default(), unusable })
+        Ok(Self::new(start, Fields { key, value }, forms, schemas).await)
+    }
+
+    async fn new(
+        start: NewRecord,
+        fields: Fields<FieldDraft>,
+        forms: TopicForms,
+        schemas: &RecordSchemas,
+    ) -> Self {
+        let TopicForms { forms: of_topic, unusable, number_sizes } = forms;
+        let has_id_in_key = fields.key.schema().is_some_and(|framed| !framed.prefix.is_empty());
+        let key_versions =
+            if has_id_in_key { key_versions_warning(&start.topic, schemas).await } else { None };
+        Self { start, fields, of_topic, uses_topic: Fields::default(), unusable, number_sizes, key_versions }
+    }
+
+    /// Returns the record before the edit.
+    pub fn start(&self) -> &NewRecord {
+        &self.start
     }
 
     /// Returns the topic that receives the record.
@@ -225,6 +243,10 @@ impl Draft {
             }
         }
 
+        if record.key.is_some() && record.value.is_none() {
+            warnings.extend(self.key_versions.clone());
+        }
+
         let changes = DraftPart::ALL.into_iter().zip(texts).flat_map(|(part, text)| self.changes(part, text));
         Ok(EditedRecord { record, changes: changes.collect(), warnings })
     }
@@ -246,8 +268,20 @@ impl Draft {
             (Err(reason), None) if field == RecordField::Value => {
                 Some(format!("cannot tell if the topic has a schema: {reason}"))
             }
-            (_, None) => form.broken_json(text, field),
+            (_, None) => form.broken_json(text, field).or_else(|| self.number_as_text(field, text)),
         }
+    }
+
+    /// Returns a warning if digits are written as text beside binary numbers.
+    fn number_as_text(&self, field: RecordField, text: &str) -> Option<String> {
+        let size = self.number_sizes[field]?;
+        let is_text = matches!(self.form(field).spelling, Spelling::Text | Spelling::Escaped);
+        (is_text && text.parse::<i64>().is_ok()).then(|| {
+            format!(
+                "the {field} is written as text, but other {field}s of this topic are {size} bytes of binary data; \
+                 if they are numbers, store their type with `kr context edit --topic TOPIC --{field}-type TYPE`"
+            )
+        })
     }
 
     fn changes(&self, part: DraftPart, text: &str) -> Vec<ChangedLine> {
@@ -257,9 +291,33 @@ impl Draft {
     }
 }
 
+/// Makes the check of `kr produce` for the key of a tombstone.
+async fn key_versions_warning(topic: &Arc<str>, schemas: &RecordSchemas) -> Option<String> {
+    // The draft has its own warning about a registry that cannot be used.
+    let registry = schemas.registry.clone().ok()?;
+    let mut advisor = SchemaAdvisor::new(registry, Fields::default(), true);
+    let SchemaWarning::KeyVersions { subject, versions } = advisor.check(topic, RecordField::Key).await?
+    else {
+        return None;
+    };
+
+    let numbers: Vec<String> = versions.iter().map(i32::to_string).collect();
+    Some(format!(
+        "a tombstone deletes only keys with the same schema id, but subject \"{subject}\" has the versions {}; \
+         send one for each version that the key was written with",
+        numbers.join(", ")
+    ))
+}
+
+/// Returns the lines in which a text is compared.
+fn compared_lines(text: &str) -> Vec<String> {
+    paths::lines_with_paths(text)
+        .unwrap_or_else(|| text.split('\n').take_while(|_| !text.is_empty()).map(str::to_owned).collect())
+}
+
 fn changed_lines(part: DraftPart, before: &str, after: &str) -> Vec<ChangedLine> {
-    let [old, new] =
-        [before, after].map(|text| text.split('\n').take_while(|_| !text.is_empty()).collect::<Vec<_>>());
+    let lines = [before, after].map(compared_lines);
+    let [old, new] = lines.each_ref().map(|lines| lines.iter().map(String::as_str).collect::<Vec<_>>());
     let diff = TextDiff::configure().timeout(json_edit::DIFF_TIMEOUT).diff_slices(&old, &new);
     let changed = diff.iter_all_changes().filter(|line| line.tag() != ChangeTag::Equal);
     changed

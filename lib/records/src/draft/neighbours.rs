@@ -24,6 +24,9 @@ const NEWEST_WAIT: Duration = Duration::from_secs(2);
 /// Sizes of a 64-bit number and of a UUID, which often start like a schema id.
 const BINARY_SIZES: [usize; 2] = [8, 16];
 
+/// Sizes of an int and of a long.
+const NUMBER_SIZES: [usize; 2] = [4, 8];
+
 /// Registries count their ids up from 1 or 100,001. A larger number than this is other binary data, such as UTF-16.
 const PLAUSIBLE_ID_MAX: i32 = 0xff_ffff;
 
@@ -96,6 +99,8 @@ pub(super) struct TopicForms {
     pub forms: Fields<Result<FieldDraft, String>>,
     /// Schemas that the neighbours have, but new records cannot get.
     pub unusable: Fields<Option<UnusableSchema>>,
+    /// Size of the neighbours' fields, if they look like binary numbers.
+    pub number_sizes: Fields<Option<usize>>,
 }
 
 impl TopicForms {
@@ -131,7 +136,11 @@ impl TopicForms {
         let (key, value) = tokio::join!(form(RecordField::Key), form(RecordField::Value));
 
         let unusable = Fields { key: found.key.unusable.take(), value: found.value.unusable.take() };
-        Self { forms: Fields { key, value }, unusable }
+        let number_sizes = Fields {
+            key: neighbours.number_size(RecordField::Key),
+            value: neighbours.number_size(RecordField::Value),
+        };
+        Self { forms: Fields { key, value }, unusable, number_sizes }
     }
 }
 
@@ -184,6 +193,17 @@ impl<'a> Neighbours<'a> {
         let id = schema_id(stored, field).filter(|id| self.is_certain(*id, field));
         let unusable = id.map(|id| UnusableSchema { id, failure, is_of_selected: selected.is_some() });
         NeighbourSchema { unusable, ..NeighbourSchema::default() }
+    }
+
+    /// Returns the size of a field if it is that of one kind of number in all records, and none of them has text.
+    fn number_size(self, field: RecordField) -> Option<usize> {
+        let records = self.selected.into_iter().chain(self.newest);
+        let data: Vec<&[u8]> = records.filter_map(|record| field.of(&record.borrow())).collect();
+        let size = data.first()?.len();
+
+        let is_binary = |bytes: &[u8]| bytes.contains(&0) || str::from_utf8(bytes).is_err();
+        let are_alike = data.iter().all(|bytes| bytes.len() == size && is_binary(bytes));
+        (are_alike && NUMBER_SIZES.contains(&size)).then_some(size)
     }
 
     /// Returns the newest record with a schema id, unless most records lack one.

@@ -104,6 +104,19 @@ fn text_gets_a_warning_only_beside_records_with_schema_ids() {
     assert!(!is_warned(&[b"\0h\0e\0l\0l\0o"]), "UTF-16");
 }
 
+#[test]
+fn digits_get_a_warning_only_beside_binary_numbers() {
+    let warnings = |value: &[u8]| {
+        draft_beside(NewRecord::default(), &[neighbour(value)])
+            .finish(["", "", "42"])
+            .unwrap()
+            .warnings
+            .concat()
+    };
+    assert!(warnings(&7_i64.to_be_bytes()).contains("--value-type"));
+    assert_eq!(warnings(b"12345678"), "");
+}
+
 fn bytes() -> impl Strategy<Value = Bytes> {
     let tricky = r"(\\|x41|null|=| |\n|\r|\x1b|\u{9b}|\u{202e}|ü){0,8}";
     prop_oneof![any::<Vec<u8>>(), tricky.prop_map(Vec::from)].prop_map(Bytes::from)

@@ -1,0 +1,74 @@
+//! Decides if the record that a new one copies or corrects is outdated on a compacted topic. Does no I/O.
+//!
+//! A dead letter is current only while its original is the newest record of its key. Its headers cannot prove that alone:
+//! they may be missing, and a copy of the topic has other offsets. So the value decides first.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use kr_client::ConsumedRecord;
+use kr_wire::ids::{Offset, PartitionId};
+
+use super::placement::Doubt;
+
+/// Record that a new one with the same key copies or corrects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeySource {
+    /// Record of the target topic, at this offset of the new record's partition.
+    Stored(Offset),
+    /// Record of another topic.
+    Letter(LetterFacts),
+}
+
+/// Evidence about the original of a dead letter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LetterFacts {
+    /// Result of [`hash_value`] for the value before any edit.
+    pub(crate) value_hash: u64,
+    /// Timestamp of the letter. It is that of the original, or the later one of the failure.
+    pub(crate) timestamp_ms: Option<i64>,
+    /// Offset of the original in the target, according to the headers.
+    pub(crate) offset: Option<Offset>,
+    /// True if the headers place the original in another topic than the target.
+    pub(crate) is_redirected: bool,
+}
+
+/// Returns a hash that stands for a value, so that a plan need not keep the values of its records.
+pub(crate) fn hash_value(value: Option<&[u8]>) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+impl KeySource {
+    /// Compares the source, which was in `partition` if that is known, with the `newest` record of its key.
+    pub(super) fn compare(self, partition: Option<PartitionId>, newest: &ConsumedRecord) -> Option<Doubt> {
+        let is_same_partition = partition == Some(newest.partition);
+        let is_known_newer = match self {
+            Self::Stored(offset) if is_same_partition && offset >= newest.offset => return None,
+            Self::Stored(_) => true,
+            Self::Letter(letter) => {
+                let offset = letter.offset.filter(|_| is_same_partition);
+                let is_after_letter =
+                    letter.timestamp_ms.is_some() && newest.timestamp_ms > letter.timestamp_ms;
+                // Spring and Quarkus can serialize the value again, and so change its bytes.
+                let is_at_named_offset = offset == Some(newest.offset) && newest.value.is_some();
+                let has_same_value = hash_value(newest.value.as_deref()) == letter.value_hash;
+                if has_same_value || (is_at_named_offset && !is_after_letter) {
+                    return None;
+                }
+                is_after_letter || offset.is_some_and(|offset| offset < newest.offset)
+            }
+        };
+
+        Some(match newest.value {
+            None => Doubt::Deleted(newest.partition, newest.offset),
+            Some(_) if is_known_newer => Doubt::Outdated(newest.partition, newest.offset),
+            Some(_) => Doubt::OtherValue(newest.partition, newest.offset),
+        })
+    }
+
+    /// Returns true for a dead letter whose original may have been in the target.
+    pub(super) fn expects_original(self) -> bool {
+        matches!(self, Self::Letter(letter) if !letter.is_redirected)
+    }
+}
