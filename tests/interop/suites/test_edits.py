@@ -1,6 +1,7 @@
 """Random records are edited in `kr tui`. Confluent's deserializers read that change and no other.
 
 On a compacted topic with a random history, a consumer's table changes by exactly what the preview showed.
+`kr resend` lists exactly the dead letters that would change that table, and can leave them out.
 KR_INTEROP_SEED sets the first seed, and KR_INTEROP_ROUNDS the number of histories.
 """
 
@@ -12,7 +13,7 @@ import unittest
 from apache_cluster import ApacheCluster
 from cluster import Cluster
 from edits import editor, model
-from edits.generator import JAVA, LIBRDKAFKA, random_edits, random_history
+from edits.generator import JAVA, LIBRDKAFKA, random_edits, random_history, random_letters
 from edits.topic import Producer, Topic
 from screen import TmuxScreen
 from serializers import HOME, SOURCES
@@ -214,8 +215,23 @@ class DevCompactedEdits(unittest.TestCase):
 
         # Each difference between this table and the first one was in a preview.
         previewed = model.table(topic.log())
+        letters = random_letters(seed, topic.log())
+        resend = ["resend", topic.write_letters(letters), "--to", topic.name]
+        outdated = model.outdated_letters(letters, previewed)
+        self.assertEqual(self.resent(*resend, "--dry-run"), (len(letters), outdated))
+
         topic.compact()
         self.assertEqual(model.table(topic.log()), previewed)
+
+        count = len(topic.log())
+        current = len(letters) - len(outdated)
+        self.assertEqual(self.resent(*resend, "--exclude-outdated", "--yes"), (current, outdated))
+        self.assertEqual(model.table(topic.wait_for_more_than(count + current - 1)), previewed)
+
+    def resent(self, *arguments):
+        """Returns the number of records that `kr resend` selects, and the outdated ones."""
+        (item,) = json.loads(self.cluster.admin(*arguments, "-o", "json").stdout)["items"]
+        return item["records"], item["outdated"]
 
     def check_edit(self, history, topic, edit, producers_partition):
         before = topic.log()

@@ -5,7 +5,7 @@ import json
 from screen import TmuxScreen
 from waiting import until
 
-from edits.generator import Edit, Kind
+from edits.generator import CARTS, ITEM, Edit, Kind
 from edits.model import REVERTS, Preview
 
 # The longest preview fits without scrolling.
@@ -28,12 +28,12 @@ def open_preview(screen: TmuxScreen, topic: str, edit: Edit) -> str:
         screen.tmux("send-keys", "C-x")
     else:
         lines = json.dumps(source.value, indent=2).splitlines()
-        line = next(index for index, text in enumerate(lines) if f'"{edit.field}"' in text)
+        line = [index for index, text in enumerate(lines) if f'"{edit.field}"' in text][ITEM if edit.kind in CARTS else 0]
         screen.tmux("send-keys", "PageUp", "PageUp", *["Down"] * line, "C-w", *str(edit.number))
     screen.tmux("send-keys", "Enter")
 
     page = _question(screen, topic)
-    if edit.kind is Kind.REBASED:
+    if edit.kind.is_rebased:
         assert REVERTS in page, f"the preview of an old version shows no reverts\n{page}"
         screen.tmux("send-keys", "n")
         screen.wait_until("no reverts", lambda page: REVERTS not in page)

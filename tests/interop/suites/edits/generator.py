@@ -4,6 +4,7 @@ import copy
 import enum
 import itertools
 import random
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -12,6 +13,8 @@ JAVA, LIBRDKAFKA = "apache-kafka", "confluent-kafka"
 LIBRARIES = [(JAVA,), (LIBRDKAFKA,), (JAVA, LIBRDKAFKA)]
 # With this number of keys, no other partitioner fits by chance.
 KEYS = 40
+# Position of the edited item in the old version of a cart.
+ITEM = 1
 
 
 @dataclass(frozen=True)
@@ -61,6 +64,32 @@ class Kind(enum.Enum):
     EXISTING_KEY = "a copy for a typed key that exists"
     NEW_KEY = "a copy for a typed key that is new"
     TOMBSTONE = "a tombstone for a typed key"
+    REORDERED = "an item that `n` finds in a reordered array"
+    LONGER = "an item that `n` finds in a longer array"
+    SHORTER = "an item that `n` finds in a shorter array"
+    CHANGED_ITEM = "an item that the newest version has changed or lost"
+
+    @property
+    def is_rebased(self) -> bool:
+        return self in (Kind.REBASED, Kind.REORDERED, Kind.LONGER, Kind.SHORTER)
+
+    @property
+    def is_outdated(self) -> bool:
+        """True if the old version is sent."""
+        return self in (Kind.OLD, Kind.DELETED, Kind.CHANGED_ITEM)
+
+
+# Key of the two versions for each kind of edit inside an array.
+CARTS = {kind: f"cart-{kind.name.lower()}" for kind in (Kind.REORDERED, Kind.LONGER, Kind.SHORTER, Kind.CHANGED_ITEM)}
+
+
+@dataclass(frozen=True)
+class Letter:
+    """Dead letter of a record. Its headers are `exact`, `obsolete` as after a copy, or `missing`."""
+
+    original: Record
+    headers: str
+    keeps_timestamp: bool
 
 
 @dataclass(frozen=True)
@@ -76,6 +105,8 @@ class Edit:
     def applied_to(self, value: dict) -> dict:
         changed = copy.deepcopy(value)
         parent = changed["size"] if self.field in changed["size"] else changed
+        if self.kind in CARTS:
+            parent = next(item for item in changed["items"] if item["sku"] == self.source.value["items"][ITEM]["sku"])
         parent[self.field] = self.number
         return changed
 
@@ -106,8 +137,30 @@ def random_history(seed: int) -> History:
     last = phases[-1].batches
     last.append(batch("plain", keys[:2], 1))
     last.append(batch("commit", keys[2:8] * 2, 0))
+    carts = []
+    for kind, key in CARTS.items():
+        carts.extend((key, _random_value(rng, next(revisions)) | {"items": items}) for items in _carts(rng, kind))
+    last.append(Batch(next(turns), "plain", carts))
     last.append(batch("abort", rng.sample(keys, KEYS // 2), 0.3))
     return History(libraries, phases)
+
+
+def _carts(rng: random.Random, kind: Kind) -> tuple[list[dict], list[dict]]:
+    """Returns the old and the newest items of a cart. Most items have the same quantity."""
+    skus = rng.sample(["tea", "milk", "jam", "rice", "oil"], rng.randint(4, 5))
+    extra, *old = [{"sku": sku, "qty": rng.choice([1, 1, 2])} for sku in skus]
+    newest = list(old)
+    match kind:
+        case Kind.REORDERED:
+            while newest[ITEM] == old[ITEM]:
+                rng.shuffle(newest)
+        case Kind.LONGER:
+            newest.insert(rng.randint(0, len(old)), extra)
+        case Kind.SHORTER:
+            del newest[rng.choice([0, -1])]
+        case Kind.CHANGED_ITEM:
+            newest[ITEM : ITEM + 1] = rng.choice([[], [extra], [old[ITEM] | {"qty": 7}]])
+    return old, newest
 
 
 def _random_value(rng: random.Random, revision: int) -> dict:
@@ -129,6 +182,9 @@ def random_edits(seed: int, log: list[Record]) -> Iterator[Edit]:
         versions.setdefault(record.key, []).append(record)
     values = [record for records in versions.values() for record in records if record.value]
 
+    for kind, key in CARTS.items():
+        yield Edit(kind, versions.pop(key)[0], key, "qty", rng.randrange(100, 1000))
+
     # The kinds with the fewest candidates choose first.
     for kind in [Kind.REBASED, Kind.DELETED, Kind.OLD, Kind.NEWEST, Kind.EXISTING_KEY, Kind.TOMBSTONE, Kind.NEW_KEY]:
         if kind is Kind.NEW_KEY:
@@ -140,6 +196,15 @@ def random_edits(seed: int, log: list[Record]) -> Iterator[Edit]:
         if kind in (Kind.EXISTING_KEY, Kind.TOMBSTONE):
             source = rng.choice([record for record in values if record.key != key])
         yield Edit(kind, source, key, rng.choice(["price", "width", "height", "stock"]), rng.randrange(100, 1000))
+
+
+def random_letters(seed: int, log: list[Record]) -> list[Letter]:
+    """Returns dead letters for about half of the values whose keys have only one partition."""
+    rng = random.Random(f"letters {seed}")
+    homes = {(record.key, record.partition) for record in log}
+    counts = Counter(key for key, _ in homes)
+    originals = [record for record in log if record.value and counts[record.key] == 1 and rng.random() < 0.5]
+    return [Letter(record, rng.choice(["exact", "obsolete", "missing"]), rng.random() < 0.5) for record in originals]
 
 
 def _candidates(kind: Kind, versions: list[Record]) -> list[Record]:

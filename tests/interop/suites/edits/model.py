@@ -5,13 +5,14 @@ import re
 from collections import Counter
 from dataclasses import dataclass
 
-from edits.generator import Edit, History, Kind, Record
+from edits.generator import Edit, History, Kind, Letter, Record
 
 # Value of each key in each partition. Compaction works within a partition.
 Table = dict[tuple[int, str], dict]
 
 REVERTS = "Sending this record also reverts"
 _OWN_CHANGE = "Your change"
+_OMITTED_LINES = r"and (\d+) more"
 _BORDER = re.compile("[\u2500-\u259f]")
 _CHANGED_LINE = re.compile(r"(?:(key|headers|value) +)?([-+]) (.+)")
 
@@ -22,6 +23,7 @@ _ALSO_IN = r"the key also has a record in partition (\d+)"
 _NEWER_IN = r"the key has a newer record in partition (\d+)"
 _GROWN = r"producers write this key to partition (\d+)"
 _GUESSED = "fit no single partitioner"
+_CONFLICT = "cannot apply your change"
 _ANY_WARNING = "|".join(
     ["warning", REVERTS, _OUTDATED, _DELETED, _ALSO_IN, _NEWER_IN, _GROWN, _GUESSED, "stopped after", "are unknown"]
 )
@@ -66,13 +68,23 @@ class Preview:
 
 
 def _lines(value: dict | None) -> Counter[str]:
-    return Counter() if value is None else Counter(line.strip() for line in json.dumps(value, indent=2).splitlines())
+    return Counter() if value is None else Counter(_leaves(value, ""))
+
+
+def _leaves(value, path: str) -> list[str]:
+    """Returns each scalar and each empty array with its path."""
+    if isinstance(value, dict):
+        return [line for name, member in value.items() for line in _leaves(member, f"{path}.{name}" if path else name)]
+    if isinstance(value, list) and value:
+        return [line for index, item in enumerate(value) for line in _leaves(item, f"{path}[{index}]")]
+    return [f"{path}: {json.dumps(value)}"]
 
 
 def _patched(value: dict | None, preview: Preview) -> Counter[str]:
-    """Returns the lines of a value after the user's change, and then after the reverts."""
+    """Returns the lines of a value after the user's change and the reverts. A change that conflicts comes last."""
     lines = _lines(value)
-    for section in (preview.changes, preview.reverted):
+    sections = [preview.reverted, preview.changes] if _CONFLICT in preview.text else [preview.changes, preview.reverted]
+    for section in sections:
         removed = Counter(text for sign, text in section if sign == "-")
         added = Counter(text for sign, text in section if sign == "+")
         assert removed <= lines, f"the preview removes {list(removed - lines)}, which {value} lacks"
@@ -91,9 +103,13 @@ def check_table(edit: Edit, preview: Preview, before: Table, after: Table) -> No
     # A new key replaces nothing, so its lines may be those that differ from the copied record.
     is_compared_with_source = edit.kind is Kind.NEW_KEY and any(sign == "-" for sign, _ in preview.changes)
     shown = _patched(edit.source.value if is_compared_with_source else old, preview)
-    assert shown == _lines(new), f"{old} has become {new}, but the preview leads to {list(shown.elements())}"
+    if edit.kind is Kind.TOMBSTONE:
+        assert shown.total() == (preview.number(_OMITTED_LINES) or 0), f"the preview does not delete all of {old}"
+        assert re.search(rf"(key +|\+ ){edit.key} ", preview.text), "the preview does not name the key"
+    else:
+        assert shown == _lines(new), f"{old} has become {new}, but the preview leads to {list(shown.elements())}"
 
-    meant = None if edit.kind is Kind.TOMBSTONE else edit.applied_to(old if edit.kind is Kind.REBASED else edit.source.value)
+    meant = None if edit.kind is Kind.TOMBSTONE else edit.applied_to(old if edit.kind.is_rebased else edit.source.value)
     assert new == meant, f"the user meant {meant}, but the table has {new}"
 
 
@@ -102,7 +118,11 @@ def check_warnings(history: History, edit: Edit, preview: Preview, log: list[Rec
     last = {record.partition: record for record in log if record.key == edit.key}
     replaced = last.pop(preview.partition, None)
 
-    if edit.kind in (Kind.OLD, Kind.DELETED) and replaced != edit.source:
+    has_conflict = edit.kind is Kind.CHANGED_ITEM
+    assert (_CONFLICT in preview.text) == has_conflict, "only an edit of a changed item conflicts"
+    assert not (has_conflict and "n applies" in preview.text), "the preview offers to merge a changed item"
+
+    if edit.kind.is_outdated and replaced != edit.source:
         assert replaced, "the record goes to a partition that lacks its key"
         expected = [_OUTDATED, REVERTS] if replaced.value else [_DELETED]
         assert all(text in preview.text for text in expected), f"it replaces {replaced} without {expected}"
@@ -116,8 +136,14 @@ def check_warnings(history: History, edit: Edit, preview: Preview, log: list[Rec
     kept = {record.partition for record in others if record.value and not newer}
     assert preview.number(_ALSO_IN) in (kept or {None}), f"the key keeps its records in the partitions {kept}"
 
-    if history.is_regular and edit.kind not in (Kind.OLD, Kind.DELETED):
+    if history.is_regular and not edit.kind.is_outdated:
         assert not re.search(_ANY_WARNING, preview.text), "a harmless edit has a warning"
+
+
+def outdated_letters(letters: list[Letter], current: Table) -> list[str]:
+    """Returns the positions of the letters that would change the table, in a topic with one partition."""
+    originals = [letter.original for letter in letters]
+    return [f"0:{offset}" for offset, record in enumerate(originals) if current.get((record.partition, record.key)) != record.value]
 
 
 def check_partition(history: History, edit: Edit, preview: Preview, producers_partition: int) -> None:

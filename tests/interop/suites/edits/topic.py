@@ -5,12 +5,13 @@ import json
 import re
 import select
 import subprocess
+import tempfile
 
 from clients import Client
 from versions import CLIENTS
 from waiting import run, until
 
-from edits.generator import Batch, History, Record
+from edits.generator import Batch, History, Letter, Record
 
 # Key of the records that close the segments for a compaction.
 _FILLER = "filler"
@@ -67,6 +68,28 @@ class Topic:
         self._cluster.admin("topic", "create", probe, "-p", self._partitions)
         self._write(probe, Batch(self._history.libraries[0], "plain", [(key, None) for key in keys]))
         return {record.key: record.partition for record in self._read(probe, "read_committed")}
+
+    def write_letters(self, letters: list[Letter]) -> str:
+        """Writes dead letters with the headers of Kafka Connect to a new topic, and returns its name."""
+        name = f"{self.name}-dlq"
+        self._cluster.admin("topic", "create", name, "-p", 1)
+        with tempfile.NamedTemporaryFile("w") as file:
+            file.writelines(json.dumps(self._letter_line(letter)) + "\n" for letter in letters)
+            file.flush()
+            self._cluster.admin("produce", name, "-J", file.name)
+        return name
+
+    def _letter_line(self, letter: Letter) -> dict:
+        original = letter.original
+        line = {"key": original.key, "value": json.dumps(original.value)}
+        if letter.keeps_timestamp:
+            line["timestamp"] = original.timestamp
+        if letter.headers != "missing":
+            # A copy has closed the gaps of compaction, so the headers name a higher offset.
+            offset = original.offset + (1000 if letter.headers == "obsolete" else 0)
+            position = {"topic": self.name, "partition": original.partition, "offset": offset}
+            line["headers"] = [{"key": f"__connect.errors.{name}", "value": str(value)} for name, value in position.items()]
+        return line
 
     def _consume(self, topic: str, isolation: str, *options: str) -> subprocess.CompletedProcess:
         settings = ["-X", f"isolation.level={isolation}", "-X", "fetch.wait.max.ms=10"]
