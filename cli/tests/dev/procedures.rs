@@ -130,6 +130,20 @@ fn recovery_from_a_lost_broker_keeps_the_longest_log() {
 }
 
 #[test]
+fn source_topic_of_a_classic_group_is_not_its_changelog() {
+    let user = started("-n 1");
+    said(&user, "topic create app-input-changelog app-counts-changelog app-words-repartition", 0);
+    said(
+        &user,
+        "group create app --topic app-input-changelog --topic app-words-repartition --to earliest",
+        0,
+    );
+
+    let internal = user.done(&words("group internal-topics delete app --dry-run -o name"));
+    assert_eq!(internal, "app-counts-changelog\napp-words-repartition\n");
+}
+
+#[test]
 fn run_elects_the_planned_leader_if_it_waits_and_the_undo_elects_the_previous_one() {
     let user = User::new();
     user.done(&words("dev up -d --port 0"));

@@ -19,8 +19,11 @@ fn topic(name: &'static str) -> TopicName {
 fn group(members: Vec<answer::Member>) -> answer::DescribedGroup {
     let part = answer::Subtopology {
         subtopology_id: "0".into(),
-        source_topics: vec![topic("words")],
-        state_changelog_topics: vec![answer::TopicInfo::default().with_name(topic("app-counts-changelog"))],
+        source_topics: vec![topic("words"), topic("app-input-changelog")],
+        // With topology optimization, the source topic of a table is also its changelog.
+        state_changelog_topics: ["app-counts-changelog", "words", "app-input-changelog"]
+            .map(|name| answer::TopicInfo::default().with_name(topic(name)))
+            .into(),
         ..Default::default()
     };
     answer::DescribedGroup {
@@ -54,6 +57,7 @@ pub fn cluster(members: Vec<answer::Member>) -> FakeCluster {
         state.apis.insert(STREAMS_GROUP_DESCRIBE, (0, 0));
         state.add_topic("words", 2);
         state.add_topic("app-counts-changelog", 2);
+        state.add_topic("app-input-changelog", 2);
         state.add_topic("app-orders", 1);
     }
     cluster.script(move |seen, _| {
@@ -79,7 +83,10 @@ fn streams_group_is_described_with_tasks_and_topics() {
     let group = serde_json::from_str::<Value>(&ran.stdout).unwrap()["items"][0].clone();
     assert_eq!((&group["type"], &group["epoch"]), (&"Streams".into(), &5.into()));
     let member = &group["members"][0];
-    assert_eq!(member["partitions"], serde_json::json!(["words-0", "words-1"]));
+    assert_eq!(
+        member["partitions"],
+        serde_json::json!(["app-input-changelog-0", "app-input-changelog-1", "words-0", "words-1"])
+    );
     assert_eq!(member["tasks"]["current"]["active"], serde_json::json!(["0_0", "0_1"]));
     let page = kr_on(&cluster, &["group", "describe", "app", "--section", "assignment"]).stdout;
     assert!(page.contains("0_0,0_1"), "{page}");
@@ -111,7 +118,7 @@ fn internal_topics_are_deleted_only_if_the_group_is_empty() {
     let ran = kr_on(&empty, &["group", "internal-topics", "delete", "app", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.stderr);
     let left: Vec<String> = empty.state().topics.keys().cloned().collect();
-    assert_eq!(left, ["app-orders", "words"]);
+    assert_eq!(left, ["app-input-changelog", "app-orders", "words"]);
 }
 
 #[test]

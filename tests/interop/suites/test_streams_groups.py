@@ -1,13 +1,15 @@
 """Kafka Streams word count with the streams rebalance protocol (KIP-1071): scaling, faults and administration."""
 
+import itertools
 import json
 import unittest
 from collections import Counter
 
+from apache_cluster import ApacheCluster
 from cluster import Cluster
 from kafka_tools import KafkaTools, java
 from versions import TOOLS
-from waiting import Background, until
+from waiting import Background, run, until
 
 PARTITIONS = 3
 WORDS = ("tide", "moon", "salt", "gull", "kelp", "reef", "foam")
@@ -128,3 +130,44 @@ class StreamsGroupsSuite(unittest.TestCase):
         self.cluster.admin(*words, "--yes")
         theirs("--delete", "--group", "managed")
         self.assertNotIn("managed", [row["group"] for row in ours("list")])
+
+
+class InternalTopicsSuite(unittest.TestCase):
+    """Twin applications on Apache Kafka lose the same topics under `kr` and under Kafka's tools."""
+
+    def run_application(self, application, protocol, optimization):
+        """Runs an application until it has counted. Its source topic is named like an internal topic."""
+        source = f"{application}-input-changelog"
+        self.cluster.admin("topic", "create", source, "-p", 1)
+        self.cluster.admin("produce", source, "-K", ":", stdin=b"a:1\n")
+        words = [self.cluster.bootstrap, application, source, self.cluster.home / application, protocol, optimization]
+        run([*java(VERSION, "-Xmx256M"), "TableCount", *words])
+        self.cluster.admin("wait", "--for", f"group={application}:empty", "--timeout", "90s")
+
+    def topics(self, application):
+        names = self.cluster.admin("topic", "list", "-o", "name").stdout.decode().split()
+        return sorted(name.removeprefix(application) for name in names if name.startswith(application))
+
+    def delete_with_kafkas_tool(self, application, protocol):
+        where = ("--bootstrap-server", self.cluster.bootstrap)
+        if protocol == "streams":
+            words = ("kafka-streams-groups", "--delete", "--group", application, "--delete-all-internal-topics")
+        else:
+            words = ("kafka-streams-application-reset", "--application-id", application)
+            words += ("--input-topics", f"{application}-input-changelog")
+        self.cluster.tools.call(*words, *where)
+
+    def test_only_internal_topics_are_deleted(self):
+        self.cluster = self.enterContext(ApacheCluster("internal-topics", VERSION, nodes=(1,)))
+        for protocol, optimization in itertools.product(("streams", "classic"), ("all", "none")):
+            with self.subTest(protocol=protocol, optimization=optimization):
+                twins = ours, theirs = [f"{twin}-{protocol}-{optimization}" for twin in ("ours", "theirs")]
+                for application in twins:
+                    self.run_application(application, protocol, optimization)
+                    self.assertEqual(3 if optimization == "all" else 4, len(self.topics(application)))
+
+                self.cluster.admin("group", "internal-topics", "delete", ours, "--yes")
+                self.delete_with_kafkas_tool(theirs, protocol)
+
+                left = lambda twins=twins: [self.topics(application) for application in twins]
+                until("only the sources are left", lambda left=left: left() == [["-input-changelog"]] * 2, 30, left)

@@ -23,7 +23,7 @@ pub enum InternalTopicsCommand {
     /// Delete internal topics of a Kafka Streams application
     ///
     /// Deletes the changelog and repartition topics with all their records; list them with --dry-run. The
-    /// group must have no members. Local state directories and the offsets of input topics stay; reset the
+    /// group must have no members. Input topics, their offsets and local state directories stay; reset the
     /// offsets with `kr group reset`.
     #[command(alias = "rm")]
     Delete(DeleteArgs),

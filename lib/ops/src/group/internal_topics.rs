@@ -1,9 +1,7 @@
 //! Finds the changelog and repartition topics of a Kafka Streams application.
 //!
-//! Groups with the streams protocol (KIP-1071) report their internal topics. For classic groups, they are recognized by
-//! their names, which Kafka Streams derives from the application id. This is also the group id.
-
-use std::collections::BTreeSet;
+//! As in Kafka's tools, such a topic has a name that Kafka Streams derives from the application id, and is not a source
+//! topic. The application id is also the group id. Only groups with the streams protocol (KIP-1071) report their topology.
 
 use kr_client::admin::{GroupDescription, NameScope, Subtopology};
 use kr_client::{Client, ErrorCode};
@@ -19,23 +17,37 @@ pub async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>
         Err(error) if error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND) => None,
         Err(error) => return Err(error.into()),
     };
-    let made =
-        |part: &Subtopology| [part.changelog_topics.clone(), part.repartition_source_topics.clone()].concat();
-    let reported: Option<BTreeSet<String>> =
-        reported.map(|topology| topology.subtopologies.iter().flat_map(made).collect());
-    // The topics of an application `shop-v2` look like those of `shop`.
     let prefix = format!("{group}-");
     let scopes = [NameScope::Prefix(prefix.clone())];
+    let mut topics: Vec<_> =
+        client.list_topics_for(&scopes).await?.into_iter().map(|topic| topic.name).collect();
+    topics.retain(|name| has_internal_name(group, name));
+
+    if let Some(topology) = reported {
+        topics.retain(|name| is_created_by(&topology.subtopologies, name));
+        return Ok(topics);
+    }
+
+    // The topics of an application `shop-v2` look like those of `shop`.
     let (mut others, _) = client.list_groups_for(&scopes).await?;
     others.retain(|other| other.id.starts_with(&prefix));
-    let is_internal = |name: &str| match &reported {
-        Some(reported) => reported.contains(name),
-        None => {
-            has_internal_name(group, name) && !others.iter().any(|other| has_internal_name(&other.id, name))
-        }
-    };
-    let topics = client.list_topics_for(&scopes).await?.into_iter().map(|topic| topic.name);
-    Ok(topics.filter(|name| is_internal(name)).collect())
+    topics.retain(|name| !others.iter().any(|other| has_internal_name(&other.id, name)));
+
+    // An application commits offsets for its source topics, but never for a changelog of its own.
+    let offsets = client.committed_offsets(group).await?;
+    let is_source =
+        |name: &str| name.ends_with("-changelog") && offsets.keys().any(|read| &*read.topic == name);
+    topics.retain(|name| !is_source(name));
+    Ok(topics)
+}
+
+/// Returns true if the topology has the topic as a changelog or repartition topic, and not as a source topic. With
+/// `topology.optimization`, the source topic of a table is also its changelog.
+fn is_created_by(topology: &[Subtopology], topic: &str) -> bool {
+    let has = |topics: &[String]| topics.iter().any(|name| name == topic);
+    let is_source = topology.iter().any(|part| has(&part.source_topics));
+    !is_source
+        && topology.iter().any(|part| has(&part.changelog_topics) || has(&part.repartition_source_topics))
 }
 
 /// Returns true if the name consists of the application id and a suffix that Kafka Streams uses.
