@@ -56,6 +56,28 @@ fn dead_voter_has_an_unknown_lag_and_its_successor_is_in_the_log() {
 }
 
 #[test]
+fn voter_that_has_just_stopped_does_not_count_for_a_removal() {
+    let user = with_cluster("--roles separate --controllers 3 --quorum dynamic");
+    let following = |line: &str| user.item(&words(line))["following"] == 2;
+    assert!(within(TIMEOUT, || user.item(&["quorum", "status"])["max_voter_lag"] == 0));
+    let leader = user.item(&["quorum", "status"])["leader"].clone();
+    let followers: Vec<i64> = (101..=103).filter(|id| leader != *id).collect();
+    let remove = format!("quorum remove {} --yes", followers[0]);
+
+    // The client need not reach the controllers.
+    let status = user.item(&["dev", "status"]);
+    let ports =
+        status["nodes"].as_array().unwrap().iter().filter_map(|node| node["controller_port"].as_u64());
+    let rules: Vec<String> = ports.map(|port| format!("127.0.0.1:{port}={CLOSED_ADDRESS}")).collect();
+    assert!(following(&format!("{remove} --dry-run --address-map {}", rules.join(","))));
+
+    user.done(&words(&format!("dev kill {}", followers[1])));
+    let (code, said) = user.fails(&words(&remove));
+    assert!(code == 6 && said.contains("only 1 of the remaining 2 voters"), "{said}");
+    assert!(following(&format!("quorum remove {} --yes", followers[1])));
+}
+
+#[test]
 fn changes_name_a_lost_quorum() {
     const CHANGES: [&str; 5] = [
         "topic create more",

@@ -10,6 +10,10 @@ use kr_client::admin::{QuorumReplica, QuorumStatus};
 /// Replicas fetch twice a second even if nothing changes.
 pub const SILENT_AFTER: Duration = Duration::from_secs(2);
 
+/// Longest time for which the leader holds a fetch (`KafkaRaftClient.MAX_FETCH_WAIT_MS`). Completing it can update the time
+/// of the last fetch, even if the voter has stopped meanwhile.
+const FETCH_WAIT_MS: i64 = 500;
+
 /// Number of records that a healthy replica may lack at any moment.
 const TOLERATED_LAG: i64 = 5;
 
@@ -115,6 +119,21 @@ impl FaultTolerance {
         Self { voters: quorum.voters.len(), lost: lost.map(|voter| voter.id).collect() }
     }
 
+    /// Returns true if each voter that counts as healthy in `later` has sent a fetch after `earlier`. A voter that has just
+    /// stopped counts as healthy until it has been silent for [`SILENT_AFTER`].
+    pub fn is_confirmed(earlier: &QuorumStatus, later: &QuorumStatus, without: Option<NodeId>) -> bool {
+        // Without times, a later response would tell no more.
+        let Some(began) = earlier.voters.iter().filter_map(|voter| voter.last_fetch_ms).max() else {
+            return true;
+        };
+        let lost = Self::of(later, None).lost;
+        let mut followers =
+            later.voters.iter().filter(|voter| ![later.leader, without].contains(&Some(voter.id)));
+        followers.all(|voter| {
+            lost.contains(&voter.id) || voter.last_fetch_ms > Some(began.saturating_add(FETCH_WAIT_MS))
+        })
+    }
+
     /// Returns the number of healthy voters, including the leader.
     pub fn current(&self) -> usize {
         self.voters - self.lost.len()
@@ -206,6 +225,17 @@ mod tests {
         assert_eq!(FaultTolerance::of(&quorum, None).can_fail(), Some(1));
         let left = FaultTolerance::of(&quorum, Some(NodeId(3)));
         assert_eq!((left.voters, left.majority(), left.can_fail()), (2, 2, Some(0)));
+    }
+
+    #[test]
+    fn voter_is_confirmed_by_a_new_fetch_or_by_its_silence() {
+        let is_confirmed = |ages: &[i64], without: Option<i32>| {
+            FaultTolerance::is_confirmed(&quorum(&[0, 0, 0]), &quorum(ages), without.map(NodeId))
+        };
+        assert!(is_confirmed(&[-1, -1, -1], None));
+        assert!(!is_confirmed(&[-1, -1, 0], None));
+        assert!(is_confirmed(&[-1, -1, 0], Some(3)));
+        assert!(is_confirmed(&[-3, -3, 0], None));
     }
 
     #[test]

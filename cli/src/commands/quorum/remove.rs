@@ -1,11 +1,19 @@
 //! `kr quorum remove`: removes a voter, and first shows the fault tolerance that remains.
 
+use std::time::Duration;
+
+use kr_client::admin::QuorumStatus;
 use kr_health::FaultTolerance;
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
 
 declare!("quorum remove", selects: Cluster, needs: []);
+
+/// Time between two looks at the quorum.
+const LOOK_INTERVAL: Duration = Duration::from_millis(250);
+/// Number of looks after which a stopped voter has been silent for long enough to count as lost.
+const LOOKS_MAX: u32 = 12;
 
 /// Arguments of `kr quorum remove`.
 #[derive(Debug, Args)]
@@ -61,6 +69,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
         CliError::failed(format!("the cluster does not report the metadata directory of voter {id}"))
     })?;
 
+    let quorum = confirm_voters(&client, &quorum, id).await?;
     let remaining = FaultTolerance::of(&quorum, Some(id));
     if remaining.voters == 0 {
         return Err(CliError::new(Kind::Refused, format!("did not remove voter {id}: it is the only voter"))
@@ -84,4 +93,22 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     let reviewed = change::review(context, intent).await?;
     change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await.map_err(super::explained)?;
     context.show(&report)
+}
+
+/// Describes the quorum until each remaining voter has either fetched again or fallen silent. The leader reports this, so
+/// the client need not reach the controllers.
+async fn confirm_voters(
+    client: &Client,
+    first: &QuorumStatus,
+    removed: NodeId,
+) -> Result<QuorumStatus, CliError> {
+    let mut latest = first.clone();
+    for _ in 0..LOOKS_MAX {
+        if FaultTolerance::is_confirmed(first, &latest, Some(removed)) {
+            break;
+        }
+        tokio::time::sleep(LOOK_INTERVAL).await;
+        latest = super::describe_quorum(client).await?;
+    }
+    Ok(latest)
 }
