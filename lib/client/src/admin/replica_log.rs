@@ -56,17 +56,11 @@ pub struct ReplicaLogPart {
 impl Client {
     /// Reads parts of the logs of one broker, without retries. Partitions that the broker omits are missing in the
     /// result.
-    ///
-    /// If a quota throttles the client, the response contains no partitions but the time to wait. The request is then
-    /// repeated up to [`THROTTLED_TRIES`] times.
     pub async fn read_replica_log(
         &self,
         broker: NodeId,
         wanted: &[ReplicaLogRequest],
     ) -> Result<BTreeMap<TopicPartition, Result<ReplicaLogPart, Error>>, Error> {
-        let connection = self.reach(Route::Broker(broker), ConnectionUse::Fetch).await?;
-        let version = connection.choose(FETCH, "Fetch")?.min(BY_NAME);
-
         let partitions = wanted.iter().map(|ReplicaLogRequest { topic_partition, from, max_bytes }| {
             let partition = FetchPartition {
                 index: topic_partition.partition,
@@ -76,10 +70,31 @@ impl Client {
             };
             (topic_partition, partition)
         });
+
+        let mut parts = BTreeMap::new();
+        for (topic_partition, response) in self.fetch_from_replica(broker, partitions.collect()).await? {
+            let part = read_response(broker, &topic_partition, response);
+            parts.insert(topic_partition, part);
+        }
+        Ok(parts)
+    }
+
+    /// Sends one fetch to a broker, and returns the partitions of its response.
+    ///
+    /// If a quota throttles the client, the response contains no partitions but the time to wait. The request is then
+    /// repeated up to [`THROTTLED_TRIES`] times.
+    pub(super) async fn fetch_from_replica(
+        &self,
+        broker: NodeId,
+        partitions: Vec<(&TopicPartition, FetchPartition)>,
+    ) -> Result<BTreeMap<TopicPartition, FetchPartitionResponse>, Error> {
+        let connection = self.reach(Route::Broker(broker), ConnectionUse::Fetch).await?;
+        let version = connection.choose(FETCH, "Fetch")?.min(BY_NAME);
+
         let request = FetchRequest {
             replica: Some(FetchReplica { id: DEBUGGING_REPLICA_ID, epoch: None }),
             min_bytes: 1,
-            max_bytes: wanted.iter().map(|wanted| wanted.max_bytes).fold(0, i32::saturating_add),
+            max_bytes: partitions.iter().map(|(_, fetch)| fetch.max_bytes).fold(0, i32::saturating_add),
             session_epoch: NO_SESSION_EPOCH,
             topics: topics_of(partitions, |name, partitions| FetchTopic {
                 topic: TopicRef::Name(name.0),
@@ -112,9 +127,7 @@ impl Client {
         for topic in response.topics {
             let TopicRef::Name(name) = &topic.topic else { continue };
             for partition in topic.partitions {
-                let topic_partition = TopicPartition::new(name.as_str(), partition.index);
-                let part = read_response(broker, &topic_partition, partition);
-                parts.insert(topic_partition, part);
+                parts.insert(TopicPartition::new(name.as_str(), partition.index), partition);
             }
         }
         Ok(parts)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{LeaderEpoch, NodeId};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -41,6 +41,9 @@ pub struct ReplicaRow {
     /// True if the metadata lists the replica as offline.
     #[serde(skip)]
     pub is_offline: bool,
+    /// Leader epoch of its last record. It is only read while the partition has no leader.
+    #[serde(skip)]
+    pub last_epoch: Option<LeaderEpoch>,
 }
 
 /// A line of evidence.

@@ -9,4 +9,4 @@ pub use crate::broker::BrokerState;
 pub use explanation::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
 pub use finding::{Candidates, Confidence, PartitionFinding, Reason, ReplicaFacts, findings};
 pub use replication::{AddedReplicas, MinIsr, Replication};
-pub use survivors::{describe_survivors, most_complete};
+pub use survivors::{best_instead_of, describe_survivors, most_complete};

@@ -1,14 +1,15 @@
-//! Reads the state of replicas from their brokers: log end offset, size and directory.
+//! Reads the state of replicas from their brokers: log end offset, size and directory. For a partition without a leader, it
+//! also reads the last leader epoch of each replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{LogDirs, OffsetSpec, TopicPartition};
+use kr_client::admin::{LastEpochRequest, LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, ErrorCode};
 use kr_health::partition::ReplicaRow;
 use kr_maps::CollectMap;
 use kr_text::causes::with_causes;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use tokio::task::JoinSet;
 
 /// Replicas of partitions, in the order of the replica list.
@@ -49,7 +50,8 @@ pub async fn replicas(
     let names: Vec<String> = topics.iter().map(|topic| topic.name.clone()).collect();
     let (ends, dirs) =
         tokio::join!(ends(client, by_broker), client.describe_log_dirs(&brokers, Some(&names)));
-    let answers = BrokerAnswers { ends, dirs: dirs_by_replica(dirs), fenced, live, silent };
+    let last_epochs = last_epochs(client, &ends, metadata_of).await;
+    let answers = BrokerAnswers { ends, last_epochs, dirs: dirs_by_replica(dirs), fenced, live, silent };
 
     let mut replicas = Replicas::new();
     for topic_partition in partitions {
@@ -61,6 +63,7 @@ pub async fn replicas(
 }
 
 type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, kr_client::Error>>;
+type ReplicaEpochs = BTreeMap<(NodeId, TopicPartition), LeaderEpoch>;
 type ReplicaDirs = BTreeMap<(NodeId, TopicPartition), (String, u64)>;
 
 /// Directories by replica, and errors by broker.
@@ -72,6 +75,7 @@ struct Dirs {
 /// State of the brokers, and their answers about their replicas.
 struct BrokerAnswers<'a> {
     ends: ReplicaEnds,
+    last_epochs: ReplicaEpochs,
     dirs: Dirs,
     fenced: BTreeMap<NodeId, Option<bool>>,
     /// Brokers that the cluster lists, except the silent ones.
@@ -123,6 +127,7 @@ impl BrokerAnswers<'_> {
             directory: dir.map(|(path, _)| path.clone()),
             has_failed,
             is_offline: partition.offline.contains(&node),
+            last_epoch: self.last_epochs.get(&key).copied(),
             trouble,
         }
     }
@@ -149,6 +154,36 @@ async fn ends(client: &Client, by_broker: BTreeMap<NodeId, Vec<TopicPartition>>)
         }
     }
     seen
+}
+
+/// Returns the last leader epoch of the replicas that have records but no leader, where it can be read.
+async fn last_epochs<'a>(
+    client: &Client,
+    ends: &ReplicaEnds,
+    metadata_of: impl Fn(&TopicPartition) -> Option<&'a Partition>,
+) -> ReplicaEpochs {
+    let mut by_broker: BTreeMap<NodeId, Vec<LastEpochRequest>> = BTreeMap::new();
+    for ((broker, partition), end) in ends {
+        if let Some(&Partition { leader: None, leader_epoch: Some(current_epoch), .. }) =
+            metadata_of(partition)
+            && let Ok(end @ 1..) = *end
+        {
+            let log = LastEpochRequest { partition: partition.clone(), end: Offset(end), current_epoch };
+            by_broker.entry(*broker).or_default().push(log);
+        }
+    }
+
+    let mut asked = JoinSet::new();
+    for (broker, logs) in by_broker {
+        let client = client.clone();
+        asked.spawn(async move { (broker, client.last_epochs_of_replica(broker, &logs).await) });
+    }
+    let mut epochs = ReplicaEpochs::new();
+    while let Some(answered) = asked.join_next().await {
+        let Ok((broker, found)) = answered else { continue };
+        epochs.extend(found.into_iter().map(|(partition, epoch)| ((broker, partition), epoch)));
+    }
+    epochs
 }
 
 fn dirs_by_replica(dirs: LogDirs) -> Dirs {

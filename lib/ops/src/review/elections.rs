@@ -2,7 +2,7 @@
 
 use kr_client::admin::{Election, TopicPartition};
 use kr_client::safety::Operation;
-use kr_health::partition::{ReplicaRow, describe_survivors, most_complete};
+use kr_health::partition::{ReplicaRow, best_instead_of, describe_survivors};
 use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
@@ -17,7 +17,7 @@ pub const ELECT_FIRST: &str =
     "bring its brokers back, or first elect its most complete replica; see `kr partition explain`";
 
 /// Describes an election, and sets the new leaders in the predicted state. Refuses an unclean election that would pick a
-/// replica with fewer records than another running one.
+/// replica that is known to be behind another running one.
 pub fn elect(
     election: Election,
     partitions: &[TopicPartition],
@@ -77,21 +77,29 @@ fn survivors(name: &TopicPartition, state: &State) -> Option<String> {
     Some(format!("{name}: {}{}", describe_survivors(state.logs.get(name)?)?, waiting.unwrap_or_default()))
 }
 
-/// Describes the loss if an unclean election would now pick a replica with fewer records than another one that runs.
+/// Describes the loss if an unclean election would now pick a replica that is known to be behind another running one.
 pub fn erased_records(name: &TopicPartition, state: &State) -> Option<String> {
     let logs = state.logs.get(name)?;
     let mut placement = Placement::of(&state.facts, name).filter(|at| at.partition.leader.is_none())?;
     placement.elect(Election::Unclean);
     let NodeId(picked) = placement.partition.leader?;
-    let best = most_complete(logs)?;
 
     // A replica that the changes add is empty.
-    let end =
-        logs.iter().find(|log| log.broker == picked).map_or(Some(0), |log: &ReplicaRow| log.end_offset)?;
-    let lost = best.end_offset?.checked_sub(end).filter(|lost| *lost > 0)?;
+    let added = ReplicaRow { broker: picked, end_offset: Some(0), ..ReplicaRow::default() };
+    let choice = logs.iter().find(|log| log.broker == picked).unwrap_or(&added);
+    let best = best_instead_of(choice, logs);
+    if best.broker == picked {
+        return None;
+    }
+
+    let is_prefix = choice.end_offset == Some(0) || choice.last_epoch == best.last_epoch;
+    let lost = if is_prefix {
+        format!("up to {}", counted(best.end_offset? - choice.end_offset?, "record"))
+    } else {
+        "newer records".to_owned()
+    };
     Some(format!(
-        "{name} has no leader, and an unclean election would pick broker {picked} and erase up to {} on broker {}",
-        counted(lost, "record"),
+        "{name} has no leader, and an unclean election would pick broker {picked} and erase {lost} on broker {}",
         best.broker
     ))
 }

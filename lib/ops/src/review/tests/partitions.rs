@@ -11,7 +11,7 @@ use kr_health::partition::ReplicaRow;
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::{ClusterProfile, MetadataStore};
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
-use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 
 use super::{of, refusal, warnings};
 use crate::change::{Change, FeatureLevel, ReplicaMoves};
@@ -64,8 +64,13 @@ fn offline(ends: &[(i32, i64)]) -> State {
     predict::update(&mut state.facts, &partition(), |at, _| {
         (at.partition.leader, at.partition.isr) = (None, Vec::new())
     });
-    let row =
-        |&(broker, end)| ReplicaRow { broker, end_offset: Some(end), alive: true, ..ReplicaRow::default() };
+    let row = |&(broker, end)| ReplicaRow {
+        broker,
+        end_offset: Some(end),
+        last_epoch: Some(LeaderEpoch(1)),
+        alive: true,
+        ..ReplicaRow::default()
+    };
     state.logs.insert(partition(), ends.iter().map(row).collect());
     state
 }
@@ -331,7 +336,21 @@ fn no_change_lets_an_election_erase_the_surviving_records() {
         || config("unclean.leader.election.enable", "false", "true"),
     );
     let (one, two) = (offline(&[(2, 1000)]), offline(&[(1, 10), (2, 1000)]));
+    let with_epochs = |epochs: [Option<i32>; 2], ends: &[(i32, i64)]| {
+        let mut state = offline(ends);
+        for (log, epoch) in state.logs.values_mut().flatten().zip(epochs) {
+            log.last_epoch = epoch.map(LeaderEpoch);
+        }
+        state
+    };
+    let stale_first = with_epochs([Some(1), Some(2)], &[(1, 60), (2, 30)]);
+    let stale_second = with_epochs([Some(2), Some(1)], &[(1, 30), (2, 60)]);
+    let unranked = with_epochs([None, None], &[(1, 30), (2, 60)]);
     for (state, changes, is_refused) in [
+        (&stale_first, vec![unclean()], true),
+        (&stale_second, vec![unclean()], false),
+        (&unranked, vec![unclean()], false),
+        (&unranked, vec![elect()], false),
         (&one, vec![moved(&[3, 2], &[1, 2], 0)], true),
         (&one, vec![moved(&[3, 2], &[2, 1], 0)], false),
         (&two, vec![elect()], true),
