@@ -121,10 +121,8 @@ pub async fn set_state(
         // Pausing would start the tasks of a stopped connector.
         let stays_stopped = is_stopped_and_unnamed && after == TargetState::Paused;
         if is_stopped_and_unnamed && after == TargetState::Running {
-            plan.add_side_effect(format!(
-                "--all also starts connector \"{}\", which is stopped",
-                connector.name
-            ));
+            let name = &connector.name;
+            context.warn(&format!("warning: --all also starts connector \"{name}\", which is stopped"));
         }
 
         if (connector.target != after || !is_target_known) && !stays_stopped {

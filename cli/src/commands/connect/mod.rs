@@ -50,8 +50,7 @@ pub enum ConnectCommand {
     Pause(control::StateArgs),
     /// Resume paused or stopped connectors
     ///
-    /// They continue at their offsets. With --all, starting a stopped connector needs a confirmation. A task
-    /// that has failed needs `kr connect restart` instead.
+    /// They continue at their offsets. A task that has failed needs `kr connect restart` instead.
     #[command(after_help = "Examples:\n  kr connect resume orders-sink")]
     Resume(control::StateArgs),
     /// Stop connectors, and end their tasks

@@ -333,15 +333,14 @@ fn offsets_are_reset_only_after_a_stop() {
 }
 
 #[test]
-fn resume_of_all_starts_a_stopped_connector_only_after_a_confirmation() {
+fn resume_of_all_warns_of_a_stopped_connector() {
     let project = Project::new();
     project.expect("connect pause mirror", 0, "paused");
     project.expect("connect resume --all", 0, "mirror     resumed  running");
 
     project.expect("connect stop mirror", 0, "stopped");
-    project.expect("connect resume --all", 6, "also starts connector \"mirror\"");
-    project.expect("connect list mirror", 0, "stopped");
-    project.expect("connect resume --all --yes", 0, "mirror     resumed  running");
+    project.expect("connect resume --all", 0, "also starts connector \"mirror\"");
+    project.expect("connect list mirror", 0, "running");
 }
 
 #[test]
