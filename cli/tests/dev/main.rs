@@ -11,6 +11,7 @@ mod denials;
 mod diagnosis;
 mod documents;
 mod drafts;
+mod elections;
 mod exporter;
 mod fault_rules;
 mod faults;
@@ -542,6 +543,33 @@ fn share_group_is_created_with_its_start_offsets() {
     user.produce("jobs", 0..3);
     user.done(&["group", "create", "packers", "--type", "share", "--topic", "jobs", "--to", "1"]);
     assert_eq!(user.done(&["consume", "jobs", "--share", "packers", "-f", "%o "]).trim(), "1 2");
+}
+
+#[test]
+fn copy_of_a_share_group_is_a_share_group() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--topic", "jobs:1:1"]);
+    user.produce("jobs", 0..3);
+    user.done(&["group", "create", "packers", "--type", "share", "--topic", "jobs", "--to", "1"]);
+    user.done(&["group", "create", "billing", "--topic", "jobs", "--to", "1"]);
+    let type_of = |group| user.item(&["group", "describe", group])["type"].clone();
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("offsets").display().to_string();
+
+    for (group, cloned, reset) in [("packers", "a", "b"), ("billing", "c", "d")] {
+        let original = type_of(group);
+        user.done(&["group", "clone", group, cloned]);
+        user.done(&["group", "reset", reset, "--to", &format!("group:{group}"), "--yes"]);
+        assert_eq!([&type_of(cloned), &type_of(reset)], [&original; 2]);
+
+        for format in ["json", "csv"] {
+            std::fs::write(&file, user.done(&["offset", "export", group, "-o", format])).unwrap();
+            user.done(&["group", "delete", group, "--yes"]);
+            user.done(&["offset", "import", &file, "--yes"]);
+            assert_eq!(type_of(group), original, "{format}");
+        }
+    }
+    assert_eq!(user.done(&["consume", "jobs", "--share", "a", "-f", "%o "]).trim(), "1 2");
 }
 
 /// Runs group commands against a real group coordinator: reset, export, clone and delete.
