@@ -5680,6 +5680,7 @@ module completions {
     --skip                    # Mark the records as done without sending them
     --again                   # Include records that an earlier run has sent or skipped
     --unconfirmed             # Only select records that an interrupted run may have sent
+    --exclude-outdated        # Leave out records whose key was updated or deleted in a compacted target
     --group(-g): string       # Group that stores the progress
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --dry-run                 # Show what would change, without changing anything
@@ -10260,6 +10261,8 @@ module completions {
     --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
     --prefix                  # Match all resources whose name starts with the given name
     --host: string            # IP address or subnet of the client; may be repeated [default: *]
+    --allow-host: string      # Like --host, but only for the principals of --allow
+    --deny-host: string       # Like --host, but only for the principals of --deny
     --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
     --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
