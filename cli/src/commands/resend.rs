@@ -28,6 +28,8 @@ use crate::process::signals;
 
 declare!("resend", selects: Cluster, needs: [], covers: Visible);
 
+const PROGRESS: &str = "Progress";
+
 const EXAMPLES: &str = "\
 Examples:
   kr resend orders-dlt --dry-run
@@ -65,19 +67,20 @@ pub struct ResendArgs {
     #[arg(long, value_name = "TOPIC", add = Names::TOPICS)]
     to: Option<String>,
     /// Mark the records as done without sending them
-    #[arg(long, conflicts_with_all = ["to", "again", "rate"])]
+    #[arg(long, conflicts_with_all = ["to", "again", "rate"], help_heading = PROGRESS)]
     skip: bool,
     /// Include records that an earlier run has sent or skipped
-    #[arg(long)]
+    #[arg(long, help_heading = PROGRESS)]
     again: bool,
     /// Only select records that an interrupted run may have sent
-    #[arg(long, conflicts_with = "again")]
+    #[arg(long, conflicts_with = "again", help_heading = PROGRESS)]
     unconfirmed: bool,
     /// Leave out records whose key was updated or deleted in a compacted target
     #[arg(long, conflicts_with = "skip")]
     exclude_outdated: bool,
     /// Group that stores the progress
     #[arg(short = 'g', long, value_name = "GROUP", default_value = DEFAULT_GROUP, add = Names::GROUPS)]
+    #[arg(help_heading = PROGRESS)]
     group: String,
     /// Maximum rate per second: 100 for records, 1MiB for bytes
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
@@ -274,6 +277,9 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
         decode_examples(&mut plan.tally.examples, &request.topic, context).await;
     }
     let resend = plan.describe(&client, |topic| context.config.topic_formats.of(topic).partitioner).await?;
+    if args.exclude_outdated {
+        plan::require_current(&resend.keys)?;
+    }
     add_outdated(&mut outdated, &resend.keys);
     if !args.exclude_outdated && !outdated.is_empty() {
         let records = counted(outdated.values().map(BTreeSet::len).sum::<usize>(), "outdated record");
@@ -306,8 +312,7 @@ async fn decode_examples(records: &mut [ConsumedRecord], topic: &str, context: &
 fn report_omissions(tally: &Tally, context: &mut Context) {
     if tally.done_before > 0 {
         let records = counted(tally.done_before, "record");
-        context
-            .note(&format!("left out {records} that were already resent or skipped; --again includes them"));
+        context.note(&format!("left out {records}, already resent or skipped; --again includes them"));
     }
     if tally.unmatched > 0 {
         context.note(&format!("--where leaves out {}", counted(tally.unmatched, "record")));

@@ -304,6 +304,19 @@ fn outdated_letters_are_listed_and_can_be_left_out() {
 }
 
 #[test]
+fn letters_that_cannot_be_checked_are_not_sent_as_current() {
+    let (user, _) = start("");
+    run(&user, "topic create table -p 1 -C cleanup.policy=compact");
+    let records = |value| (0..10_001).map(move |key| json!({"key": key.to_string(), "value": value}));
+    write(&user, "dead -p 0", records("old"));
+    write(&user, "table", records("new"));
+
+    let (code, message) = user.fails(&words("resend dead --to table --exclude-outdated --yes"));
+    assert!(code == 6 && message.contains("select fewer records"), "{message}");
+    expect(&user, "dead --to table --exclude-outdated --until 10000", 0, "table=0");
+}
+
+#[test]
 fn records_without_a_former_partition_follow_the_keys_of_their_target() {
     let (user, _) = start("");
     let keyed =

@@ -477,7 +477,8 @@ impl Source {
         let topics = self.contents.topics.iter();
         let compacted =
             topics.filter(|(_, topic)| has_policy(&topic.effective_configs, "compact") == Some(true));
-        let effect = "so deleted keys can return in the copy; add `|| value == null` to keep them";
+        let effect = "so deleted keys can return in the copy; add `|| value == null` to keep them. A key whose newest \
+                      value does not match still keeps an older one";
         warn_each(
             observer,
             compacted.map(|(name, _)| format!("--where leaves out the tombstones of {name}, {effect}")),

@@ -132,8 +132,13 @@ impl MixedTextCheck {
                 return Err(NotText::Mixed);
             }
             let is_surrogate = (0xd800..0xe000).contains(&unit);
-            let is_text = low >= b' ' && high >= b' ' && !is_surrogate;
-            self.text_units = if is_text { self.text_units + 1 } else { 0 };
+            let is_low_text = low >= b' ' || low.is_ascii_whitespace();
+            match high {
+                // These can be a tab or a carriage return, but also start Indian letters.
+                b'\t' | b'\r' if is_low_text => {}
+                b' '.. if is_low_text && !is_surrogate => self.text_units += 1,
+                _ => self.text_units = 0,
+            }
         }
         Ok(())
     }
@@ -386,7 +391,10 @@ mod tests {
     #[test]
     fn utf8_lines_in_utf16_are_refused_but_no_script_is() {
         let utf16 = utf16_bytes(&"name=value\r\n".repeat(5), u16::to_le_bytes);
-        for utf8 in ["id=1\r\n", "id=12\n", "a=1\r\nb=2\r\n", "k=größe\n"].map(str::as_bytes) {
+        for utf8 in
+            ["id=1\r\n", "id=12\n", "a=1\r\nb=2\r\n", "id=1\nid=2\n", "key1\tv1\n", "key\tval\n", "k=größe\n"]
+                .map(str::as_bytes)
+        {
             assert_eq!(decode([utf8, &utf16].concat()), Err(NotText::Mixed));
             assert_eq!(decode([b"\xff\xfe", &utf16[..], utf8].concat()), Err(NotText::Mixed));
         }

@@ -62,10 +62,10 @@ impl ResourceArgs {
 /// ACLs that a kind of client needs.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub struct RoleArgs {
-    /// Add all ACLs of a producer: write, describe and create topics, use transactional ids
+    /// All ACLs of a producer: write, describe and create topics, use transactional ids
     #[arg(long)]
     producer: bool,
-    /// Add all ACLs of a consumer: read and describe topics, read groups
+    /// All ACLs of a consumer: read and describe topics, read groups
     #[arg(long)]
     consumer: bool,
     /// With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8

@@ -70,6 +70,7 @@ pub use kr_kafka::acl::{
 pub use kr_kafka::quota::{
     CLIENT_KEYS, EffectiveQuota, IP_KEY, QuotaEntity, QuotaSubject, QuotaValues, effective,
 };
+pub use last_epochs::LastEpochRequest;
 pub use log_dirs::{LogDir, LogDirReplica, LogDirs};
 pub use metadata::MetadataBytes;
 pub use metadata_copy::{MetadataCopy, MetadataLeader};
@@ -86,7 +87,6 @@ pub use quorum::{QuorumNode, QuorumReplica, QuorumStatus};
 pub use quotas::QuotaEdits;
 pub use reassignments::Reassignment;
 pub use record_times::{RecordTime, RecordTimes};
-pub use last_epochs::LastEpochRequest;
 pub use replica_log::{ReplicaLogPart, ReplicaLogRequest};
 pub use target_replicas::Reassignments;
 pub use tokens::{DelegationToken, Principal};

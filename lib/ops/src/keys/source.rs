@@ -3,6 +3,7 @@
 //! A dead letter is current only while its original is the newest record of its key. Its headers cannot prove that alone:
 //! they may be missing, and a copy of the topic has other offsets. So the value decides first.
 
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use kr_client::ConsumedRecord;
@@ -24,7 +25,7 @@ pub enum KeySource {
 pub struct LetterFacts {
     /// Result of [`hash_value`] for the value before any edit.
     pub(crate) value_hash: u64,
-    /// Timestamp of the letter. It is that of the original, or the later one of the failure.
+    /// Timestamp of the original, or else the later one of the failure.
     pub(crate) timestamp_ms: Option<i64>,
     /// Offset of the original in the target, according to the headers.
     pub(crate) offset: Option<Offset>,
@@ -33,9 +34,13 @@ pub struct LetterFacts {
 }
 
 /// Returns a hash that stands for a value, so that a plan need not keep the values of its records.
+/// JSON objects count as equal in any spelling, because Spring and Quarkus can serialize a value again.
 pub(crate) fn hash_value(value: Option<&[u8]>) -> u64 {
     let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
+    match value.map(serde_json::from_slice::<BTreeMap<String, serde_json::Value>>) {
+        Some(Ok(object)) => object.hash(&mut hasher),
+        _ => value.hash(&mut hasher),
+    }
     hasher.finish()
 }
 
@@ -50,10 +55,11 @@ impl KeySource {
                 let offset = letter.offset.filter(|_| is_same_partition);
                 let is_after_letter =
                     letter.timestamp_ms.is_some() && newest.timestamp_ms > letter.timestamp_ms;
-                // Spring and Quarkus can serialize the value again, and so change its bytes.
-                let is_at_named_offset = offset == Some(newest.offset) && newest.value.is_some();
-                let has_same_value = hash_value(newest.value.as_deref()) == letter.value_hash;
-                if has_same_value || (is_at_named_offset && !is_after_letter) {
+                // After a copy, another version of the key can have the offset of the original.
+                let is_named_record = offset == Some(newest.offset)
+                    && newest.timestamp_ms == letter.timestamp_ms
+                    && newest.value.is_some();
+                if is_named_record || hash_value(newest.value.as_deref()) == letter.value_hash {
                     return None;
                 }
                 is_after_letter || offset.is_some_and(|offset| offset < newest.offset)

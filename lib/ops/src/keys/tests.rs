@@ -148,12 +148,19 @@ fn letter_is_outdated_unless_its_original_is_the_newest_record() {
 }
 
 #[test]
-fn letter_with_the_time_of_its_failure_is_judged_by_its_offset() {
+fn json_objects_are_compared_in_any_spelling() {
+    let hash = |json: &str| hash_value(Some(json.as_bytes()));
+    assert_eq!(hash(r#"{"a": 1, "b": {"x": 1, "y": 2}}"#), hash(r#"{"b":{"y":2,"x":1},"a":1}"#));
+    assert_ne!(hash(r#"{"a":1}"#), hash(r#"{"a":2}"#));
+}
+
+#[test]
+fn other_bytes_are_the_original_only_with_its_offset_and_timestamp() {
     let keys = topic(EXACT, &[(OF_LIBRDKAFKA, 7, Some("other bytes"))]);
 
-    assert_eq!(resend(&keys, letter(Some(7), 5)), []);
+    assert_eq!(resend(&keys, letter(Some(7), 0)), []);
     assert_eq!(resend(&keys, letter(Some(2), 5)), [Doubt::Outdated(OF_LIBRDKAFKA, Offset(7))]);
-    for offset in [None, Some(90)] {
+    for offset in [None, Some(7), Some(90)] {
         assert_eq!(resend(&keys, letter(offset, 5)), [Doubt::OtherValue(OF_LIBRDKAFKA, Offset(7))]);
     }
 }

@@ -69,7 +69,7 @@ impl Writer {
         }
     }
 
-    /// Parses a partition or an offset. Spring writes them as big-endian numbers, the others as text.
+    /// Parses a partition, an offset or a timestamp. Spring writes them as big-endian numbers, the others as text.
     fn number(self, value: &[u8]) -> Option<i64> {
         let number = match (self.is_spring(), value.len()) {
             (true, 4) => i32::from_be_bytes(value.try_into().ok()?).into(),
@@ -91,6 +91,8 @@ pub struct Origin {
     pub partition: Option<PartitionId>,
     /// Offset, if its header is valid.
     pub offset: Option<Offset>,
+    /// Timestamp in milliseconds since 1970, if the writer has recorded it.
+    pub timestamp_ms: Option<i64>,
 }
 
 /// Returns the origin of a record of `own_topic`, or `None` if its headers name no other topic.
@@ -121,6 +123,7 @@ pub fn origin(headers: &[Header], own_topic: &str) -> Option<Origin> {
         topic: str::from_utf8(topics[index]).ok().filter(|name| topic_name::check(name).is_ok())?.into(),
         partition: number("partition").and_then(|number| number.try_into().ok()).map(PartitionId),
         offset: number("offset").map(Offset),
+        timestamp_ms: number("timestamp"),
     })
 }
 

@@ -190,6 +190,28 @@ pub async fn check_keys(
     plan(client, &request, is_dry_run, matches).await?.place_keys(client, stored_partitioner).await
 }
 
+/// Returns an error unless the findings show that no selected record is outdated.
+pub fn require_current(findings: &[ResentKeys]) -> Result<(), OpsError> {
+    for ResentKeys { topic, doubtful, outdated, unchecked } in findings {
+        let mut doubts = doubtful.iter().flat_map(|(_, placement)| &placement.doubts);
+        let (reason, hint) = if let Some(gap) = doubts.find(|doubt| matches!(doubt, Doubt::Incomplete(_))) {
+            (
+                crate::review::keys::warning(gap, false),
+                "to send the records unchecked, omit --exclude-outdated",
+            )
+        } else if *unchecked > 0 || !outdated.is_empty() {
+            let reason =
+                format!("one run can check only {KEYS_MAX} keys, and they must not change meanwhile");
+            (reason, "select fewer records with --partition, --offset or --until")
+        } else {
+            continue;
+        };
+        let message = format!("sent nothing, because records for \"{topic}\" may be outdated: {reason}");
+        return Err(OpsError::new(Kind::Refused, message).hint(hint));
+    }
+    Ok(())
+}
+
 /// Returns the selected partitions.
 async fn partitions(
     client: &Client,

@@ -248,7 +248,7 @@ pub(super) fn key_source(stored: &ConsumedRecord, copy: &NewRecord) -> KeySource
     let is_redirected = origin.as_ref().is_some_and(|origin| origin.topic != copy.topic);
     KeySource::Letter(LetterFacts {
         value_hash: hash_value(copy.value.as_deref()),
-        timestamp_ms: stored.timestamp_ms,
+        timestamp_ms: origin.as_ref().and_then(|origin| origin.timestamp_ms).or(stored.timestamp_ms),
         offset: if is_redirected { None } else { origin.and_then(|origin| origin.offset) },
         is_redirected,
     })

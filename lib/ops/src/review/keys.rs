@@ -60,7 +60,7 @@ fn name(partitioner: Partitioner) -> &'static str {
 }
 
 /// Describes a finding about the key of a record.
-pub(super) fn warning(doubt: &Doubt, is_policy_unknown: bool) -> String {
+pub(crate) fn warning(doubt: &Doubt, is_policy_unknown: bool) -> String {
     let condition = if is_policy_unknown { " if the topic is compacted" } else { "" };
     match doubt {
         Doubt::Outdated(partition, offset) => {

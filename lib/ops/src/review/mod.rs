@@ -17,7 +17,7 @@ mod elections;
 pub mod features;
 pub mod groups;
 mod judge;
-mod keys;
+pub(crate) mod keys;
 mod limits;
 mod load;
 mod lockout;

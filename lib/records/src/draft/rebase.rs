@@ -131,18 +131,25 @@ fn merge_arrays([start, edited, newest]: [&[&str]; 3], path: &str) -> Result<Str
     let in_start = unique_positions(start);
     let in_newest = unique_positions(newest);
 
+    let has_only_grown =
+        start.len() <= newest.len() && start.iter().zip(newest).all(|(old, new)| is_same(old, new));
+
     let mut merged = newest.to_vec();
     for (index, (before, after)) in start.iter().zip(edited).enumerate() {
         if is_same(before, after) {
             continue;
         }
 
-        // An object identifies itself by its content. An equal number at another index may mean something else.
-        let position = if before.starts_with('{') {
+        // An object identifies itself by its content. Other items have only their index, which a removal shifts.
+        let new_item = compact(after.as_bytes());
+        let position = if in_start.contains_key(&new_item) || in_newest.contains_key(&new_item) {
+            // The user may have moved items instead of editing one.
+            None
+        } else if before.starts_with('{') {
             let item = compact(before.as_bytes());
             in_start[&item].and(in_newest.get(&item).copied().flatten())
         } else {
-            newest.get(index).is_some_and(|item| is_same(item, before)).then_some(index)
+            has_only_grown.then_some(index)
         };
         let position = position.ok_or_else(|| MergeConflict { path: format!("{path}[{index}]") })?;
         merged[position] = after;
@@ -247,6 +254,11 @@ mod tests {
             (r#"[{"x":1}]"#, r#"[{"x":2}]"#, r#"[{"x":1},{"x":1}]"#, "value[0]"),
             (r#"[{"x":1},{"x":1}]"#, r#"[{"x":1},{"x":2}]"#, r#"[{"x":1}]"#, "value[1]"),
             (r#"{"a":[1,2]}"#, r#"{"a":[5,2]}"#, r#"{"a":[2,1]}"#, "value.a[0]"),
+            ("[1,1]", "[7,1]", "[1]", "value[0]"),
+            ("[1,1]", "[1,9]", "[5,1,1]", "value[1]"),
+            ("[1,2,3]", "[2,3,4]", "[1,2,3,4]", "value[0]"),
+            (r#"[{"x":1},{"y":1}]"#, r#"[{"y":1},{"x":1}]"#, r#"[{"x":1},{"y":1},{}]"#, "value[0]"),
+            (r#"[{"x":1}]"#, r#"[{"y":1}]"#, r#"[{"x":1},{"y":1}]"#, "value[0]"),
             (r#"{"a":[1]}"#, r#"{"a":[1,2]}"#, r#"{"a":[1,3]}"#, "value.a"),
             (r#"{"a":[1,2]}"#, r#"{"a":[5,2]}"#, r#"{"a":null}"#, "value.a"),
             (r#"{"a":[1,2]}"#, r#"{"a":[5,2]}"#, "{}", "value.a"),
