@@ -10215,8 +10215,8 @@ module completions {
     --pattern: string@"nu-complete kr acl list pattern" # Pattern type of the resource names
     --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
     --host: string            # Only ACLs for this client address
-    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
-    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
+    --producer                # All ACLs of a producer: write, describe and create topics, use transactional ids
+    --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
     --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr acl list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -10263,8 +10263,8 @@ module completions {
     --host: string            # IP address or subnet of the client; may be repeated [default: *]
     --allow-host: string      # Like --host, but only for the principals of --allow
     --deny-host: string       # Like --host, but only for the principals of --deny
-    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
-    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
+    --producer                # All ACLs of a producer: write, describe and create topics, use transactional ids
+    --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
     --file: string            # Add the ACLs of a cluster file, or in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
     --unsafe                  # Make the change even if it locks out this user or the brokers
@@ -10319,8 +10319,8 @@ module completions {
     --pattern: string@"nu-complete kr acl remove pattern" # Pattern type of the resource names
     --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
     --host: string            # Only ACLs for this client address
-    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
-    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
+    --producer                # All ACLs of a producer: write, describe and create topics, use transactional ids
+    --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
     --all                     # Remove all ACLs of the cluster
     --unsafe                  # Make the change even if it locks out this user or the brokers

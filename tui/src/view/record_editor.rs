@@ -166,7 +166,7 @@ pub fn preview(theme: Theme, editor: &RecordEditor, width: u16) -> Vec<Line<'sta
     if let Some(Err(conflict)) = comparison.map(|comparison| &comparison.rebased) {
         let path = start(&conflict.path, CHANGE_CHARACTERS);
         let text = format!(
-            "warning: cannot apply your change to the newest record, because {path} has changed; edit that record instead"
+            "warning: cannot apply your change to the newest record, because {path} cannot be identified there; edit that record instead"
         );
         lines.extend(wrap(theme.span(text, Tone::Warn), width, 2));
     }

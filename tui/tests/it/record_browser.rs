@@ -392,7 +392,7 @@ fn edit_of_an_item_that_has_changed_cannot_move_to_the_newest() {
     robot.press("e").loads().press("down down 2 enter").finds_newest(new).ends_command(0, "");
 
     robot.expect_in_order(&[
-        "value.items[0] has changed",
+        "value.items[0] cannot be",
         "- items[0].sku: \"jam\"",
         "Your change",
         "+ items[0].qty: 12",

@@ -245,7 +245,11 @@ impl TopicKeys {
     /// Finds a record of the key that compaction keeps beside the new one, because it is in another partition.
     fn other_partition(&self, query: &KeyQuery, placement: &Placement) -> Option<Doubt> {
         let mut others = self.homes(query).filter(|record| Some(record.partition) != placement.partition);
-        let replaced_at = placement.replaced.as_ref().map(|record| record.timestamp_ms);
+        let replaced_at = match (&placement.replaced, query.source) {
+            (Some(record), _) => Some(record.timestamp_ms),
+            (None, Some(KeySource::Letter(letter))) => letter.timestamp_ms.map(Some),
+            (None, _) => None,
+        };
         match others.clone().find(|record| replaced_at.is_some_and(|time| record.timestamp_ms > time)) {
             Some(newer) => Some(Doubt::NewerIn(newer.partition)),
             None => {

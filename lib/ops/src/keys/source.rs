@@ -8,8 +8,12 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use kr_client::ConsumedRecord;
 use kr_wire::ids::{Offset, PartitionId};
+use serde_json::value::RawValue;
 
 use super::placement::Doubt;
+
+/// Depth below which JSON is compared as text.
+const DEPTH_MAX: usize = 16;
 
 /// Record that a new one with the same key copies or corrects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,14 +38,37 @@ pub struct LetterFacts {
 }
 
 /// Returns a hash that stands for a value, so that a plan need not keep the values of its records.
-/// JSON objects count as equal in any spelling, because Spring and Quarkus can serialize a value again.
 pub(crate) fn hash_value(value: Option<&[u8]>) -> u64 {
     let mut hasher = DefaultHasher::new();
-    match value.map(serde_json::from_slice::<BTreeMap<String, serde_json::Value>>) {
-        Some(Ok(object)) => object.hash(&mut hasher),
+    match value.map(serde_json::from_slice::<&RawValue>) {
+        Some(Ok(json)) => hash_json(json.get(), 0, &mut hasher),
         _ => value.hash(&mut hasher),
     }
     hasher.finish()
+}
+
+/// Ignores blanks, the order of members, and members that are null, because Spring and Quarkus can serialize a value
+/// again. Numbers keep all their digits.
+fn hash_json(json: &str, depth: usize, hasher: &mut DefaultHasher) {
+    let opening = json.chars().next().filter(|_| depth < DEPTH_MAX);
+    opening.hash(hasher);
+    if opening == Some('{')
+        && let Ok(mut members) = serde_json::from_str::<BTreeMap<String, &RawValue>>(json)
+    {
+        members.retain(|_, value| value.get() != "null");
+        members.len().hash(hasher);
+        for (name, value) in members {
+            name.hash(hasher);
+            hash_json(value.get(), depth + 1, hasher);
+        }
+    } else if opening == Some('[')
+        && let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json)
+    {
+        items.len().hash(hasher);
+        items.iter().for_each(|item| hash_json(item.get(), depth + 1, hasher));
+    } else {
+        json.hash(hasher);
+    }
 }
 
 impl KeySource {

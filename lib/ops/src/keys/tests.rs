@@ -151,7 +151,16 @@ fn letter_is_outdated_unless_its_original_is_the_newest_record() {
 fn json_objects_are_compared_in_any_spelling() {
     let hash = |json: &str| hash_value(Some(json.as_bytes()));
     assert_eq!(hash(r#"{"a": 1, "b": {"x": 1, "y": 2}}"#), hash(r#"{"b":{"y":2,"x":1},"a":1}"#));
-    assert_ne!(hash(r#"{"a":1}"#), hash(r#"{"a":2}"#));
+    assert_eq!(hash(r#"{"a":[1, 2]}"#), hash(r#"{"a":[1,2],"b":null}"#));
+    assert_ne!(hash(r#"{"a":1.000000000000000001}"#), hash(r#"{"a":1.000000000000000099}"#));
+}
+
+#[test]
+fn letter_without_its_original_is_outdated_by_a_newer_record_in_another_partition() {
+    let keys = topic(EXACT, &[(ELSEWHERE, 7, Some("new"))]);
+
+    assert_eq!(resend(&keys, letter(Some(2), -1)), [Doubt::NewerIn(ELSEWHERE)]);
+    assert_eq!(resend(&keys, letter(Some(2), 5)), [Doubt::AlsoIn(ELSEWHERE)]);
 }
 
 #[test]

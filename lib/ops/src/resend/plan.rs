@@ -194,10 +194,12 @@ pub async fn check_keys(
 pub fn require_current(findings: &[ResentKeys]) -> Result<(), OpsError> {
     for ResentKeys { topic, doubtful, outdated, unchecked } in findings {
         let mut doubts = doubtful.iter().flat_map(|(_, placement)| &placement.doubts);
-        let (reason, hint) = if let Some(gap) = doubts.find(|doubt| matches!(doubt, Doubt::Incomplete(_))) {
+        let (reason, hint) = if let Some(doubt) =
+            doubts.find(|doubt| matches!(doubt, Doubt::Incomplete(_) | Doubt::Unstable))
+        {
             (
-                crate::review::keys::warning(gap, false),
-                "to send the records unchecked, omit --exclude-outdated",
+                crate::review::keys::warning(doubt, false),
+                "repeat the command once that is resolved; without --exclude-outdated, it sends all records",
             )
         } else if *unchecked > 0 || !outdated.is_empty() {
             let reason =
@@ -412,5 +414,31 @@ impl ResendPlan {
             examples: self.tally.examples.iter().map(describe_example).collect(),
             keys,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::{Gap, Placement, Reason};
+
+    #[test]
+    fn only_fully_checked_records_count_as_current() {
+        let is_current = |doubt| {
+            let placement = Placement {
+                partition: None,
+                reason: Reason::Source,
+                replaced: None,
+                is_policy_unknown: false,
+                doubts: vec![doubt],
+                valid_until: None,
+            };
+            let doubtful = vec![("0:0".to_owned(), placement)];
+            require_current(&[ResentKeys { topic: "t".into(), doubtful, outdated: Vec::new(), unchecked: 0 }])
+                .is_ok()
+        };
+        assert!(!is_current(Doubt::Unstable));
+        assert!(!is_current(Doubt::Incomplete(Gap::CutShort(5))));
+        assert!(is_current(Doubt::Guessed));
     }
 }

@@ -133,6 +133,7 @@ fn merge_arrays([start, edited, newest]: [&[&str]; 3], path: &str) -> Result<Str
 
     let has_only_grown =
         start.len() <= newest.len() && start.iter().zip(newest).all(|(old, new)| is_same(old, new));
+    let edited_items = start.iter().zip(edited).filter(|(before, after)| !is_same(before, after)).count();
 
     let mut merged = newest.to_vec();
     for (index, (before, after)) in start.iter().zip(edited).enumerate() {
@@ -142,7 +143,8 @@ fn merge_arrays([start, edited, newest]: [&[&str]; 3], path: &str) -> Result<Str
 
         // An object identifies itself by its content. Other items have only their index, which a removal shifts.
         let new_item = compact(after.as_bytes());
-        let position = if in_start.contains_key(&new_item) || in_newest.contains_key(&new_item) {
+        let is_known = in_start.contains_key(&new_item) || in_newest.contains_key(&new_item);
+        let position = if is_known && (edited_items > 1 || before.starts_with('{')) {
             // The user may have moved items instead of editing one.
             None
         } else if before.starts_with('{') {
@@ -237,6 +239,7 @@ mod tests {
             (r#"[{"x":1},{"y":1}]"#, r#"[{"x":2},{"y":1}]"#, r#"[{"y":1},{"x":1}]"#, r#"[{"y":1},{"x":2}]"#),
             (r#"[{"x":1},{"y":1}]"#, r#"[{"x":1},{"y":2}]"#, r#"[{"y":1}]"#, r#"[{"y":2}]"#),
             (r#"{"a":[1]}"#, r#"{"a":[2]}"#, r#"{"a":[1,3]}"#, r#"{"a":[2,3]}"#),
+            ("[1,0]", "[1,1]", "[1,0,5]", "[1,1,5]"),
             (r#"{"a":[1],"b":1}"#, r#"{"a":[1,2],"b":1}"#, r#"{"a":[1],"b":2}"#, r#"{"a":[1,2],"b":2}"#),
             (r#"{"a":1}"#, "", r#"{"a":2}"#, ""),
             ("old", "old", "new", "new"),
