@@ -10261,8 +10261,6 @@ module completions {
     --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
     --prefix                  # Match all resources whose name starts with the given name
     --host: string            # IP address or subnet of the client; may be repeated [default: *]
-    --allow-host: string      # Like --host, but only for the principals of --allow
-    --deny-host: string       # Like --host, but only for the principals of --deny
     --producer                # All ACLs of a producer: write, describe and create topics, use transactional ids
     --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8

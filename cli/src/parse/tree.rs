@@ -7,6 +7,7 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
 
 use crate::args::GlobalArgs;
+use crate::commands::acl::AclCommand;
 use crate::commands::connect::ConnectCommand;
 use crate::commands::{self, Cli, dev};
 use crate::output::options::{ViewArgs, with_metrics};
@@ -89,9 +90,14 @@ fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Parsed {
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?;
 
     // Clap does not report which alias was typed.
-    if let commands::Command::Connect(ConnectCommand::Apply(args)) = &mut cli.command {
-        let typed: Vec<String> = words[1..].iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        args.is_create = SplitLine::of(tree, &typed).typed_name == "create";
+    let typed =
+        || -> Vec<String> { words[1..].iter().map(|word| word.to_string_lossy().into_owned()).collect() };
+    match &mut cli.command {
+        commands::Command::Acl(AclCommand::Add(args)) => args.rules.note_host_aliases(&typed()),
+        commands::Command::Connect(ConnectCommand::Apply(args)) => {
+            args.is_create = SplitLine::of(tree, &typed()).typed_name == "create";
+        }
+        _ => {}
     }
     Ok((cli, matches))
 }

@@ -20,7 +20,7 @@ Examples:
   kr acl add --file acls.json";
 
 /// Ids of the options that describe ACLs.
-const RULE_OPTIONS: [&str; 16] = [
+const RULE_OPTIONS: [&str; 14] = [
     "allow",
     "deny",
     "operations",
@@ -32,8 +32,6 @@ const RULE_OPTIONS: [&str; 16] = [
     "users",
     "prefix",
     "hosts",
-    "allow_hosts",
-    "deny_hosts",
     "producer",
     "consumer",
     "idempotent",
@@ -44,7 +42,7 @@ const RULE_OPTIONS: [&str; 16] = [
 #[command(after_help = EXAMPLES)]
 pub struct AddArgs {
     #[command(flatten)]
-    rules: RuleArgs,
+    pub(crate) rules: RuleArgs,
     /// Add the ACLs of a cluster file, or in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = RULE_OPTIONS, add = Names::Paths)]
     file: Option<String>,
