@@ -4,13 +4,13 @@ Containers and clients have only a private network, so they can pull and contact
 service ends, the kernel ends every container.
 """
 
-import json
 import os
 import pathlib
 import shutil
 import tempfile
 
 from cluster import KR
+from container_engine import ContainerEngine
 from waiting import Background, run, until
 
 ROOT = pathlib.Path(__file__).parents[3]
@@ -40,7 +40,7 @@ default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
 """
 
 
-class Podman:
+class Podman(ContainerEngine):
     """Podman's service, which starts without images."""
 
     def __init__(self):
@@ -53,6 +53,7 @@ class Podman:
             "CONTAINERS_CONF": str(self.home / "containers.conf"),
             "DOCKER_HOST": f"unix://{self.home}/podman.sock",
         }
+        self.command = ["podman", "--remote", "--url", self.env["DOCKER_HOST"]]
         namespaces = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
         self._service = Background([*namespaces, "sh", "-c", _SERVICE], self.home / "service.out", env=self.env)
         until("podman listens", lambda: self._service.running() and (self.home / "podman.sock").exists())
@@ -70,24 +71,6 @@ class Podman:
         self("rm", "--all", "--force", "--time", "0", check=False)
         self._service.__exit__()
         shutil.rmtree(self.home, ignore_errors=True)
-
-    def __call__(self, *words, **options):
-        """Runs a command of podman."""
-        return run(["podman", "--remote", "--url", self.env["DOCKER_HOST"], *words], env=self.env, **options)
-
-    def text(self, *words, **options):
-        return self(*words, **options).stdout.decode()
-
-    def inspect(self, container):
-        return json.loads(self.text("container", "inspect", container))[0]
-
-    def logs(self, container):
-        done = self("logs", container)
-        return (done.stdout + done.stderr).decode()
-
-    def on_host(self, *command):
-        """Returns a command line that runs where the ports of the containers are published."""
-        return ["nsenter", f"--target={self._service.process.pid}", "--net", *command]
 
     def compose(self, file, *words):
         return ["docker-compose", "--project-name", "test", "--file", file, *words]
@@ -114,16 +97,8 @@ class Podman:
             return self("healthcheck", "run", name, check=False).returncode == 0
         return state["Status"] == "running" and "Kafka Server started" in self.logs(name)
 
-    def containers(self):
-        return self.text("ps", "--all", "--format", "{{.Names}}").split()
-
     def clear(self):
         """Removes all containers, volumes and networks."""
         self("rm", "--all", "--force", "--time", "0")
         self("volume", "prune", "--force")
         self("network", "prune", "--force")
-
-    def report(self):
-        """Returns the logs and health checks of all containers."""
-        health = lambda name: ((self.inspect(name)["State"].get("Health") or {}).get("Log") or [])[-1:]
-        return "".join(f"\n== {name}\n{self.logs(name)}{health(name)}" for name in self.containers())
