@@ -1,21 +1,16 @@
-"""Migrates Compose projects with the files of `kr migrate prepare` as they are, with the real Compose client on Podman."""
+"""Migrates Compose projects with the unchanged files of `kr migrate prepare`, on Docker and on Podman."""
 
 import functools
 import itertools
 import json
-import os
-import pathlib
 import re
 import shutil
 import sys
-import tempfile
-import time
-import unittest
 
 from cluster import KR
+from compose.cases import DockerCase, PodmanCase, ProjectCase
 from compose.client import CLIENT, merge
 from compose.ledger import Ledger, repeating
-from compose.local_image import load_images
 from compose.setups import (
     BITNAMI,
     CLUSTER_ID,
@@ -32,8 +27,7 @@ from compose.setups import (
     export,
 )
 from compose.volumes import Container
-from podman import Podman
-from waiting import run, until
+from waiting import until
 
 # Mode of the brokers and of the controllers. None means that they do not run.
 MODES = {
@@ -48,36 +42,6 @@ FORWARD = ("B-controllers", "C-brokers", "F-dual-write")
 FAILOVER_SECONDS = 28
 # While a rollback hands over to a broker, the controllers lose their majority.
 HANDOVER_PROBLEMS = ("ALARM M06",)
-DOCKER = f"""#!/bin/sh
-[ "$1" = compose ] && shift && exec {CLIENT} "$@"
-exec podman --remote --url "${{DOCKER_HOST:?}}" "$@"
-"""
-
-
-@unittest.skipUnless(CLIENT.exists(), "Docker Compose is installed only with micromamba")
-class ProjectCase(unittest.TestCase):
-    def write_project(self, text):
-        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="kr-compose-")))
-        self.file = self.home / "shop" / "compose.yml"
-        self.folder = self.home / "shop" / "migration"
-        self.file.parent.mkdir()
-        self.file.write_text(text)
-
-        programs = self.home / "bin"
-        programs.mkdir()
-        (programs / "kr").symlink_to(KR)
-        (programs / "docker").write_text(DOCKER)
-        (programs / "docker").chmod(0o755)
-        self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(self.home)}
-
-    def call(self, *command, **options):
-        return run(command, env=self.env, **options)
-
-    def kr(self, *words, **options):
-        return self.call(KR, *words, **options).stdout.decode()
-
-    def prepare(self, *words, **options):
-        return self.kr("migrate", "prepare", self.folder, "--properties", self.file, *words, **options)
 
 
 class StartRulesSuite(ProjectCase):
@@ -136,66 +100,17 @@ class StartRulesSuite(ProjectCase):
                 self.assertEqual(2 * brokers, len({data for _, data in self.identities.values()}))
 
 
-@unittest.skipUnless(os.geteuid() == 0, "podman's namespaces need root")
-class EngineCase(ProjectCase):
-    @classmethod
-    def setUpClass(cls):
-        # The runner prints the report of `cluster` after a failure.
-        cls.podman = cls.cluster = Podman()
-        cls.addClassCleanup(cls.podman.close)
-        load_images(cls.podman)
-
-    def call(self, *command, **options):
-        return run(self.podman.on_host(*command), env=self.podman.env | self.env, **{"seconds": 900} | options)
-
-    def compose(self, *words):
-        return self.call(CLIENT, "--file", self.file, *words).stdout.decode()
-
-    def client(self, *words, **options):
-        return self.kr(*words, *self.connection, **options)
-
-    def start(self, text, brokers=1, client_options=()):
-        self.podman.clear()
-        self.write_project(text)
-        self.brokers = brokers
-        self.bootstrap = ",".join(f"localhost:{9092 + index}" for index in range(brokers))
-        self.connection = ["-b", self.bootstrap, "--timeout=3m", *client_options]
-        self.apply()
-
-    def apply(self, *options):
-        self.compose("up", "--detach", "--timeout=300", *options)
-        self.client("wait", f"--for=brokers={self.brokers}", "--for=isr-full")
-
-    def replace_broker(self):
-        """Without --no-deps, Podman gets a new ZooKeeper too, which keeps the old session of the broker and rejects the new one."""
-        self.apply("--force-recreate", "--no-deps", "kafka1")
-
-    def edit(self, old, new):
-        text = self.file.read_text()
-        self.assertIn(old, text)
-        self.file.write_text(text.replace(old, new))
-
-    def run_script(self, script, step, code=0):
-        """Runs a step, checks its exit code, and returns its output."""
-        began = time.monotonic()
-        done = self.call("sh", "-c", 'sh "$@" 2>&1', "sh", self.folder / script, step, check=False)
-        output = done.stdout.decode()
-        print(f"--- {script} {step}: {time.monotonic() - began:.0f} s\n{output}", file=sys.stderr, flush=True)
-        self.assertEqual(code, done.returncode)
-        return output
-
-
-class FirstChangeSuite(EngineCase):
+class FirstChangeTests:
     """Gives the script files that pass the offline checks, and do not fit the running project."""
 
     def check_stop(self, *parts):
-        before = self.podman.text("ps", "--all", "--quiet")
+        before = self.engine.text("ps", "--all", "--quiet")
         output = self.run_script("plan.sh", "controllers", code=1)
 
         for part in (*parts, "nothing was changed"):
             self.assertIn(part, output)
         self.assertNotIn(PASSWORD, output)
-        self.assertEqual(before, self.podman.text("ps", "--all", "--quiet"))
+        self.assertEqual(before, self.engine.text("ps", "--all", "--quiet"))
 
     def check_stop_with_variable(self, phase, service, variable, *parts):
         """Replaces the override of a phase by the merged project with one more variable, and then restores it."""
@@ -259,11 +174,11 @@ class FirstChangeSuite(EngineCase):
         self.prepare(check=False)
         text = self.file.read_text()
 
-        self.podman("run", "--rm", "--user=0", "--volume=shop_kafka1-data:/v", CONFLUENT.kafka, "sh", "-c", "echo other >/v/file")
+        self.engine("run", "--rm", "--user=0", "--volume=shop_kafka1-data:/v", CONFLUENT.kafka, "sh", "-c", "echo other >/v/file")
         self.assertIn("already has data", self.run_script("upgrade.sh", "services", code=1))
         self.assertEqual((text, ["kept"]), (self.file.read_text(), self.client("consume", "orders").split()))
 
-        self.podman("volume", "rm", "shop_kafka1-data")
+        self.engine("volume", "rm", "shop_kafka1-data")
         self.file.write_text(text + "# a later edit\n")
         self.assertIn("has changed since", self.run_script("upgrade.sh", "services", code=1))
         self.prepare(check=False)
@@ -274,11 +189,11 @@ class FirstChangeSuite(EngineCase):
         self.start(CONFLUENT.file(1))
         self.prepare("--zookeeper=localhost:2181")
 
-        self.podman("run", "--detach", "--publish=127.0.0.1:9093:80", CONFLUENT.kafka, "sleep", "infinity")
+        self.engine("run", "--detach", "--publish=127.0.0.1:9093:80", CONFLUENT.kafka, "sleep", "infinity")
         self.check_stop("the engine cannot start a container of the service controller-3001", "if port 9093 of the host is in use")
 
 
-class MigrationSuite(EngineCase):
+class MigrationTests:
     """Migrates while a producer writes, and while `kr migrate status` runs."""
 
     def open_ledger(self):
@@ -293,14 +208,6 @@ class MigrationSuite(EngineCase):
             restart = self.ledger.longest_delay_during(self.replace_broker)
             self.allowed_delay += restart
             print(f"--- a restart stops writes for {restart:.1f} s", file=sys.stderr)
-
-    def produce(self, record):
-        """Returns false if nothing was sent: after its start, a broker knows no topics until the controller has told it."""
-        done = self.call(KR, "produce", "orders", *self.connection, stdin=record.encode(), check=False)
-        if b"cannot find topic" in done.stderr:
-            return False
-        self.assertEqual(0, done.returncode, done.stderr.decode())
-        return True
 
     def find_alarms(self, expected):
         done = self.call(KR, "migrate", "status", self.folder, check=False)
@@ -341,6 +248,18 @@ class MigrationSuite(EngineCase):
         self.run_steps("rollback.sh", "1", "2", "3")
         self.check_phase("zookeeper")
 
+    def down_and_up(self, phase=None):
+        """Replaces all containers with the file of a phase, which abandons their anonymous volumes."""
+        files = [f"--file={self.folder / phase / 'compose.yml'}"] if phase else []
+        self.compose(*files, "down", "--remove-orphans", "--timeout=60")
+        self.assertEqual([], self.engine.containers())
+
+        self.compose(*files, "up", "--detach")
+        self.client("wait", f"--for=brokers={self.brokers}", "--for=isr-full")
+        self.check_controller()
+        self.ledger.write()
+        self.check_records()
+
     def upgrade(self, *steps):
         """Runs the script that comes before the migration, and then the command that it names."""
         self.assertIn("upgrade.sh services", self.prepare(check=False))
@@ -362,12 +281,12 @@ class MigrationSuite(EngineCase):
 
     def keep_zookeeper_for_a_stranger(self):
         client = ["sh", "-c", "sleep infinity | zookeeper-shell zookeeper:2181"]
-        self.podman("run", "--detach", "--name=stranger", "--network=shop_default", CONFLUENT.kafka, *client)
-        until("the stranger is connected", lambda: "SyncConnected" in self.podman.logs("stranger"))
+        self.engine("run", "--detach", "--name=stranger", "--network=shop_default", CONFLUENT.kafka, *client)
+        until("the stranger is connected", lambda: "SyncConnected" in self.engine.logs("stranger"))
 
         self.assertIn("zookeeper was not removed", self.run_script("plan.sh", "final-file", code=1))
-        self.podman("kill", "stranger")
-        self.podman("rm", "--force", "stranger")
+        self.engine("kill", "stranger")
+        self.engine("rm", "--force", "stranger")
 
     def migrate_to_the_end(self, during_dual_write=lambda: None, after_clean_up=lambda: None):
         self.run_steps("plan.sh", "controllers", "brokers", "dual-write")
@@ -385,23 +304,40 @@ class MigrationSuite(EngineCase):
         self.run_steps("plan.sh", "final-file")
         services = [*merge([self.file])["services"], "tool"]
         self.assertNotIn("zookeeper", services)
-        self.assertCountEqual([f"shop-{service}-1" for service in services], self.podman.containers())
+        self.assertCountEqual([f"shop-{service}-1" for service in services], self.engine.containers())
 
         self.assertIn("FINISHED", self.prepare())
 
         # New containers must start from the final file alone, and find their data.
         shutil.rmtree(self.folder)
-        self.compose("down", "--remove-orphans", "--timeout=20")
-        self.apply()
-        self.check_controller()
-        self.ledger.write()
-        self.check_records()
+        self.down_and_up()
 
     def test_one_broker_migrates_and_rolls_back(self):
         self.start(CONFLUENT.file(1))
         self.open_ledger()
 
         self.migrate_and_roll_back()
+        self.assertEqual(set(), self.alarms)
+
+    def test_down_and_up_in_each_phase_keep_the_records_and_the_rollback(self):
+        self.start(CONFLUENT.file(1, zookeeper_volumes=False))
+        self.open_ledger()
+        self.upgrade("services")
+        self.down_and_up()
+
+        self.prepare("--zookeeper=localhost:2181")
+        for step, phase in zip(("controllers", "brokers", "dual-write"), FORWARD):
+            self.run_steps("plan.sh", step)
+            self.down_and_up(phase)
+        self.check_phase("dual-write")
+
+        self.run_steps("rollback.sh", "1", "2", "3")
+        self.down_and_up()
+        self.check_phase("zookeeper")
+
+        self.run_steps("plan.sh", "controllers", "brokers", "dual-write", "final")
+        self.down_and_up("G-final")
+        self.check_phase("final")
         self.assertEqual(set(), self.alarms)
 
     def test_three_brokers_migrate_after_a_rollback(self):
@@ -439,3 +375,19 @@ class MigrationSuite(EngineCase):
         self.migrate_and_roll_back()
         self.migrate_to_the_end(after_clean_up=self.keep_zookeeper_for_a_stranger)
         self.assertEqual(set(), self.alarms)
+
+
+class FirstChangeOnDocker(FirstChangeTests, DockerCase):
+    pass
+
+
+class FirstChangeOnPodman(FirstChangeTests, PodmanCase):
+    pass
+
+
+class MigrationOnDocker(MigrationTests, DockerCase):
+    pass
+
+
+class MigrationOnPodman(MigrationTests, PodmanCase):
+    pass

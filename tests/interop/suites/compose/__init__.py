@@ -1,1 +1,1 @@
-"""Compose projects for migrations: their files, the start rules of their images, and an image that runs on Podman."""
+"""Compose projects for migrations: their files, the start rules of their images, and images that run on Docker and Podman."""

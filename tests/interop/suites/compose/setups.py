@@ -3,7 +3,7 @@
 import dataclasses
 import json
 
-from compose.local_image import KAFKA_IMAGE, OLD_KAFKA_IMAGE, UI_IMAGE, ZOOKEEPER_IMAGE
+from compose.local_image import CONFLUENT_ZOOKEEPER, KAFKA_IMAGE, OLD_KAFKA_IMAGE, UI_IMAGE, ZOOKEEPER_IMAGE
 
 CLUSTER_ID = "Wy3Nh9XHT0OqHZ0MBN1Zqw"
 
@@ -40,31 +40,37 @@ def _endpoints(id):
 
 @dataclasses.dataclass
 class Setup:
-    """Images of a project, the data directory of its brokers, and the prefixes of their variables."""
+    """Images of a project, the data directories of its brokers and of ZooKeeper, and the prefixes of their variables."""
 
     kafka: str
     zookeeper: str
     data: str
+    zookeeper_data: tuple
     prefix: str = "KAFKA_"
     # Prefix of the id and of ZooKeeper's address.
     node_prefix: str = "KAFKA_"
     derives_listeners: bool = False
 
-    def file(self, brokers):
+    def file(self, brokers, zookeeper_volumes=True):
+        """Returns a Compose file. The brokers have named volumes, and so has ZooKeeper unless it is told otherwise."""
         ids = range(1, brokers + 1)
+        volumes = {f"zookeeper{index}": path for index, path in enumerate(self.zookeeper_data) if zookeeper_volumes}
         text = _ZOOKEEPER.format(image=self.zookeeper)
+        if volumes:
+            text += f"    volumes: {json.dumps([f'{name}:{path}' for name, path in volumes.items()])}\n"
         for id in ids:
             text += _BROKER.format(id=id, port=_port(id), advertised=",".join(_endpoints(id)), brokers=brokers, **vars(self))
             if not self.derives_listeners:
                 text += f"      {self.prefix}LISTENERS: INSIDE://:1{_port(id)},OUTSIDE://:{_port(id)}\n"
-        return text + "volumes:\n" + "".join(f"  data{id}:\n" for id in ids)
+        return text + "volumes:\n" + "".join(f"  {name}:\n" for name in [*volumes, *(f"data{id}" for id in ids)])
 
 
-CONFLUENT = Setup(KAFKA_IMAGE, ZOOKEEPER_IMAGE, "/var/lib/kafka/data", derives_listeners=True)
+CONFLUENT = Setup(KAFKA_IMAGE, ZOOKEEPER_IMAGE, "/var/lib/kafka/data", CONFLUENT_ZOOKEEPER, derives_listeners=True)
 OLD_CONFLUENT = dataclasses.replace(CONFLUENT, kafka=OLD_KAFKA_IMAGE)
-OLD_BITNAMI = Setup("bitnami/kafka:3.9.0", "bitnami/zookeeper:3.9", "/bitnami")
+OLD_BITNAMI = Setup("bitnami/kafka:3.9.0", "bitnami/zookeeper:3.9", "/bitnami", ("/bitnami",))
 BITNAMI = dataclasses.replace(OLD_BITNAMI, prefix="KAFKA_CFG_", node_prefix="KAFKA_CFG_")
-DEBEZIUM = Setup("quay.io/debezium/kafka:3.1", "quay.io/debezium/zookeeper:3.1", "/kafka/data", node_prefix="")
+_DEBEZIUM_ZOOKEEPER = ("/zookeeper/data", "/zookeeper/txns")
+DEBEZIUM = Setup("quay.io/debezium/kafka:3.1", "quay.io/debezium/zookeeper:3.1", "/kafka/data", _DEBEZIUM_ZOOKEEPER, node_prefix="")
 
 # The only listener serves the host, and the broker itself.
 LOCALHOST = f"""{_ZOOKEEPER.format(image=ZOOKEEPER_IMAGE)}  kafka1:
@@ -110,12 +116,14 @@ HOST_NETWORK = f"""services:
   zookeeper:
     image: {ZOOKEEPER_IMAGE}
     network_mode: host
+    volumes: ["snapshots:{CONFLUENT_ZOOKEEPER[0]}", "transactions:{CONFLUENT_ZOOKEEPER[1]}"]
     environment:
       ZOOKEEPER_CLIENT_PORT: 2181
   kafka1:
     image: {KAFKA_IMAGE}
     network_mode: host
     depends_on: [zookeeper]
+    volumes: ["data:{CONFLUENT.data}"]
     environment:
       KAFKA_BROKER_ID: 1
       KAFKA_ZOOKEEPER_CONNECT: localhost:2181
@@ -129,6 +137,10 @@ HOST_NETWORK = f"""services:
       KAFKA_LISTENER_NAME_INSIDE_PLAIN_SASL_JAAS_CONFIG: >-
         org.apache.kafka.common.security.plain.PlainLoginModule required
         username="kafka" password="{PASSWORD}" user_kafka="{PASSWORD}";
+volumes:
+  snapshots:
+  transactions:
+  data:
 """
 
 
