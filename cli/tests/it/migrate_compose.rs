@@ -145,7 +145,8 @@ fn ui_that_names_zookeeper_like_a_broker_is_no_broker() {
 
 #[test]
 fn tool_without_the_address_of_a_broker_is_reported_once() {
-    let tool = "  manager: {image: kafka-manager, environment: {ZK_HOSTS: 'zk:2181'}}\nvolumes: {";
+    let tool =
+        "  manager: {image: sheepkiller/kafka-manager, environment: {ZK_HOSTS: 'zk:2181'}}\nvolumes: {";
     let cluster = project(&PROJECT.replace("volumes: {", tool));
 
     let ran = cluster.run(&["prepare", &cluster.path("m"), "-v"]);

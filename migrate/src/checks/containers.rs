@@ -248,9 +248,8 @@ fn of_broker(node: &Properties, service: &Service) -> Vec<Symptom> {
 }
 
 fn of_zookeeper(broker: &Properties, users: &ZooKeeperUsers<'_>) -> Vec<Symptom> {
-    let servers = zookeeper_services(broker);
-    let Some(first) = servers.first() else { return Vec::new() };
-    let subject = format!("service {}", first.name);
+    let Some(server) = users.server else { return Vec::new() };
+    let subject = format!("service {server}");
     let mut found = Vec::new();
     if let Some(MissingPort { entry, .. }) = missing_zookeeper_port(broker) {
         let fix = "follow the route of `kr migrate dry-run`, which keeps its data; or give the address of its container to --zookeeper";

@@ -272,16 +272,16 @@ fn tool_loses_its_variable_for_zookeeper_only_if_it_names_the_brokers() {
     };
 
     for fields in [
-        "environment: {BROKERS: 'kafka:9092', ZK: 'zk:2181'}",
-        "environment: ['ZK=zk:2181/kafka', 'BROKERS=PLAINTEXT://kafka:9092']",
+        "environment: {BROKERS: 'kafka:9092', KAFKA_CLUSTERS_0_ZOOKEEPER: 'zk:2181'}",
+        "environment: ['KAFKA_CLUSTERS_0_ZOOKEEPER=zk:2181/kafka', 'BROKERS=PLAINTEXT://kafka:9092']",
     ] {
         assert_eq!(Vec::from_iter(prepared(fields).final_service("ui").variables.into_keys()), ["BROKERS"]);
     }
     for fields in [
-        "environment: {ZK: 'zk:2181'}",
-        "environment: {BROKERS: 'elsewhere:9092', ZK: 'zk:2181'}",
-        "environment: {BROKERS: 'kafka:9092', OPTIONS: '-Xmx1g -Dzk=zk:2181'}",
-        "environment: {BROKERS: 'kafka:9092', ZK: 'zk:2181'}\n    command: wait-for zk:2181",
+        "environment: {KAFKA_CLUSTERS_0_ZOOKEEPER: 'zk:2181'}",
+        "environment: {BROKERS: 'elsewhere:9092', KAFKA_CLUSTERS_0_ZOOKEEPER: 'zk:2181'}",
+        "environment: {BROKERS: 'kafka:9092', KAFKA_CLUSTERS_0_ZOOKEEPER: '-Xmx1g -Dzk=zk:2181'}",
+        "environment: {BROKERS: 'kafka:9092', KAFKA_CLUSTERS_0_ZOOKEEPER: 'zk:2181'}\n    command: wait-for zk:2181",
     ] {
         let FinalFile { text, manual_edits, .. } = prepared(fields).final_file();
         assert!(manual_edits.len() == 1 && text.contains("zk:2181"), "{text}");
@@ -296,4 +296,17 @@ fn tool_without_support_for_kraft_must_be_removed_even_if_it_names_the_brokers()
     let file = Prepared::new(&format!("{HEAD}{ENVIRONMENT}{manager}"), &[]).final_file();
 
     assert_eq!(file.manual_edits, ["remove service manager, which does not work with KRaft"]);
+}
+
+#[test]
+fn zookeeper_that_the_brokers_reach_through_the_host_stays_only_for_its_users() {
+    let broker = ENVIRONMENT.replace("zk:2181", "host.docker.internal:2181");
+    for (fields, is_kept) in [("environment: {LOCK: 'zk:2181'}", true), ("init: true", false)] {
+        let compose = format!("{HEAD}{broker}  app: {{image: shop/billing-zookeeper, {fields}}}\n");
+
+        let text = Prepared::new(&compose, &[]).final_file().text;
+
+        let services = &yaml_values(&text).unwrap()[0]["services"];
+        assert_eq!((services.get("app").is_some(), services.get("zk").is_some()), (true, is_kept), "{text}");
+    }
 }

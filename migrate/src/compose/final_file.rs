@@ -16,9 +16,7 @@ use super::environment::{NodeEnvironment, escaped};
 use super::file_editor::FileEditor;
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
-use crate::deployment::service::{
-    has_zookeeper_image, mounts, names, services, uses_host_network, zookeeper_services,
-};
+use crate::deployment::service::{mounts, names, services, zookeeper_ensemble};
 use crate::deployment::zookeeper_users::{KafkaTool, ZooKeeperUsers};
 
 /// Name of the file in the folder.
@@ -177,25 +175,10 @@ impl ComposeProject {
         )
     }
 
-    /// Returns the services of ZooKeeper. If the brokers reach them through the host, their image identifies them.
+    /// Returns the services of ZooKeeper.
     pub(crate) fn zookeepers(&self) -> BTreeSet<&str> {
-        let servers = self.nodes.iter().flat_map(|node| zookeeper_services(&node.source));
-        let named: BTreeSet<&str> = servers.map(|server| server.name).collect();
-
-        let is_member = |name: &str, service: &Value| {
-            // Brokers need not list all servers, but the servers list each other.
-            let is_peer = named.iter().any(|other| {
-                let other = &self.document.services[*other];
-                let shares_host = uses_host_network(other) && uses_host_network(service);
-                let host = if shares_host { "localhost" } else { name };
-                other["environment"].to_string().contains(&format!("{host}:"))
-            });
-            named.contains(name) || has_zookeeper_image(service) && (named.is_empty() || is_peer)
-        };
-        services(&self.document)
-            .filter(|(name, service)| is_member(name, service))
-            .map(|(name, _)| name.as_str())
-            .collect()
+        let nodes: Vec<_> = self.nodes.iter().map(|node| &node.source).collect();
+        zookeeper_ensemble(&nodes).into_iter().map(|server| server.name).collect()
     }
 
     /// Returns true if a service other than Kafka and its tools may need ZooKeeper.

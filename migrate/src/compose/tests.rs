@@ -242,9 +242,14 @@ fn zookeeper_stays_only_for_a_service_that_is_no_kafka_tool() {
         ("image: solr, environment: {ZK_HOST: 'zk:2181'}", true, Some(Warning)),
         ("image: clickhouse, depends_on: [zk]", true, Some(Warning)),
         ("image: clickhouse, depends_on: [zk, kafka], volumes: ['./a.xml:/a.xml']", true, Some(Warning)),
-        ("image: kafka-manager, environment: {ZK_HOSTS: 'zk:2181'}", false, Some(Warning)),
-        ("image: cmak, environment: {ZK_HOSTS: 'zk:2181', BROKERS: 'kafka:9092'}", false, Some(Warning)),
-        ("image: kafka-ui, depends_on: [zk]", false, None),
+        ("image: sheepkiller/kafka-manager, environment: {ZK_HOSTS: 'zk:2181'}", false, Some(Warning)),
+        (
+            "image: hlebalbau/kafka-manager, environment: {ZK_HOSTS: 'zk:2181', BROKERS: 'kafka:9092'}",
+            false,
+            Some(Warning),
+        ),
+        ("image: ghcr.io/kafbat/kafka-ui, depends_on: [zk]", false, None),
+        ("image: confluentinc/cp-kafka, command: 'kafka-topics --zookeeper zk:2181'", false, Some(Warning)),
     ] {
         let nodes = compose_nodes(CONFLUENT, "depends_on: [zk]", &format!("\n  other: {{{service}}}"));
 
@@ -257,6 +262,37 @@ fn zookeeper_stays_only_for_a_service_that_is_no_kafka_tool() {
             "{service}"
         );
         assert_eq!(document["services"]["kafka"]["depends_on"], json!(["controller-3001"]));
+    }
+}
+
+#[test]
+fn only_a_known_tool_loses_a_variable_and_only_its_own() {
+    const OF_UI: &str = "KAFKA_CLUSTERS_10_ZOOKEEPER";
+    for (image, variable, is_kept) in [
+        ("provectuslabs/kafka-ui:v0.7.2", OF_UI, false),
+        ("ghcr.io/kafbat/kafka-ui@sha256:0a", OF_UI, false),
+        ("confluentinc/cp-kafka-connect", "CONNECT_ZOOKEEPER_CONNECT", false),
+        ("confluentinc/cp-kafka-connect", "LEADER_LOCK", true),
+        ("provectuslabs/kafka-ui", "KAFKA_CLUSTERS_LOCK_ZOOKEEPER", true),
+        ("shop/kafka-ui", OF_UI, true),
+        ("shop/kafka-billing:1", "LEADER_LOCK", true),
+        ("shop/billing:confluent", "LEADER_LOCK", true),
+        ("shop/cmake", "ZK_HOSTS", true),
+        ("shop/zookeeper-locks", "LEADER_LOCK", true),
+        ("shop/zookeeper", "LEADER_LOCK", true),
+    ] {
+        let variables = format!("BROKERS: 'kafka:9092', {variable}: 'zk:2181/locks'");
+        let nodes = compose_nodes(
+            CONFLUENT,
+            "",
+            &format!("\n  other: {{image: '{image}', environment: {{{variables}}}}}"),
+        );
+
+        let services = &yaml_values(&final_file(&nodes)).unwrap()[0]["services"];
+
+        assert_eq!(services["other"]["environment"].get(variable).is_some(), is_kept, "{image} {variable}");
+        assert_eq!(services.get("zk").is_some(), is_kept, "{image} {variable}");
+        assert_eq!(severity("F09", &nodes), is_kept.then_some(Warning), "{image} {variable}");
     }
 }
 

@@ -79,8 +79,12 @@ impl ZooKeeperImage {
         if variables.contains("DATA_DIR") || variables.contains("DATA_LOG_DIR") {
             return None;
         }
+        Self::from_reference(service["image"].as_str()?)
+    }
 
-        let (name, tag) = name_and_tag(service["image"].as_str()?);
+    /// Returns the conventions of an image, or `None` if it is no known image of ZooKeeper.
+    pub(super) fn from_reference(reference: &str) -> Option<Self> {
+        let (name, tag) = name_and_tag(reference);
         let mut numbers = tag.split(['.', '-']).map_while(|number| number.parse::<u16>().ok());
         let line = numbers.next().zip(numbers.next());
         let before = |first, successor| line.is_some_and(|line| line < first).then_some(successor);

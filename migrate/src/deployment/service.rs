@@ -10,6 +10,8 @@ use kr_kafka::properties::Properties;
 use kr_text::settings_file::ComposeDocument;
 use serde_json::Value;
 
+use super::images::ZooKeeperImage;
+
 const ZOOKEEPER_PORT: u16 = 2181;
 
 /// Fate of the files in a directory of a container.
@@ -258,21 +260,53 @@ pub(crate) fn zookeeper_services(broker: &Properties) -> Vec<ZooKeeperService<'_
 
 /// Returns the service of ZooKeeper that has this port of the host.
 fn zookeeper_at_host_port(document: &ComposeDocument, port: u16) -> Option<&str> {
-    const PORT_VARIABLES: [&str; 3] = ["ZOOKEEPER_CLIENT_PORT", "ZOO_PORT_NUMBER", "ZOO_PORT"];
     let has_port = |service: &Value| {
         if !uses_host_network(service) {
             return published_ports(service).iter().any(|own| own.published == port);
         }
-        let own = PORT_VARIABLES.iter().find_map(|name| variable(service, name));
-        own.map_or(Ok(ZOOKEEPER_PORT), str::parse) == Ok(port)
+        client_port(service) == Some(port)
     };
     services(document)
         .find(|(_, service)| has_zookeeper_image(service) && has_port(service))
         .map(|(name, _)| name.as_str())
 }
 
-pub(crate) fn has_zookeeper_image(service: &Value) -> bool {
-    service["image"].as_str().is_some_and(|image| image.split(':').any(|part| part.ends_with("zookeeper")))
+/// Returns the servers that the nodes name, and their peers. If the brokers reach ZooKeeper through the host, its image
+/// identifies it.
+pub(crate) fn zookeeper_ensemble<'a>(nodes: &[&'a Properties]) -> Vec<ZooKeeperService<'a>> {
+    let mut servers: Vec<_> = nodes.iter().copied().flat_map(zookeeper_services).collect();
+    let Some(first) = nodes.iter().copied().find_map(Properties::service) else { return servers };
+    let named: BTreeSet<&str> = servers.iter().map(|server| server.name).collect();
+
+    for (name, service) in services(&first.document) {
+        if named.contains(name.as_str()) || !has_zookeeper_image(service) {
+            continue;
+        }
+        // Brokers need not list all servers, but the servers list each other.
+        let is_peer = named.iter().any(|other| {
+            let other = &first.document.services[*other];
+            let shares_host = uses_host_network(other) && uses_host_network(service);
+            let host = if shares_host { "localhost" } else { name.as_str() };
+            other["environment"].to_string().contains(&format!("{host}:"))
+        });
+        if is_peer || named.is_empty() {
+            let port = client_port(service).unwrap_or(ZOOKEEPER_PORT);
+            let address_on_host = address_on_host(service, port);
+            servers.push(ZooKeeperService { name, address: format!("{name}:{port}"), address_on_host, port });
+        }
+    }
+    servers
+}
+
+/// Returns the port on which a service of ZooKeeper accepts clients, or `None` if its variable has no number.
+fn client_port(service: &Value) -> Option<u16> {
+    const PORT_VARIABLES: [&str; 3] = ["ZOOKEEPER_CLIENT_PORT", "ZOO_PORT_NUMBER", "ZOO_PORT"];
+    let own = PORT_VARIABLES.iter().find_map(|name| variable(service, name));
+    own.map_or(Some(ZOOKEEPER_PORT), |port| port.parse().ok())
+}
+
+fn has_zookeeper_image(service: &Value) -> bool {
+    service["image"].as_str().and_then(ZooKeeperImage::from_reference).is_some()
 }
 
 /// Port that a service of ZooKeeper must publish, so that the host reaches it.

@@ -1,27 +1,82 @@
 //! Finds the services of a Compose file that use the brokers' ZooKeeper.
 //!
+//! Only the exact repository of an image identifies a tool of Kafka, and only that tool's own variable is ever removed.
 //! Mounted files are not read. In case of doubt a service counts as a user, because an idle ZooKeeper does no harm.
 
+use kr_kafka::image::{Image, split_reference};
 use kr_kafka::properties::Properties;
 use serde_json::Value;
 
-use super::service::{ZooKeeperService, environment, mounts, names, services, variable, zookeeper_services};
+use super::service::{ZooKeeperService, environment, mounts, names, services, variable, zookeeper_ensemble};
 
-/// Parts of the names of images that use ZooKeeper only for Kafka.
-const KAFKA_TOOLS: [&str; 9] = [
-    "kafka",
-    "confluent",
-    "debezium",
-    "schema-registry",
-    "kafdrop",
-    "akhq",
-    "cmak",
-    "burrow",
-    "cruise-control",
+/// Published tool that uses ZooKeeper only for Kafka.
+struct KnownTool {
+    /// Repositories of its images, in any registry.
+    repositories: &'static [&'static str],
+    /// Its variable for ZooKeeper; `{n}` stands for a number.
+    variable: Option<&'static str>,
+    supports_kraft: bool,
+}
+
+impl KnownTool {
+    const fn new(repositories: &'static [&'static str], variable: Option<&'static str>) -> Self {
+        Self { repositories, variable, supports_kraft: true }
+    }
+
+    fn from_service(service: &Value) -> Option<&'static Self> {
+        let reference = service["image"].as_str()?;
+        if Image::named(reference).is_some() {
+            return Some(&KAFKA_SCRIPTS);
+        }
+        let (vendor, name, _) = split_reference(reference)?;
+        let repository = format!("{vendor}/{name}");
+        KNOWN_TOOLS.iter().find(|tool| tool.repositories.contains(&repository.as_str()))
+    }
+
+    fn has_variable(&self, name: &str) -> bool {
+        let Some(own) = self.variable else { return false };
+        let Some((start, end)) = own.split_once("{n}") else { return name == own };
+        let number = name.strip_prefix(start).and_then(|rest| rest.strip_suffix(end));
+        number.is_some_and(|number| number.parse::<u32>().is_ok())
+    }
+}
+
+/// Image of a broker in a service that only runs Kafka's scripts. The variable is that of Debezium's image.
+static KAFKA_SCRIPTS: KnownTool = KnownTool::new(&[], Some("ZOOKEEPER_CONNECT"));
+
+static KNOWN_TOOLS: [KnownTool; 8] = [
+    KnownTool::new(&["provectuslabs/kafka-ui", "kafbat/kafka-ui"], Some("KAFKA_CLUSTERS_{n}_ZOOKEEPER")),
+    KnownTool::new(&["obsidiandynamics/kafdrop"], Some("ZOOKEEPER_CONNECT")),
+    KnownTool::new(&["confluentinc/cp-schema-registry"], Some("SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL")),
+    KnownTool::new(&["confluentinc/cp-kafka-rest"], Some("KAFKA_REST_ZOOKEEPER_CONNECT")),
+    KnownTool::new(&["confluentinc/cp-enterprise-control-center"], Some("CONTROL_CENTER_ZOOKEEPER_CONNECT")),
+    KnownTool::new(
+        &[
+            "confluentinc/cp-kafka-connect",
+            "confluentinc/cp-kafka-connect-base",
+            "confluentinc/cp-server-connect",
+            "confluentinc/cp-server-connect-base",
+            "cnfldemos/cp-server-connect-datagen",
+        ],
+        Some("CONNECT_ZOOKEEPER_CONNECT"),
+    ),
+    // These have no variable for ZooKeeper, but often list it in `depends_on`.
+    KnownTool::new(
+        &[
+            "tchiotludo/akhq",
+            "debezium/connect",
+            "confluentinc/cp-ksqldb-server",
+            "confluentinc/ksqldb-server",
+        ],
+        None,
+    ),
+    // CMAK reads the cluster from ZooKeeper.
+    KnownTool {
+        repositories: &["hlebalbau/kafka-manager", "kafkamanager/kafka-manager", "sheepkiller/kafka-manager"],
+        variable: Some("ZK_HOSTS"),
+        supports_kraft: false,
+    },
 ];
-
-/// Parts of the names of CMAK's images. It reads the cluster from ZooKeeper, and has no support for KRaft.
-const ZOOKEEPER_ONLY: [&str; 2] = ["kafka-manager", "cmak"];
 
 /// Variables with which Confluent's Schema Registry and REST Proxy find the brokers: through ZooKeeper, and directly.
 const BROKER_LOOKUPS: [(&str, &str); 2] = [
@@ -35,7 +90,7 @@ const COMMANDS: [&str; 3] = ["command", "entrypoint", "healthcheck"];
 /// Service that uses ZooKeeper only for Kafka.
 pub(crate) struct KafkaTool<'a> {
     pub name: &'a str,
-    /// Variables that name ZooKeeper. Empty if only a command does.
+    /// The tool's own variables that name ZooKeeper. Empty if only a command does.
     variables: Vec<String>,
     /// Variable that the tool lacks to find brokers in KRaft mode, which do not register in ZooKeeper.
     pub missing_variable: Option<&'static str>,
@@ -46,25 +101,33 @@ pub(crate) struct KafkaTool<'a> {
 }
 
 impl<'a> KafkaTool<'a> {
-    fn new(name: &'a str, service: &Value, servers: &[ZooKeeperService<'_>], nodes: &[&Properties]) -> Self {
-        let with_address =
-            environment(service).filter(|(_, value)| names_server(&Value::from(*value), servers));
+    /// Returns `None` unless a command or the tool's own variable names ZooKeeper.
+    fn new(
+        name: &'a str,
+        service: &Value,
+        known: &KnownTool,
+        servers: &[ZooKeeperService<'_>],
+        nodes: &[&Properties],
+    ) -> Option<Self> {
+        let own = variables_with_server(service, servers).filter(|(name, _)| known.has_variable(name));
         let (variables, values): (Vec<String>, Vec<&str>) =
-            with_address.map(|(name, value)| (name.to_owned(), value)).unzip();
+            own.map(|(name, value)| (name.to_owned(), value)).unzip();
+        let is_in_command = COMMANDS.iter().any(|field| names_server(&service[*field], servers));
+        if variables.is_empty() && !is_in_command {
+            return None;
+        }
 
         let has = |name: &str| variable(service, name).is_some();
         let lookup = BROKER_LOOKUPS.into_iter().find(|(old, new)| has(old) && !has(new));
         let missing_variable = if service["env_file"].is_null() { lookup.map(|(_, new)| new) } else { None };
 
-        let image = service["image"].as_str().unwrap_or_default();
-        let needs_zookeeper = ZOOKEEPER_ONLY.iter().any(|part| image.contains(part));
-
+        let needs_zookeeper = !known.supports_kraft;
         let is_independent = !needs_zookeeper
             && missing_variable.is_none()
-            && !COMMANDS.iter().any(|field| names_server(&service[*field], servers))
+            && !is_in_command
             && values.iter().all(|value| is_connect_string(value, servers))
             && environment(service).any(|(_, value)| names_broker(value, nodes));
-        Self { name, variables, missing_variable, needs_zookeeper, is_independent }
+        Some(Self { name, variables, missing_variable, needs_zookeeper, is_independent })
     }
 
     /// Returns the variables that the final file removes. There are none if the tool needs an edit by hand.
@@ -81,6 +144,8 @@ impl<'a> KafkaTool<'a> {
 /// Services that use ZooKeeper, apart from the nodes.
 #[derive(Default)]
 pub(crate) struct ZooKeeperUsers<'a> {
+    /// Name of the first service of ZooKeeper.
+    pub server: Option<&'a str>,
     /// Tools that must connect to the brokers after the migration.
     pub kafka_tools: Vec<KafkaTool<'a>>,
     /// Services that may have their own data in ZooKeeper.
@@ -91,25 +156,28 @@ impl<'a> ZooKeeperUsers<'a> {
     pub(crate) fn from_nodes(nodes: &[&'a Properties]) -> Self {
         let mut users = Self::default();
         let Some(first) = nodes.iter().copied().find_map(Properties::service) else { return users };
-        let servers: Vec<_> = nodes.iter().copied().flat_map(zookeeper_services).collect();
+        let servers = zookeeper_ensemble(nodes);
+        users.server = servers.first().map(|server| server.name);
         let is_server = |name: &str| servers.iter().any(|server| server.name == name);
         let is_node =
             |name: &str| nodes.iter().filter_map(|node| node.service()).any(|node| node.name == name);
 
         for (name, service) in services(&first.document) {
-            let image = service["image"].as_str().unwrap_or_default();
-            if is_node(name) || is_server(name) || image.contains("zookeeper") {
+            if is_node(name) || is_server(name) {
                 continue;
             }
-            let mut fields = COMMANDS.iter().chain(&["environment"]);
-            let has_address = fields.any(|field| names_server(&service[*field], &servers));
-            if KAFKA_TOOLS.iter().any(|tool| image.contains(tool)) {
-                if has_address {
-                    users.kafka_tools.push(KafkaTool::new(name, service, &servers, nodes));
+            if let Some(known) = KnownTool::from_service(service) {
+                users.kafka_tools.extend(KafkaTool::new(name, service, known, &servers, nodes));
+                // Another variable can belong to a plugin.
+                if variables_with_server(service, &servers).any(|(variable, _)| !known.has_variable(variable))
+                {
+                    users.others.push(name);
                 }
                 continue;
             }
 
+            let mut fields = COMMANDS.iter().chain(&["environment"]);
+            let has_address = fields.any(|field| names_server(&service[*field], &servers));
             // Clients of Kafka often list ZooKeeper beside the brokers without using it.
             let has_files = !mounts(service).is_empty()
                 || !service["configs"].is_null()
@@ -121,6 +189,14 @@ impl<'a> ZooKeeperUsers<'a> {
         }
         users
     }
+}
+
+/// Returns the names and values of the variables that name a server.
+fn variables_with_server<'a>(
+    service: &'a Value,
+    servers: &[ZooKeeperService<'_>],
+) -> impl Iterator<Item = (&'a str, &'a str)> {
+    environment(service).filter(move |(_, value)| names_server(&Value::from(*value), servers))
 }
 
 /// Returns true if a field has the address of a server, or a value that is its name.
