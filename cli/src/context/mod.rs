@@ -627,4 +627,10 @@ impl Context {
             self.warn(line);
         }
     }
+
+    /// Like [`Context::note`], for code that a command runs several times.
+    pub fn note_once(&mut self, line: &str) {
+        self.note(line);
+        self.previous_messages.insert(line.to_owned());
+    }
 }

@@ -80,6 +80,88 @@ fn json_output_of_config_contains_the_changes() {
     assert!(made.iter().any(|made| made["file"] == "B-controllers/controller-7.properties"));
 }
 
+const BINARY: &[u8] = b"\xff\xfe\x00\xd8\x01";
+
+/// Creates the files of two brokers, `b1.properties` and `b2.properties`, and these others in one directory.
+fn brokers_beside(others: &[(&str, &[u8])]) -> tempfile::TempDir {
+    let directory = tempfile::tempdir().expect("a temporary directory can be created");
+    for id in 1..=2 {
+        let text = format!(
+            "broker.id={id}\nlisteners=PLAINTEXT://k{id}:9092\nzookeeper.connect=zk:2181\nlog.dirs=/data\n"
+        );
+        fs::write(directory.path().join(format!("b{id}.properties")), text).expect("the file can be written");
+    }
+    for (name, content) in others {
+        fs::write(directory.path().join(name), content).expect("the file can be written");
+    }
+    directory
+}
+
+fn with_files(verb: &[&str], directory: &Path, pattern: &str) -> Ran {
+    kr(&[&["migrate"], verb, &["--properties", &directory.join(pattern).display().to_string()]].concat())
+}
+
+#[test]
+fn list_of_files_leaves_out_other_files_and_backup_copies() {
+    let others: [(&str, &[u8]); 7] = [
+        ("log4j.properties", b"log4j.rootLogger=INFO\n"),
+        ("log4j2.yaml", b"Configuration:\n  name: kafka\n"),
+        ("zookeeper.properties", b"clientPort=2181\n"),
+        ("consumer.properties", b"bootstrap.servers=k1:9092\n"),
+        ("keys.jks", BINARY),
+        ("b1.properties.bak", b"broker.id=0\nzookeeper.connect=zk:2181\n"),
+        ("b2.properties.2024-05-01", b"broker.id=2\nzookeeper.connect=zk:2181\n"),
+    ];
+    let directory = brokers_beside(&others);
+    let folders = tempfile::tempdir().expect("a temporary directory can be created");
+    let folder = folders.path().join("m").display().to_string();
+
+    for verb in [&["dry-run"][..], &["check"], &["config"], &["plan"], &["prepare", &folder]] {
+        let all = with_files(verb, directory.path(), "*");
+        let only_brokers = with_files(verb, directory.path(), "b?.properties");
+
+        assert_eq!(all.code, only_brokers.code, "{}", all.page());
+        assert_eq!(all.stdout.lines().count(), only_brokers.stdout.lines().count(), "{}", all.page());
+        assert!(!only_brokers.stderr.contains("left out"), "{}", only_brokers.page());
+        for (name, _) in others {
+            assert_eq!(all.page().matches(name).count(), 1, "{verb:?} {name}: {}", all.page());
+        }
+    }
+}
+
+#[test]
+fn list_of_files_keeps_every_real_broker() {
+    for (name, text) in [
+        ("b3.properties", "zookeeper.connect=zk:2181\n"),
+        ("b3.properties", "broker.id=2\nzookeeper.connect=zk:2181\n"),
+        ("b1.properties.3", "broker.id=2\nzookeeper.connect=zk:2181\n"),
+        ("north", "zookeeper.connect=zk:2181\n"),
+    ] {
+        let ran = with_files(&["dry-run"], brokers_beside(&[(name, text.as_bytes())]).path(), "*");
+        assert!(
+            ran.stdout.starts_with("NOT READY") && !ran.stderr.contains("left out"),
+            "{name}: {}",
+            ran.page()
+        );
+    }
+
+    for damaged in [("b3.properties", BINARY), ("compose.yml", b"services: [")] {
+        let ran = with_files(&["dry-run"], brokers_beside(&[damaged]).path(), "*");
+        assert!(ran.stderr.contains("cannot read the settings"), "{}", ran.page());
+    }
+}
+
+#[test]
+fn file_that_is_named_alone_is_always_read() {
+    let directory = brokers_beside(&[("x1.bak", b"num.partitions=1\n"), ("x2.bak", b"num.partitions=1\n")]);
+
+    let alone = with_files(&["dry-run"], directory.path(), "x1.bak");
+    let both = with_files(&["dry-run"], directory.path(), "x*");
+
+    assert!(alone.code == 3 && alone.stdout.contains("x1.bak"), "{}", alone.page());
+    assert!(both.code == 2 && both.stderr.contains("none of these files"), "{}", both.page());
+}
+
 #[test]
 fn unusable_files_are_reported() {
     let ran = kr(&["migrate", "config"]);

@@ -17,7 +17,7 @@ use kr_text::causes::with_causes;
 use super::evidence::EvidenceArgs;
 use super::folder::{FolderArg, FolderOptions, folder_error};
 use super::metadata::MetadataArgs;
-use super::properties::{PropertiesArgs, read_nodes};
+use super::properties::{PropertiesArgs, read_nodes_with_note};
 use super::runbook::RunbookArgs;
 use super::source::{self, HEADING, SourceArgs, TargetArgs};
 use super::zookeeper::with_port_hint;
@@ -162,7 +162,7 @@ impl InputArgs {
     }
 
     /// Succeeds if ZooKeeper is no longer needed, because the folder's migration has ended. Otherwise returns its `error`.
-    fn without_zookeeper(&self, error: CliError, context: &Context) -> Result<(), CliError> {
+    fn without_zookeeper(&self, error: CliError, context: &mut Context) -> Result<(), CliError> {
         // Files that cannot be read give no hint, and the first error stays.
         let files = self.properties.read(context).unwrap_or_default();
         if context.migration_folder.is_some() && are_final(&files) {
@@ -218,7 +218,7 @@ impl InputArgs {
             version: self.target.name().to_owned(),
             evidence: self.evidence.read(context).await?,
             waivers: waivers.unwrap_or_default(),
-            installed: read_nodes(&self.installed, context)?,
+            installed: read_nodes_with_note(&self.installed, context)?,
             has_asked_brokers: false,
             has_live_properties: false,
             is_finalizing: false,

@@ -1,6 +1,7 @@
 //! Option with the settings of the nodes: properties files, env files and Compose files.
 
 use std::collections::BTreeSet;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use kr_client::options::Secret;
@@ -18,6 +19,22 @@ use crate::config::paths::PathBase;
 use crate::config::providers::{self, Providers};
 use crate::process::environment::Environment;
 
+/// Endings that editors, package managers and operators give to backup copies.
+const BACKUP_ENDINGS: [&str; 12] = [
+    "~",
+    ".bak",
+    ".backup",
+    ".old",
+    ".orig",
+    ".save",
+    ".swp",
+    ".rpmnew",
+    ".rpmsave",
+    ".dpkg-dist",
+    ".dpkg-new",
+    ".dpkg-old",
+];
+
 /// Files with the settings of the nodes.
 #[derive(Debug, Args)]
 pub struct PropertiesArgs {
@@ -33,11 +50,12 @@ pub struct PropertiesArgs {
 }
 
 impl PropertiesArgs {
-    /// Reads the nodes in the files, sorted by file name and without duplicates.
+    /// Reads the nodes in the files, sorted by file name and without duplicates. Of several files, it leaves out backup
+    /// copies and those that configure no node, and prints a note.
     ///
     /// Returns an error for a name without a match or a file that cannot be read.
-    pub fn read(&self, context: &Context) -> Result<Vec<Properties>, CliError> {
-        read_nodes(&self.node_files, context)
+    pub fn read(&self, context: &mut Context) -> Result<Vec<Properties>, CliError> {
+        read_nodes_with_note(&self.node_files, context)
     }
 
     /// Reads the JAAS files of the brokers.
@@ -69,26 +87,119 @@ impl PropertiesArgs {
 }
 
 /// Like [`PropertiesArgs::read`], for these names and patterns.
+pub(super) fn read_nodes_with_note(
+    names: &[String],
+    context: &mut Context,
+) -> Result<Vec<Properties>, CliError> {
+    let selection = Selection::read(names, context)?;
+    for (paths, reason) in
+        [(&selection.other_files, "no settings of a node"), (&selection.backups, "backup copy")]
+    {
+        if !paths.is_empty() {
+            context.note_once(&format!("note: left out ({reason}): {}", path_list(paths)));
+        }
+    }
+    Ok(selection.nodes)
+}
+
+/// Like [`read_nodes_with_note`], but silent, for the names that a folder has stored.
 pub(super) fn read_nodes(names: &[String], context: &Context) -> Result<Vec<Properties>, CliError> {
-    let paths = expand(names).map_err(|error| error.hint("specify the server.properties of every broker"))?;
-    let shell = context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
-    let shell: Variables = shell.collect_map();
-    let mut nodes: Vec<Properties> = Vec::new();
-    for path in paths {
-        let found = if path.is_dir() {
-            nodes_in_directory(&path, &shell)?
-        } else {
-            open_nodes(&path, &shell)
-                .map_err(|error| kubernetes_error(&path).unwrap_or_else(|| unreadable(error)))?
-        };
-        for node in found {
-            if nodes.iter().all(|known| known.name != node.name) {
-                nodes.push(node);
+    Ok(Selection::read(names, context)?.nodes)
+}
+
+/// Nodes in a list of files and directories, and the files that were left out.
+#[derive(Default)]
+struct Selection {
+    nodes: Vec<Properties>,
+    other_files: Vec<PathBuf>,
+    backups: Vec<PathBuf>,
+}
+
+impl Selection {
+    fn read(names: &[String], context: &Context) -> Result<Self, CliError> {
+        const HINT: &str = "specify the server.properties of every broker";
+        let mut paths = expand(names).map_err(|error| error.hint(HINT))?;
+        let shell = context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let shell: Variables = shell.collect_map();
+        let is_list = paths.len() > 1;
+
+        let mut selection = Self::default();
+        if !paths.iter().all(|path| has_backup_ending(path)) {
+            selection.backups.extend(paths.extract_if(.., |path| has_backup_ending(path)));
+        }
+        for path in paths {
+            if path.is_dir() {
+                selection.add(nodes_in_directory(&path, &shell)?);
+                continue;
+            }
+            match open_nodes(&path, &shell) {
+                Ok(nodes) if is_list && !nodes.iter().any(is_node) => selection.other_files.push(path),
+                Ok(nodes) if nodes.iter().all(|node| selection.has_original_of(node)) => {
+                    selection.backups.push(path)
+                }
+                Ok(nodes) => selection.add(nodes),
+                Err(error) if is_list && is_foreign_content(&path, &error) => {
+                    selection.other_files.push(path)
+                }
+                Err(error) => return Err(kubernetes_error(&path).unwrap_or_else(|| unreadable(error))),
+            }
+        }
+
+        if is_list && selection.nodes.is_empty() {
+            let message =
+                format!("none of these files configures a node: {}", path_list(&selection.other_files));
+            return Err(CliError::usage(message).hint(HINT));
+        }
+        forget_values_of_one_machine(&mut selection.nodes);
+        Ok(selection)
+    }
+
+    fn add(&mut self, nodes: Vec<Properties>) {
+        for node in nodes {
+            if self.nodes.iter().all(|known| known.name != node.name) {
+                self.nodes.push(node);
             }
         }
     }
-    forget_values_of_one_machine(&mut nodes);
-    Ok(nodes)
+
+    /// Returns true for a file such as `server.properties.2024-05-01` with the id of `server.properties`, which sorts first.
+    fn has_original_of(&self, node: &Properties) -> bool {
+        self.nodes.iter().any(|known| {
+            let is_longer_name = node.name.strip_prefix(&known.name).is_some_and(|ending| !ending.is_empty());
+            let has_same_id = node.node_id().is_some() && node.node_id() == known.node_id();
+            is_longer_name && has_same_id && has_settings_extension(Path::new(&known.name))
+        })
+    }
+}
+
+/// Returns true if a file has a setting that only a broker or a controller needs.
+fn is_node(file: &Properties) -> bool {
+    ["zookeeper.connect", "process.roles", "broker.id", "node.id"].iter().any(|key| file.get(key).is_some())
+}
+
+fn has_backup_ending(path: &Path) -> bool {
+    !path.is_dir() && BACKUP_ENDINGS.iter().any(|ending| path.to_string_lossy().ends_with(ending))
+}
+
+fn has_settings_extension(path: &Path) -> bool {
+    path.extension().is_some_and(|own| ["properties", "env", "yml", "yaml"].iter().any(|known| own == *known))
+}
+
+/// Returns true for an unreadable file of another program, such as a keystore or `log4j2.yaml`. A damaged file with
+/// settings remains an error.
+fn is_foreign_content(path: &Path, error: &ReadError) -> bool {
+    let is_document =
+        path.extension().is_some_and(|own| ["yml", "yaml", "json"].iter().any(|known| own == *known));
+    if is_document {
+        let has_no_services = kr_text::file::read(path).is_ok_and(|text| !text.contains("services"));
+        return has_no_services && kubernetes_error(path).is_none();
+    }
+    matches!(error.source.kind(), ErrorKind::InvalidData | ErrorKind::FileTooLarge)
+        && !has_settings_extension(path)
+}
+
+fn path_list(paths: &[PathBuf]) -> String {
+    paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ")
 }
 
 /// Reads the `server.properties` in a directory. Without one, it reads all `*.properties` that configure a node.
@@ -104,7 +215,7 @@ fn nodes_in_directory(directory: &Path, shell: &Variables) -> Result<Vec<Propert
     for path in paths.iter().filter(|path| path.extension().is_some_and(|ending| ending == "properties")) {
         nodes.extend(open_nodes(path, shell).map_err(unreadable)?);
     }
-    nodes.retain(|node| node.is_kraft() || node.get("zookeeper.connect").is_some());
+    nodes.retain(is_node);
     if nodes.is_empty() {
         let error = CliError::usage(format!("{} contains no properties file of a node", directory.display()));
         return Err(error.hint("specify the files, or only the directories of the nodes"));
