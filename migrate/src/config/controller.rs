@@ -139,11 +139,11 @@ pub(super) fn derived(mut draft: Draft, voter: &Voter, cluster: &Cluster) -> Dra
 fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Cluster) {
     let name = &cluster.channel.name;
     let kept = [listener_prefix(name), listener_prefix(broker.inter_broker_listener())];
-    for (key, _) in broker.entries().filter(|(key, _)| keys::split_listener(key).is_some()) {
-        if !kept.iter().any(|prefix| key.starts_with(prefix)) {
-            draft.remove(key, "a controller does not use this listener");
-        }
-    }
+    let is_of_other_listener = |key: &str| {
+        let is_of_listener = keys::split_listener(key).is_some() && broker.written(key).is_some();
+        is_of_listener && !kept.iter().any(|prefix| key.starts_with(prefix))
+    };
+    draft.remove_matching(is_of_other_listener, "a controller does not use this listener");
     // Bind like the broker: to one address or to all interfaces.
     let is_bound = broker.listeners("listeners").iter().any(|listener| listener.is_one_address());
     let is_container = broker.variables().is_some();

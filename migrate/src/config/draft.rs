@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use kr_kafka::properties::Properties;
+use kr_maps::CollectMap;
 
 /// Change of a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,13 +42,20 @@ const RELATED: [(&str, &[&str]); 7] = [
 pub(super) struct Draft {
     pub(super) properties: Properties,
     pub(super) changes: Vec<Change>,
+    /// Keys that may be in `changes`. The others need no search.
+    edited_keys: BTreeSet<String>,
     /// Settings that the operator must add.
     pub(super) missing: Vec<MissingSetting>,
 }
 
 impl Draft {
     pub(super) fn of(properties: &Properties) -> Self {
-        Self { properties: properties.clone(), changes: Vec::new(), missing: Vec::new() }
+        Self {
+            properties: properties.clone(),
+            changes: Vec::new(),
+            edited_keys: BTreeSet::new(),
+            missing: Vec::new(),
+        }
     }
 
     /// Creates a draft that reverts settings to their earlier values.
@@ -60,8 +68,9 @@ impl Draft {
                 after: then.written(key).map(str::to_owned),
                 why: "as before the migration",
             });
-        let changes = changes.collect();
-        Self { properties: then, changes, missing: Vec::new() }
+        let changes: Vec<Change> = changes.collect();
+        let edited_keys = changes.iter().map(|change| change.key.clone()).collect();
+        Self { properties: then, changes, edited_keys, missing: Vec::new() }
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&str> {
@@ -95,15 +104,17 @@ impl Draft {
         let resolved = extended(before.get(key));
 
         self.set(key, &written, why);
-        self.properties.resolve(|value| {
-            let other = before.entries().find(|(key, _)| before.written(key) == Some(value));
-            Some(other.and_then(|(key, _)| before.get(key)).unwrap_or(&resolved).to_owned())
-        });
+        let known =
+            before.entries().filter_map(|(key, _)| before.written(key).zip(before.get(key))).collect_map();
+        self.properties.resolve(|value| Some(known.get(value).copied().unwrap_or(&resolved).to_owned()));
     }
 
     /// Records a change before it is made. Several changes of a key become one.
     fn record(&mut self, key: &str, after: Option<&str>, why: &'static str) {
-        let before = match self.changes.iter().position(|change| change.key == key) {
+        let is_first_edit = self.edited_keys.insert(key.to_owned());
+        let earlier =
+            if is_first_edit { None } else { self.changes.iter().position(|change| change.key == key) };
+        let before = match earlier {
             Some(at) => self.changes.remove(at).before,
             None => self.properties.written(key).map(str::to_owned),
         };
@@ -144,13 +155,17 @@ impl Draft {
 
     /// Removes the keys that begin with a prefix.
     pub(super) fn remove_all(&mut self, prefix: &str, why: &'static str) {
-        let keys: Vec<String> = self
-            .properties
-            .entries()
-            .filter(|(key, _)| key.starts_with(prefix))
-            .map(|(key, _)| key.to_owned())
-            .collect();
-        keys.iter().for_each(|key| self.remove(key, why));
+        self.remove_matching(|key| key.starts_with(prefix), why);
+    }
+
+    /// Removes the keys that meet a condition.
+    pub(super) fn remove_matching(&mut self, is_unwanted: impl Fn(&str) -> bool, why: &'static str) {
+        let keys = self.properties.entries().map(|(key, _)| key).filter(|key| is_unwanted(key));
+        let keys: Vec<String> = keys.map(str::to_owned).collect();
+        for key in &keys {
+            self.record(key, None, why);
+        }
+        self.properties.remove_matching(is_unwanted);
     }
 
     /// Replaces a key with another at the same position.

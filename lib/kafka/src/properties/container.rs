@@ -3,6 +3,7 @@
 //! [`super::image_variables`] has the rules of the images. This file keeps the variables with the settings, and writes
 //! changed settings back as variables.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_text::env_file::{self, Variables};
@@ -115,18 +116,17 @@ impl Container {
 
     /// Returns the variables with which the image gives a node its settings. Those of unchanged settings stay as they are.
     fn variables_for(&self, node: &Properties) -> Variables {
-        let wanted = |key: &str| node.entries().filter(|(own, _)| *own == key).last().map(|(_, value)| value);
         let is_changed =
-            |key: &str| wanted(key) != self.original.get(key).map(|setting| setting.value.as_str());
+            |key: &str| node.untrimmed(key) != self.original.get(key).map(|setting| setting.value.as_str());
         let assignment = |(key, value): (&str, &str)| (self.name_of(key), as_variable(value));
 
         // A setting can have several variables, of which one overrides the others.
         let mut variables = self.variables.clone();
-        variables.retain(|name, _| {
-            let is_source = |key: &String| self.original[key].variable.as_ref() == Some(name);
-            let key = self.original.keys().find(|key| is_source(key)).cloned();
-            !key.into_iter().chain(self.translation.key_of(name)).any(|key| is_changed(&key))
-        });
+        variables.retain(|name, _| !self.translation.key_of(name).is_some_and(|key| is_changed(&key)));
+        let changed = self.original.iter().filter(|(key, _)| is_changed(key));
+        for name in changed.filter_map(|(_, setting)| setting.variable.as_ref()) {
+            variables.remove(name);
+        }
         variables.extend(node.entries().filter(|(key, _)| is_changed(key)).map(assignment));
 
         // A change must not alter a setting that the image derives from it.
@@ -232,11 +232,9 @@ impl Properties {
     /// Returns the names of the variables that are no setting, or that another variable overrides.
     pub fn unused_variables(&self) -> Vec<&str> {
         let Some(Container { variables, original, .. }) = &self.container else { return Vec::new() };
-        variables
-            .keys()
-            .filter(|name| !original.values().any(|setting| setting.variable.as_ref() == Some(name)))
-            .map(String::as_str)
-            .collect()
+        let used: BTreeSet<&str> =
+            original.values().filter_map(|setting| setting.variable.as_deref()).collect();
+        variables.keys().map(String::as_str).filter(|name| !used.contains(name)).collect()
     }
 
     /// Returns the names of the variables that look like settings, but have no effect in the image.

@@ -22,12 +22,36 @@ impl Properties {
         if let Some(before) = at.checked_sub(1).map(|before| &mut self.lines[before]) {
             close(before, end);
         }
+        if at < self.lines.len() {
+            self.positions
+                .values_mut()
+                .filter(|position| **position >= at)
+                .for_each(|position| *position += 1);
+        }
         self.lines.insert(at, Line { text: text + end, entry });
+        self.positions.insert(key.to_owned(), at);
     }
 
     /// Removes all lines with a key.
     pub fn remove(&mut self, key: &str) {
-        self.lines.retain(|line| line.entry.as_ref().is_none_or(|(found, _)| found != key));
+        if self.positions.contains_key(key) {
+            self.remove_matching(|found| found == key);
+        }
+    }
+
+    /// Removes the lines of all keys that meet a condition, in one pass.
+    pub fn remove_matching(&mut self, is_unwanted: impl Fn(&str) -> bool) {
+        self.positions.retain(|key, _| !is_unwanted(key));
+
+        let mut new_positions = Vec::with_capacity(self.lines.len());
+        let mut kept = 0;
+        self.lines.retain(|line| {
+            let is_kept = line.entry.as_ref().is_none_or(|(key, _)| !is_unwanted(key));
+            new_positions.push(kept);
+            kept += usize::from(is_kept);
+            is_kept
+        });
+        self.positions.values_mut().for_each(|position| *position = new_positions[*position]);
     }
 
     /// Returns the original text of each line, including continuation lines, with the key and value that it sets.
@@ -39,7 +63,7 @@ impl Properties {
     }
 
     fn last(&self, key: &str) -> Option<usize> {
-        self.lines.iter().rposition(|line| line.entry.as_ref().is_some_and(|(found, _)| found == key))
+        self.positions.get(key).copied()
     }
 }
 
@@ -114,6 +138,23 @@ mod tests {
     }
 
     proptest::proptest! {
+        #[test]
+        fn every_key_is_found_after_any_edits(edits in proptest::collection::vec((0..3, "[a-e]", "[a-e]"), 0..20)) {
+            let mut properties = Properties::parse("n", b"a=x\n# b=x\nc=x\na=y\nd=x\n");
+            for (step, (kind, key, other)) in edits.iter().enumerate() {
+                match kind {
+                    0 => properties.set(key, &step.to_string(), Some(other)),
+                    1 => properties.remove(key),
+                    _ => properties.remove_matching(|found| found == key || found == other),
+                }
+
+                for key in ["a", "b", "c", "d", "e"] {
+                    let last = properties.entries().filter(|(found, _)| *found == key).last();
+                    proptest::prop_assert_eq!(properties.written(key), last.map(|(_, value)| value));
+                }
+            }
+        }
+
         #[test]
         fn value_that_was_set_can_be_read(before: Vec<u8>, key in "[^\\x00]{1,8}", value in "\\PC{0,12}") {
             let mut properties = Properties::parse("n", &before);

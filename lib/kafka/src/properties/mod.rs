@@ -31,6 +31,8 @@ pub struct Properties {
     /// Path of the file, which is used as the name of the node.
     pub name: String,
     lines: Vec<Line>,
+    /// Position in `lines` of the last line of each key, which is the one that applies.
+    positions: BTreeMap<String, usize>,
     /// Resolved values, by the written value with its placeholders.
     resolved: BTreeMap<String, String>,
     container: Option<Container>,
@@ -92,7 +94,9 @@ impl Properties {
         let text: String = bytes.iter().map(|byte| char::from(*byte)).collect();
         let lines =
             properties::lines(&text).map(|line| Line { text: line.text.to_owned(), entry: line.entry });
-        Self { name: name.into(), lines: lines.collect(), resolved: BTreeMap::new(), container: None }
+        let lines: Vec<Line> = lines.collect();
+        let positions = positions_of_keys(&lines);
+        Self { name: name.into(), lines, positions, resolved: BTreeMap::new(), container: None }
     }
 
     /// Resolves placeholders. `expand` returns a value with its placeholders replaced, or `None` if it cannot.
@@ -124,8 +128,12 @@ impl Properties {
 
     /// Returns the value of a key as it is written. If the key occurs several times, the last line applies.
     pub fn written(&self, key: &str) -> Option<&str> {
-        let entries = self.lines.iter().rev().filter_map(|line| line.entry.as_ref());
-        entries.clone().find(|(found, _)| found == key).map(|(_, value)| value.trim())
+        self.untrimmed(key).map(str::trim)
+    }
+
+    fn untrimmed(&self, key: &str) -> Option<&str> {
+        let (_, value) = self.lines[*self.positions.get(key)?].entry.as_ref()?;
+        Some(value)
     }
 
     /// Returns keys and written values in the order of the file.
@@ -149,6 +157,16 @@ impl Properties {
         let text = self.lines.iter().flat_map(|line| line.text.chars());
         text.map(|c| u8::try_from(c).expect("every character was created from a byte")).collect()
     }
+}
+
+fn positions_of_keys(lines: &[Line]) -> BTreeMap<String, usize> {
+    let mut positions = BTreeMap::new();
+    for (position, line) in lines.iter().enumerate() {
+        if let Some((key, _)) = &line.entry {
+            positions.insert(key.clone(), position);
+        }
+    }
+    positions
 }
 
 /// Returns true if a value contains `${...}`.
