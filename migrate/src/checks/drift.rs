@@ -216,7 +216,8 @@ impl Drift {
 
         for file in &configs.files {
             if let Some(running) = &configs.running {
-                let comparison = compare_with_running(file, running, intended, &mut unknown);
+                let comparison =
+                    compare_with_running(file, &configs.files[0], running, intended, &mut unknown);
                 self.from_cluster.extend(reported.add(file, comparison, "on the running broker"));
             }
             if let Some(installed) = &configs.installed {
@@ -261,9 +262,11 @@ impl Drift {
     }
 }
 
-/// Compares a file with the running broker, and moves the keys that cannot be compared to `unknown`.
+/// Compares a file with the running broker, and moves the keys that cannot be compared to `unknown`. `original`
+/// is the node's first file: the env files of the phases do not name the image.
 fn compare_with_running(
     file: &Properties,
+    original: &Properties,
     running: &Properties,
     intended: &IntendedChanges<'_>,
     unknown: &mut BTreeSet<String>,
@@ -272,9 +275,14 @@ fn compare_with_running(
     unknown.extend(comparison.unknown.drain(..));
 
     // A difference that the image of a container may have caused is unknown, unless the value is the image's default.
-    let from_image = comparison.differences.extract_if(.., |found| may_be_from_image(file, &found.key));
+    let set_keys: BTreeSet<&str> = file.entries().map(|(key, _)| canonical_key(key)).collect();
+    let from_image =
+        comparison.differences.extract_if(.., |found| may_be_from_image(file, &set_keys, &found.key));
     unknown.extend(from_image.map(|difference| difference.key));
-    unknown.retain(|key| !running.get(key).is_some_and(|value| is_image_default(file, key, value)));
+    unknown.retain(|key| {
+        let is_default = running.get(key).is_some_and(|value| is_image_default(original, key, value));
+        !(is_default && file.is_left_to_image(key))
+    });
     comparison
 }
 
@@ -319,10 +327,10 @@ fn unverified_login(file: &Properties) -> Option<Symptom> {
 }
 
 /// Returns true if the image of a container may have added a setting, or used its variable for itself.
-fn may_be_from_image(file: &Properties, key: &str) -> bool {
+fn may_be_from_image(file: &Properties, set_keys: &BTreeSet<&str>, key: &str) -> bool {
     // Listeners without a variable are only a guess, and the generated files leave them to the image.
     let is_guess = key == "listeners" && file.is_left_to_image(key);
-    let is_set = !is_guess && file.entries().any(|(own, _)| canonical_key(own) == key);
+    let is_set = !is_guess && set_keys.contains(key);
     let is_access = [AUTHORIZER, SUPER_USERS, ALLOW_EVERYONE].contains(&key);
     file.variables().is_some() && !is_access && (!is_set || !keys::is_known(key))
 }

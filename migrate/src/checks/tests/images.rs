@@ -1,9 +1,12 @@
 //! Generated variables and findings for the rules of the known images.
 
+use std::collections::BTreeMap;
+
 use kr_kafka::finding::Severity::{self, Error, Warning};
 use kr_kafka::properties::Properties;
 use kr_text::env_file::{self, Variables};
 use kr_text::settings_file::SettingsFile;
+use kr_wire::ids::NodeId;
 
 use crate::checks::{self, Facts, Verdict};
 use crate::config::{self, ConfigOptions, Files, Stage};
@@ -11,6 +14,7 @@ use crate::convert::Settings;
 use crate::deployment::is_image_default;
 use crate::model::Model;
 use crate::secrets::Mask;
+use crate::source::kafka::{KafkaNode, RunningConfig};
 use crate::tree::Tree;
 
 const BITNAMI: &str = "bitnami/kafka:3.9";
@@ -154,5 +158,29 @@ fn defaults_differ_between_the_images() {
     ] {
         let node = broker(image, "", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:29092");
         assert_eq!(is_image_default(&node, key, value), expected, "{image} {key} {value}");
+    }
+}
+
+#[test]
+fn default_log_directory_of_an_image_is_known_in_the_env_files_too() {
+    for (image, directory, is_reported) in [
+        (CONFLUENT, "/var/lib/kafka/data", false),
+        (BITNAMI, "/bitnami/kafka/data", false),
+        (CONFLUENT, "/elsewhere", true),
+    ] {
+        let sources = [broker(image, "", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:29092")];
+        let properties = [read("node.env", &env_file_of(&generate(&sources[0]), Stage::Rollback))];
+        let mut file = Properties::parse("running", &sources[0].text());
+        file.set("log.dirs", directory, None);
+        let running = RunningConfig { file, dynamic: BTreeMap::new(), default_protocol: None };
+        let nodes = [KafkaNode { id: Some(NodeId(1)), running: Some(running), ..KafkaNode::default() }];
+
+        let settings = Settings::default();
+        let facts =
+            Facts { sources: &sources, properties: &properties, nodes: &nodes, ..Facts::new(&settings, 0) };
+        let verdict = Verdict::of_checks(&facts, checks::all().filter(|check| check.id == "B36"));
+
+        let names_it = verdict.findings.iter().any(|finding| finding.symptom.evidence.contains("log.dirs"));
+        assert_eq!(names_it, is_reported, "{image} {directory}");
     }
 }
