@@ -195,9 +195,10 @@ pub enum Error {
         /// Versions that this client supports.
         ours: String,
     },
-    /// The name of a new topic still belongs to a deleted one.
-    #[error("cannot create topic \"{topic}\": an earlier topic of this name is still being deleted")]
-    BeingDeleted {
+    /// The name of a new topic is taken, but the metadata has no such topic. With ZooKeeper, that happens both during a
+    /// deletion and after a creation that has timed out.
+    #[error("cannot create topic \"{topic}\": a topic of this name is still being created or deleted")]
+    TakenButUnlisted {
         /// Name of the topic.
         topic: String,
     },
@@ -363,7 +364,7 @@ impl Error {
     /// Returns the class of the error.
     pub fn class(&self) -> ErrorClass {
         match self {
-            Self::Options(_) | Self::Encode { .. } | Self::Closed(_) | Self::BeingDeleted { .. } => {
+            Self::Options(_) | Self::Encode { .. } | Self::Closed(_) | Self::TakenButUnlisted { .. } => {
                 ErrorClass::Caller
             }
             Self::Refused(_) | Self::OtherTopic { .. } => ErrorClass::Refused,
@@ -453,9 +454,9 @@ impl Error {
             Self::Unsupported { .. } => Some(
                 "this cluster does not offer the request; `kr cluster api-versions` lists those that it does",
             ),
-            Self::BeingDeleted { .. } => {
-                Some("the deletion ends only when all brokers with its replicas run; see `kr broker list`")
-            }
+            Self::TakenButUnlisted { .. } => Some(
+                "check `kr topic list` in a moment; a deletion waits for all brokers with its replicas: see `kr broker list`",
+            ),
             Self::TooOld { .. } => Some("upgrade the brokers, or use the scripts of their release"),
             Self::Broker { code, .. } => hint_of(*code),
             _ => None,

@@ -99,5 +99,5 @@ fn create_waits_until_the_name_of_a_deleted_topic_is_free() {
 
     user.done(&words(is_taken));
     let (_, error) = user.fails(&words("topic create u --if-not-exists"));
-    assert!(error.contains("is still being deleted"), "{error}");
+    assert!(error.contains("is still being created or deleted"), "{error}");
 }

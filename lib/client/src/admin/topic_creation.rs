@@ -82,7 +82,7 @@ impl Client {
         taken: &TakenNames,
     ) -> Result<CreatedTopic, Error> {
         let is_conflict = error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS)
-            || matches!(error, Error::BeingDeleted { .. });
+            || matches!(error, Error::TakenButUnlisted { .. });
         match (taken.get(&new.name), self.view().topic(&new.name)) {
             _ if !is_conflict => Err(error),
             (Some(true), _) => Err(error),

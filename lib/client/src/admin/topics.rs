@@ -268,7 +268,7 @@ impl Client {
         let mut results = self.request_creation(topics, validate_only).await?;
         let give_up = Instant::now() + self.patience(DELETED_WITHIN);
 
-        let mut taken = self.being_deleted(&results).await;
+        let mut taken = self.taken_but_unlisted(&results).await;
         while !taken.is_empty() && Instant::now() < give_up {
             tokio::time::sleep(DELETION_POLL).await;
             let waiting: Vec<NewTopic> =
@@ -277,19 +277,19 @@ impl Client {
                 Ok(retried) => retried,
                 Err(error) => failed_together("create topics", Vec::from_iter(taken), &error),
             };
-            taken = self.being_deleted(&retried).await;
+            taken = self.taken_but_unlisted(&retried).await;
             replace_results(&mut results, retried);
         }
 
         replace_results(
             &mut results,
-            taken.into_iter().map(|topic| (topic.clone(), Err(Error::BeingDeleted { topic }))).collect(),
+            taken.into_iter().map(|topic| (topic.clone(), Err(Error::TakenButUnlisted { topic }))).collect(),
         );
         Ok(results)
     }
 
     /// Returns the names that are taken although the metadata has no such topic.
-    async fn being_deleted(&self, results: &TopicResult<CreatedTopic>) -> BTreeSet<String> {
+    async fn taken_but_unlisted(&self, results: &TopicResult<CreatedTopic>) -> BTreeSet<String> {
         let is_taken = |error: &Error| error.code() == Some(ErrorCode::TOPIC_ALREADY_EXISTS);
         let taken = results.iter().filter(|(_, result)| result.as_ref().is_err_and(is_taken));
         let names: Vec<&str> = taken.map(|(name, _)| name.as_str()).collect();

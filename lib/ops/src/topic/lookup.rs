@@ -101,7 +101,7 @@ async fn ask_controller(client: &Client, names: Vec<String>) -> Result<Vec<Strin
     for (name, result) in results {
         match result {
             Ok(_) => {}
-            Err(Error::BeingDeleted { .. }) => {
+            Err(Error::TakenButUnlisted { .. }) => {
                 return Err(unconfirmed(&name, "the controller knows it, but the broker does not"));
             }
             Err(_) => doubtful.push(name),
