@@ -40,8 +40,12 @@ MODES = {
 FORWARD = ("B-controllers", "C-brokers", "F-dual-write")
 # Longest failover: ZooKeeper's session timeout of 18 seconds, and the 10 seconds in which a client gives up a lost address.
 FAILOVER_SECONDS = 28
-# While a rollback hands over to a broker, the controllers lose their majority.
-HANDOVER_PROBLEMS = ("ALARM M06",)
+EXPECTED_PROBLEMS = {
+    # ZooKeeper is stopped while its data is copied.
+    ("upgrade.sh", "services"): ("STUCK O02",),
+    # While a rollback hands over to a broker, the controllers lose their majority.
+    ("rollback.sh", "2"): ("ALARM M06",),
+}
 
 
 class StartRulesSuite(ProjectCase):
@@ -218,7 +222,7 @@ class MigrationTests:
         """Runs steps that must succeed. Returns the output of the last one."""
         outputs = []
         for step in steps:
-            expected = HANDOVER_PROBLEMS if (script, step) == ("rollback.sh", "2") else ()
+            expected = EXPECTED_PROBLEMS.get((script, step), ())
             with repeating(functools.partial(self.find_alarms, expected), pause=2):
                 delay = self.ledger.longest_delay_during(lambda step=step: outputs.append(self.run_script(script, step)))
             print(f"--- writes stopped for {delay:.1f} s; alarms so far: {sorted(self.alarms)}", file=sys.stderr, flush=True)
@@ -251,14 +255,20 @@ class MigrationTests:
     def down_and_up(self, phase=None):
         """Replaces all containers with the file of a phase, which abandons their anonymous volumes."""
         files = [f"--file={self.folder / phase / 'compose.yml'}"] if phase else []
-        self.compose(*files, "down", "--remove-orphans", "--timeout=60")
+        self.compose(*files, "down", "--remove-orphans")
         self.assertEqual([], self.engine.containers())
 
         self.compose(*files, "up", "--detach")
-        self.client("wait", f"--for=brokers={self.brokers}", "--for=isr-full")
+        until("the brokers run", lambda: self.start_brokers(files), seconds=300)
         self.check_controller()
         self.ledger.write()
         self.check_records()
+
+    def start_brokers(self, files):
+        """Returns true if all are ready. One that `down` has killed exits at its start until its old ZooKeeper session expires."""
+        self.compose(*files, "start")
+        conditions = (f"--for=brokers={self.brokers}", "--for=isr-full")
+        return self.call(KR, "wait", *conditions, *self.addresses, "--timeout=20s", check=False).returncode == 0
 
     def upgrade(self, *steps):
         """Runs the script that comes before the migration, and then the command that it names."""

@@ -80,7 +80,8 @@ class EngineCase(ProjectCase):
         self.install_client(self.programs / "docker")
         self.brokers = brokers
         self.bootstrap = ",".join(f"localhost:{9092 + index}" for index in range(brokers))
-        self.connection = ["-b", self.bootstrap, "--timeout=3m", *client_options]
+        self.addresses = ["-b", self.bootstrap, *client_options]
+        self.connection = [*self.addresses, "--timeout=3m"]
         self.apply()
 
     def apply(self, *options):
