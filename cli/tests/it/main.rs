@@ -28,6 +28,7 @@ mod late_groups;
 mod metrics;
 mod migrate;
 mod migrate_compose;
+mod migrate_copy;
 mod migrate_files;
 mod migrate_folder;
 mod migrate_readiness;

@@ -9,6 +9,7 @@ const PROJECT: &str = "services:
   zk:
     image: confluentinc/cp-zookeeper:7.9.2
     ports: ['2181:2181']
+    volumes: ['./zk:/var/lib/zookeeper/data', './zk-log:/var/lib/zookeeper/log']
   north:
     image: confluentinc/cp-kafka:7.9.2
     ports: ['127.0.0.1:1:9092']
@@ -33,7 +34,7 @@ fn upgrade(cluster: &Offline) {
 #[test]
 fn broker_gets_a_named_volume_like_its_controller() {
     let cluster = project(&PROJECT.replace("    volumes: ['data:/var/lib/kafka/data']\n", ""));
-    cluster.prepare(&[]);
+    assert_eq!(cluster.prepare(&[])["verdict"], "not_ready");
     upgrade(&cluster);
 
     assert_eq!(cluster.prepare(&[])["verdict"], "ready");

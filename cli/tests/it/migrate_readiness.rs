@@ -6,6 +6,9 @@ use serde_json::{Value, json};
 
 use super::{Ran, has_word, kr};
 
+const LASTING_ZOOKEEPER: &str =
+    "  zk: {image: 'zookeeper:3.8', ports: ['2181:2181'], volumes: ['./zk:/data', './zk-log:/datalog']}\n";
+
 const VOTERS: &str = "--voters=3001@c1:9093,3002@c2:9093,3003@c3:9093";
 /// Kafka's own example names no host.
 const BROKER: &str = "broker.id=1\nlisteners=PLAINTEXT://:9092\nzookeeper.connect=zk:2181\nlog.dirs=/data\n";
@@ -354,8 +357,8 @@ fn status_leads_to_prepare_after_the_upgrade_but_not_after_another_edit() {
 /// Prepares a folder from a Compose file alone, and returns the output of that and of its check.
 fn prepare_and_check_without_zookeeper(image: &str, variable: &str) -> (Offline, [Ran; 2]) {
     let project = format!(
-        "services:\n  zk:\n    image: zookeeper:3.8\n    ports: ['2181:2181']\n  north:\n    image: {image}\n    \
-        ports: ['127.0.0.1:1:9092']\n    volumes: ['./data:/bitnami']\n    environment: ['{variable}=zk:2181']\n"
+        "services:\n{LASTING_ZOOKEEPER}  north:\n    image: {image}\n    \
+        ports: ['127.0.0.1:1:9092']\n    volumes: ['./a:/bitnami', './b:/kafka/data']\n    environment: ['{variable}=zk:2181']\n"
     );
     let cluster = Offline::with("compose.yml", &project);
     let prepared =
@@ -451,7 +454,7 @@ fn localhost_between_brokers_blocks_one_broker_but_is_unconfirmed_for_several() 
     };
 
     for (brokers, code) in [(broker(1), 3), (broker(1) + &broker(2), 1)] {
-        let zookeeper = "  zk: {image: 'zookeeper:3.8', ports: ['2181:2181']}\n";
+        let zookeeper = LASTING_ZOOKEEPER;
         fs::write(&file, format!("services:\n{zookeeper}{brokers}")).expect("it is writable");
 
         let ran = kr(&["migrate", "dry-run", &file.display().to_string(), "-v"]);

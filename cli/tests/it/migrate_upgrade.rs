@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use super::migrate_readiness::Offline;
 
 const PROJECT: &str = "services:
-  zk: {image: 'zookeeper:3.8', ports: ['2181:2181']}
+  zk: {image: 'zookeeper:3.8', ports: ['2181:2181'], volumes: ['./zk:/data', './zk-log:/datalog']}
   north:
     image: confluentinc/cp-kafka:7.5.0
     ports: ['127.0.0.1:1:9092']
@@ -24,7 +24,7 @@ case " $* " in
   *' version '*) [ -z "${HOLD:-}" ] || { echo held >&3; cat >/dev/null; }; echo 2.40.0 ;;
   *prod.env*' config '*) echo 'services: {north: {}}' ;;
   *' config '*) echo 'services: {}' ;;
-  *' ps '*environment_file*) echo "$HOME/compose.yml|${ENV_FILES:-}" ;;
+  *' ps '*environment_file*) echo "False|$HOME/compose.yml|${ENV_FILES:-}" ;;
   *' ps -q '*) echo 1234 ;;
   *' ps '* | *' exec '*) ;;
   *) echo 'first change' >&3; exit 1 ;;

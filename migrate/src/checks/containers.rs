@@ -12,6 +12,7 @@ use super::software::has_old_protocol;
 use super::{Check, Facts, Input, Rule, some};
 use crate::config::Voter;
 use crate::config::inner_listener::InnerListener;
+use crate::deployment::images::ZooKeeperImage;
 use crate::deployment::service::{
     MissingPort, Storage, is_container_name, log_directories, misplaced_volume, missing_zookeeper_port,
     mounts, published_listeners, service_at, storage, uses_host_network, zookeeper_services,
@@ -20,6 +21,10 @@ use crate::deployment::zookeeper_users::{KafkaTool, ZooKeeperUsers, names_server
 use crate::deployment::{Deployment, has_image_of, unmanageable};
 use crate::folder::has_begun;
 use crate::timeline::Step;
+
+const NOT_NAMED: &str = "is in no named volume, so `docker compose down` abandons it";
+const ONLY_STOP: &str =
+    "until upgrade.sh has moved it into a named volume, stop the project only with `docker compose stop`";
 
 pub(super) const CHECKS: &[Check] = &[
     Check {
@@ -32,7 +37,7 @@ pub(super) const CHECKS: &[Check] = &[
             needs: &[Input::Properties],
             reference: "docker compose up",
             judge: lost_data,
-            problem: "A broker's data can be lost when its container is replaced.",
+            problem: "Data is lost with its container, or after `docker compose down`.",
             sentence: "In {subject}, {problem}",
         },
     },
@@ -94,7 +99,27 @@ fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
             None => found.extend(doubtful_data(node, service)),
         }
     }
+    found.extend(
+        given(facts)
+            .into_iter()
+            .find(|node| node.is_broker())
+            .and_then(lost_by_zookeeper)
+            .unwrap_or_default(),
+    );
     found
+}
+
+/// Returns a symptom for each server of a broker's ZooKeeper whose data would not last as long as that of the brokers.
+fn lost_by_zookeeper(broker: &Properties) -> Option<Vec<Symptom>> {
+    let document = &broker.service().filter(|service| service.unmerged_file.is_none())?.document;
+    let symptoms = zookeeper_services(broker).into_iter().filter_map(|server| {
+        let fields = &document.services[server.name];
+        let image = ZooKeeperImage::from_service(fields)?;
+        let problem = format!("{} {NOT_NAMED}", image.exposed_directories(fields).first()?);
+        let subject = format!("{}#{}", broker.name.rsplit_once('#')?.0, server.name);
+        Some(Symptom::of(subject, &problem).with_value("problem", problem).with_fix(ONLY_STOP))
+    });
+    Some(symptoms.collect())
 }
 
 /// Warns unless the log directories are set and mounted. The defaults and the declared volumes of the image are unknown.
@@ -135,11 +160,7 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
             Some(symptom(&format!("is outside the volume at {}", volume.display())).with_fix(fix))
         }
         (Storage::Temporary, None) => Some(symptom("is lost when the migration replaces the container")),
-        (Storage::Anonymous, None) => Some(
-            symptom("is in an anonymous volume: the script keeps it, `docker compose down` does not")
-                .at(Severity::Warning)
-                .with_fix("until upgrade.sh has moved it into a named volume, stop the project only with `docker compose stop`"),
-        ),
+        (Storage::Anonymous, None) => Some(symptom(NOT_NAMED).with_fix(ONLY_STOP)),
     }
 }
 

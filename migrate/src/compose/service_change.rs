@@ -38,6 +38,8 @@ pub(crate) struct ServiceChange {
     pub lasting: Vec<String>,
     /// True if those directories belong to another user so far.
     pub is_reowned: bool,
+    /// Paths in the new container without which it would start empty.
+    pub required_files: Vec<String>,
     /// User of the new container.
     pub owner: String,
     /// Work that only the operator can do, before the restart.

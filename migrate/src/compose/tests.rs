@@ -30,7 +30,7 @@ pub(crate) fn compose_nodes(image: &str, fields: &str, variables: &str) -> Vec<P
     let prefix = if image == DEBEZIUM { "" } else { "KAFKA_" };
     let text = format!(
         "services:
-  zk: {{image: zookeeper, ports: ['12181:2181'], volumes: ['zk:/data']}}
+  zk: {{image: zookeeper, ports: ['12181:2181'], volumes: ['zk:/data', './log:/datalog']}}
   app: {{image: app, init: true, ports: ['9093:80'], depends_on: [zk, kafka], links: ['zk:old']}}
   kafka:
     image: {image}
@@ -135,8 +135,8 @@ fn ignored_variable_does_not_outdate_a_folder_that_has_it() {
 fn data_outside_a_lasting_volume_is_reported() {
     for (image, fields, variables, expected) in [
         (CONFLUENT, "volumes: ['./data:/var/lib/kafka/data/:z']", "", None),
-        (CONFLUENT, "", "", Some(Warning)),
-        (CONFLUENT, "volumes: ['data:/var/lib/kafka']", "", Some(Warning)),
+        (CONFLUENT, "", "", Some(Blocker)),
+        (CONFLUENT, "volumes: ['data:/var/lib/kafka']", "", Some(Blocker)),
         (CONFLUENT, "tmpfs: /var/lib/kafka/data", "", Some(Blocker)),
         (CONFLUENT, "volumes: ['data:/kafka']", "", Some(Blocker)),
         (CONFLUENT, "volumes: ['data:/kafka']", "KAFKA_LOG_DIRS: /kafka/a", None),

@@ -60,7 +60,7 @@ pub(crate) fn library_directory(vendor: Vendor) -> &'static str {
 
 /// Conventions of an image of ZooKeeper.
 pub(crate) struct ZooKeeperImage {
-    /// Directories with the snapshots and the transaction logs.
+    /// Directories with the snapshots, and then with the transaction logs.
     pub directories: Vec<String>,
     /// True if these directories get anonymous volumes.
     declares_volumes: bool,
@@ -73,10 +73,12 @@ pub(crate) struct ZooKeeperImage {
 }
 
 impl ZooKeeperImage {
-    /// Returns the conventions of a service, or `None` if its image is unknown, or if it chooses its own directories.
+    /// Returns the conventions of a service, or `None` if its image is unknown, or if it chooses its own directories
+    /// or takes the volumes of another one.
     pub(crate) fn from_service(service: &Value) -> Option<Self> {
         let variables = service["environment"].to_string();
-        if variables.contains("DATA_DIR") || variables.contains("DATA_LOG_DIR") {
+        let has_own_directories = variables.contains("DATA_DIR") || variables.contains("DATA_LOG_DIR");
+        if has_own_directories || !service["volumes_from"].is_null() {
             return None;
         }
         Self::from_reference(service["image"].as_str()?)
@@ -108,7 +110,7 @@ impl ZooKeeperImage {
             ),
             ("zookeeper", "bitnami" | "bitnamilegacy") => Self {
                 declares_volumes: false,
-                ..image(&["/bitnami/zookeeper"], 1001, before((3, 5), "bitnamilegacy/zookeeper:3.8"))
+                ..image(&["/bitnami/zookeeper/data"], 1001, before((3, 5), "bitnamilegacy/zookeeper:3.8"))
             },
             // The tags count the releases of Debezium, whose first stable one has ZooKeeper 3.5.
             ("zookeeper", "debezium") if line.is_none_or(|line| line >= (1, 0)) => {
@@ -121,6 +123,12 @@ impl ZooKeeperImage {
             }
             _ => return None,
         })
+    }
+
+    /// Returns the directories of a service that are in no lasting volume.
+    pub(crate) fn exposed_directories(&self, service: &Value) -> Vec<&str> {
+        let directories = self.directories.iter().map(String::as_str);
+        directories.filter(|directory| self.storage(service, directory) != Storage::Lasting).collect()
     }
 
     /// Returns the fate of one of the directories in a service.

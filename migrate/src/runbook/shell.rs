@@ -23,7 +23,12 @@ const COMPATIBILITY: &str = include_str!("shell/compatibility.sh");
 const ENGINE: &str = include_str!("shell/engine.sh");
 const PROJECT: &str = include_str!("shell/project.sh");
 const UPGRADE: &str = include_str!("shell/upgrade.sh");
+const COPY: &str = include_str!("shell/copy.sh");
 const COMPOSE: &str = include_str!("shell/compose.sh");
+
+/// Options of every script. A shell that a signal ends would skip its `EXIT` trap.
+pub(super) const STRICT_MODE: &str =
+    "set -eu\ntrap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 141' PIPE; trap 'exit 143' TERM\n";
 
 const OWN_FUNCTIONS: &str = "\
 # Your own versions of these variables and functions can be in a file: FUNCTIONS=./functions.sh sh FILE STEP
@@ -56,14 +61,16 @@ pub(super) fn upgrade_definitions(
     brokers: &BrokerAccess,
 ) -> String {
     let parts = [
-        "#!/bin/sh\n# Edits your Compose file, and restarts one service at a time: sh FILE services, later sh FILE protocol\n\
-        set -eu\ntrap 'exit 130' INT\n".to_owned(),
+        "#!/bin/sh\n# Edits your Compose file, and restarts one service at a time: sh FILE services, later sh FILE protocol\n"
+            .to_owned()
+            + STRICT_MODE,
         variables.iter().map(|(name, value)| format!("{name}={}\n", quoted(value))).collect(),
         credentials(&Access { brokers: brokers.clone(), ..Access::default() }, true),
         without_lint_directives(CONNECTIONS),
         without_lint_directives(STEPS),
         without_lint_directives(LOCK),
         project_file(document),
+        without_lint_directives(COPY),
         without_lint_directives(UPGRADE),
         OWN_FUNCTIONS.to_owned(),
     ];

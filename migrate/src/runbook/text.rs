@@ -6,7 +6,7 @@ use kr_text::escape::escape;
 use kr_text::shell::quoted;
 
 use super::guide::WayBack;
-use super::shell::definitions;
+use super::shell::{STRICT_MODE, definitions};
 use super::{GuideLine, Runbook, Step};
 
 /// The runbook in Markdown: the steps as a checklist, and then the changes of every file.
@@ -85,7 +85,7 @@ pub fn script(runbook: &Runbook) -> String {
         let _ = writeln!(text, "# - {}", comment(note));
     }
     // Without the trap, bash continues after Ctrl-C if the running command handles the signal.
-    let _ = write!(text, "set -eu\ntrap 'exit 130' INT\n\n{}", definitions(&runbook.variables));
+    let _ = write!(text, "{STRICT_MODE}\n{}", definitions(&runbook.variables));
     for (index, step) in runbook.steps.iter().enumerate() {
         let next = next_command(step, runbook.steps.get(index + 1));
         let _ = write!(text, "\n{}() {{\n{}  progress \"{next}\"\n}}\n", function(step), body(step));

@@ -126,24 +126,35 @@ impl Upgrade {
         let mut text = upgrade_definitions(&self.document, &variables, access);
         text.push_str("\nbegin_step \"${1:-}\"\n");
         for (number, Restart { step, purpose, change, .. }) in (1..).zip(&self.restarts) {
-            let _ = writeln!(
-                text,
-                "if is_next {step} {number}; then\n  begin_change {} {} {}",
-                word(&change.service),
-                quoted(purpose),
-                quoted(change.image.as_deref().unwrap_or_default())
-            );
-            for (data, volume) in change.new_volumes(&self.document) {
-                let words =
-                    [&volume, &data.from, &data.to, &data.mount, &change.owner].map(|text| word(text));
-                let _ = writeln!(text, "  copy_data {}", words.join(" "));
-            }
-            for directory in &change.lasting {
-                let owner = if change.is_reowned { &change.owner } else { "" };
-                let _ = writeln!(text, "  keep_data {} {}", word(directory), quoted(owner));
-            }
-            text.push_str("  finish_change\nfi\n");
+            let commands = self.commands(purpose, change).join("\n  ");
+            let _ = writeln!(text, "if is_next {step} {number}; then\n  {commands}\nfi");
         }
         text + "end_step\n"
+    }
+
+    /// Returns the lines of the script for one restart.
+    fn commands(&self, purpose: &str, change: &ServiceChange) -> Vec<String> {
+        let call = |function: &str, words: &[&str]| {
+            words.iter().fold(function.to_owned(), |line, text| format!("{line} {}", word(text)))
+        };
+        let image = quoted(change.image.as_deref().unwrap_or_default());
+        let volumes = change.new_volumes(&self.document);
+
+        let mut lines = vec![format!("{} {image}", call("begin_change", &[&change.service, purpose]))];
+        lines.extend(
+            volumes.iter().map(|(data, volume)| call("prepare_copy", &[volume, &data.from, &data.to])),
+        );
+        lines.push("stop_service".to_owned());
+        for (data, volume) in &volumes {
+            lines.push(call("copy_data", &[volume, &data.from, &data.to, &data.mount, &change.owner]));
+        }
+        lines.extend(change.required_files.iter().map(|file| call("require_data", &[file])));
+        if change.is_reowned {
+            lines.extend(
+                change.lasting.iter().map(|directory| call("change_owner", &[directory, &change.owner])),
+            );
+        }
+        lines.push("finish_change".to_owned());
+        lines
     }
 }

@@ -9,7 +9,7 @@ use kr_migrate::convert::Settings;
 use kr_migrate::folder::of_stages;
 use kr_migrate::model::Model;
 use kr_migrate::prepared::Reach;
-use kr_migrate::runbook::{CleanupStep, Route, left, without_image_settings};
+use kr_migrate::runbook::{CleanupStep, Route, left, old_data, without_image_settings};
 use kr_migrate::source::kafka::{KafkaNode, Mode};
 
 use super::evidence::EvidenceArgs;
@@ -43,6 +43,9 @@ pub struct PostArgs {
     /// Input files of the folder.
     #[arg(skip)]
     sources: Vec<Properties>,
+    /// Places where the scripts of the folder have left data.
+    #[arg(skip)]
+    old_data: Vec<CleanupStep>,
     #[command(flatten)]
     source: SourceArgs,
     #[command(flatten)]
@@ -64,6 +67,8 @@ impl PostArgs {
             .flat_map(|open| of_stages(&open.files, &[Stage::Finalize, Stage::Kraft]));
         self.final_files = files.collect();
         self.sources = options.inputs.open_folder.iter().flat_map(|open| open.sources.clone()).collect();
+        self.old_data =
+            options.inputs.open_folder.iter().flat_map(|open| old_data(&open.folder.path)).collect();
         InputArgs { source: self.source, metadata: self.metadata, evidence: self.evidence, .. } =
             options.inputs;
         Ok(())
@@ -137,7 +142,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         nodes: &nodes,
         ..evidence.facts(&settings, Timestamp::now().as_millisecond())
     };
-    show_remaining_tasks(&facts, context)
+    show_remaining_tasks(&facts, &args.old_data, context)
 }
 
 /// Returns the settings with which a broker runs if they are known, and otherwise its file in the folder. After the
@@ -152,8 +157,13 @@ fn current_settings(folder_file: &Properties, nodes: &[KafkaNode]) -> Properties
 }
 
 /// Shows the remaining tasks. Unless one is a blocker, also notes the route to Kafka 4.
-fn show_remaining_tasks(facts: &Facts<'_>, context: &mut Context) -> Result<Exit, CliError> {
+fn show_remaining_tasks(
+    facts: &Facts<'_>,
+    old_data: &[CleanupStep],
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     let mut rows = left(facts);
+    rows.extend_from_slice(old_data);
     if context.view.format.is_for_people() {
         rows = merged(rows);
     }

@@ -241,8 +241,7 @@ impl<'a> ComposeRoute<'a> {
             let fields = &self.document.services[server.name];
             let Some(image) = ZooKeeperImage::from_service(fields) else { continue };
             is_known = true;
-            if image.directories.iter().any(|directory| image.storage(fields, directory) != Storage::Lasting)
-            {
+            if !image.exposed_directories(fields).is_empty() {
                 exposed.push(server.name);
             }
         }

@@ -27,6 +27,12 @@ fn project(zookeeper: &str, kafka: &str, variables: &str) -> Value {
 
 fn with_volume(mut project: Value) -> Value {
     project["services"]["kafka"]["volumes"] = json!(["./kafka:/var/lib/kafka/data"]);
+    with_lasting_zookeeper(project)
+}
+
+fn with_lasting_zookeeper(mut project: Value) -> Value {
+    project["services"]["zk"]["volumes"] =
+        json!(["./a:/data", "./b:/datalog", "./c:/var/lib/zookeeper/data", "./d:/var/lib/zookeeper/log"]);
     project
 }
 
@@ -86,6 +92,44 @@ fn following_the_route_once_solves_all_blockers() {
             assert_eq!(project["services"]["kafka"]["image"], last_image);
             assert_eq!((blockers(&project), text(&project)), (Vec::new(), String::new()), "{project}");
         }
+    }
+}
+
+#[test]
+fn zookeeper_is_copied_like_a_broker_unless_its_data_lasts() {
+    for (image, volumes, copies) in [
+        ("zookeeper:3.8", json!([]), 2),
+        ("zookeeper:3.8", json!(["./zk:/data"]), 1),
+        ("zookeeper:3.8", json!(["./zk:/data", "./log:/datalog"]), 0),
+        // The volumes of the image hide this one.
+        ("confluentinc/cp-zookeeper:7.9.2", json!(["./zk:/var/lib/zookeeper"]), 2),
+        ("bitnami/zookeeper:3.8", json!([]), 1),
+        ("bitnami/zookeeper:3.8", json!(["./zk:/bitnami"]), 0),
+        ("bitnami/zookeeper:3.8", json!(["./zk:/bitnami/zookeeper/data"]), 0),
+    ] {
+        let mut project = with_volume(project(image, "confluentinc/cp-kafka:7.9.2", INNER));
+        project["services"]["zk"]["volumes"] = volumes;
+        assert_eq!(blockers(&project).len(), copies.min(1), "{project}");
+
+        if copies > 0 {
+            assert_eq!(follow(&mut project, "").matches("copy_data zk-data").count(), copies, "{project}");
+        }
+        assert_eq!((blockers(&project), text(&project)), (Vec::new(), String::new()), "{project}");
+    }
+}
+
+#[test]
+fn script_copies_nothing_from_memory_or_into_another_mount() {
+    for (field, entry, advice) in [
+        ("tmpfs", "/data", Some("in a tmpfs")),
+        ("volumes", "./myid:/data/myid", Some("remove the mount at /data/myid")),
+        ("volumes", "./zoo.cfg:/conf/zoo.cfg", None),
+    ] {
+        let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.9.2", INNER);
+        project["services"]["zk"][field] = json!([entry]);
+
+        assert_eq!(with_facts(&project, "", Route::of).upgrade.is_none(), advice.is_some(), "{entry}");
+        assert!(text(&project).contains(advice.unwrap_or("copy its data")), "{}", text(&project));
     }
 }
 
@@ -155,7 +199,7 @@ fn unset_variable_comes_before_every_change() {
 
 #[test]
 fn built_image_is_left_to_the_operator() {
-    let mut project = project("zookeeper:3.8", "own", LOCALHOST);
+    let mut project = with_lasting_zookeeper(project("zookeeper:3.8", "own", LOCALHOST));
     project["services"]["kafka"]["build"] = json!(".");
     let text = with_facts(&project, "3.3.2", Route::of).lines().join("\n");
     assert!(
@@ -190,7 +234,7 @@ fn data_is_copied_only_if_it_is_in_no_lasting_volume() {
         ("confluentinc/cp-kafka:5.5.0", "", true, true),
         ("confluentinc/cp-kafka:5.5.0", "./kafka:/var/lib/kafka/data", false, true),
     ] {
-        let mut project = project("zookeeper:3.8", image, INNER);
+        let mut project = with_lasting_zookeeper(project("zookeeper:3.8", image, INNER));
         project["services"]["kafka"]["volumes"] = volume.split_terminator(',').collect();
 
         let text = text(&project);
@@ -228,7 +272,7 @@ fn moving_tag_is_not_upgraded_before_its_release_is_known() {
 
 #[test]
 fn lines_have_the_syntax_of_the_file() {
-    let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.5.0", "");
+    let mut project = with_lasting_zookeeper(project("zookeeper:3.8", "confluentinc/cp-kafka:7.5.0", ""));
     project["services"]["kafka"]["environment"] = json!(["KAFKA_ZOOKEEPER_CONNECT=zk:2181"]);
     let lines = with_facts(&project, "", Route::of).steps[1].compose_lines.join("\n");
     assert_eq!(

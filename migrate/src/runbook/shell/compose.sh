@@ -40,7 +40,7 @@ apply_final_file() {                                                  # NODE...
   wait_for_service
   for node; do
     select_container "$node"
-    echo "$container new" >"$UNFINISHED"
+    note_unfinished "$container" new
     start_unfinished
   done
 }

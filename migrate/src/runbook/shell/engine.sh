@@ -156,7 +156,7 @@ probe_ports() (                                                       # NODE
     'for address; do if timeout 5 bash -c ": <>/dev/tcp/$address" 2>/dev/null; then echo "taken ${address#*/}"; fi; done' bash $addresses 2>&1)
   then
     # Podman keeps a container that never started, and only the engine's own command removes it.
-    ${COMPOSE%[ -]compose*} rm -v "$name" </dev/null >/dev/null 2>&1 || :
+    engine rm -v "$name" >/dev/null 2>&1 || :
     echo "the engine cannot start a container of the service $container: $(printf '%s\n' "$output" | tail -n 1)"
     # Not every engine names the port.
     printf '%s\n' "$lines" | tr -d '"' | sed -n 's/^ports .* published: //p' | while read -r port; do

@@ -6,17 +6,23 @@ STOP_SECONDS=300
 # Your file as kr has read it.
 READ_FILE=$PREPARED_FOLDER/compose.read.yml
 REPLACED_FILES=$PREPARED_FOLDER/replaced
-# Names a service that a step has left stopped, and whether your file describes its old or its new container.
+# Has the service of an unfinished step and its state: old or new for the container that your file describes, or started.
+# The old container and the number of the previous file may follow.
 UNFINISHED=$REPLACED_FILES/unfinished
+LABEL=com.docker.compose
+IS_ONE_OFF="{{.Label \"$LABEL.oneoff\"}}"
 
 in_project() { COMPOSE_IGNORE_ORPHANS=true $COMPOSE --project-directory "${PROJECT_FILE%/*}/" "$@"; }
 own_project() { in_project -f "$PROJECT_FILE" "$@" </dev/null; }
+engine() { ${COMPOSE%[ -]compose*} "$@" </dev/null; }
 # A tag such as latest may have moved on to a release without ZooKeeper.
 apply_to() { own_project up -d --no-deps --pull never -t "$STOP_SECONDS" "$1"; }  # SERVICE
 fail() { progress "error: $1" >&2; progress "hint: $2" >&2; exit 1; }  # PROBLEM ADVICE
 # Podman loses the exit code of a container that is removed. So its script ends with $REPORT, and succeeds only by that line.
 REPORT='echo "exit code $?"'
-by_report() { awk '/^exit code 0$/ { is_done = 1 } !/^exit code / { print } END { exit !is_done }'; }
+by_report() {                                                         # [NUMBER_OF_REPORTS]
+  awk -v due="${1:-1}" '/^exit code 0$/ { due-- } !/^exit code / { print } END { exit due != 0 }'
+}
 
 whole_project() { in_project "$@" --profile '*' config </dev/null 2>/dev/null; }
 # Prints what is wrong, and fails, unless Compose finds the project that kr has read.
@@ -33,10 +39,11 @@ probe_project() (                                                     # SERVICE.
       has_other_files "without -f, Compose merges more files than $PROJECT_FILE" '' ;;
   esac
 
-  label=com.docker.compose.project
-  origins=$(own_project ps -a --format "{{.Label \"$label.config_files\"}}|{{.Label \"$label.environment_file\"}}" "$@" 2>/dev/null) ||
+  label=$LABEL.project
+  origins=$(own_project ps -a --format "$IS_ONE_OFF|{{.Label \"$label.config_files\"}}|{{.Label \"$label.environment_file\"}}" "$@" 2>/dev/null) ||
     { echo "missing: access to the Docker engine: $(own_project ps 2>&1)"; exit 1; }
-  printf '%s\n' "$origins" | sed 's#,[^,|]*/[A-G]-[a-z-]*/compose\.yml##' | sort -u | while IFS='|' read -r files env_files; do
+  # A container of `run` is no node.
+  printf '%s\n' "$origins" | sed '/^True|/d; s#,[^,|]*/[A-G]-[a-z-]*/compose\.yml##' | sort -u | while IFS='|' read -r _ files env_files; do
     [ -z "$files" ] || probe_origin "$files" "$env_files" || exit 1
   done
 )
@@ -81,28 +88,36 @@ use_own_file() {
 refuse_changed_file() {
   fail "$PROJECT_FILE has changed since kr read it, so it was not replaced" "run kr migrate prepare $PREPARED_FOLDER, and this step again"
 }
-# Replaces your file, which keeps its owner and mode. No signal separates that from the note of the service that needs it.
-replace_file() (                                                      # EXPECTED_FILE NEW_FILE [SERVICE]
+# A full disk leaves the previous note.
+note_unfinished() { printf '%s\n' "$*" >"$UNFINISHED.new" && mv -- "$UNFINISHED.new" "$UNFINISHED"; }  # SERVICE STATE [WORD...]
+# Replaces your file, which keeps its owner and mode.
+replace_file() (                                                      # EXPECTED_FILE NEW_FILE [SERVICE OLD_CONTAINER]
   cmp -s -- "$1" "$PROJECT_FILE" || refuse_changed_file
   number=1
   while [ -e "$REPLACED_FILES/compose.$number.yml" ]; do number=$((number + 1)); done
-  cp -- "$PROJECT_FILE" "$REPLACED_FILES/compose.$number.yml"
+  previous=$REPLACED_FILES/compose.$number.yml
+  cp -- "$PROJECT_FILE" "$previous" || exit 1
 
-  trap '' HUP INT TERM
-  cat -- "$2" >"$PROJECT_FILE"
-  [ $# = 2 ] || echo "$3 new" >"$UNFINISHED"
-  progress "replaced $PROJECT_FILE; the previous one is $REPLACED_FILES/compose.$number.yml"
+  trap '' HUP INT PIPE TERM
+  [ $# = 2 ] || note_unfinished "$3" new "${4:--}" "$number" || exit 1
+  cat -- "$2" >"$PROJECT_FILE" || { cat -- "$previous" >"$PROJECT_FILE"; fail "cannot write $PROJECT_FILE" "its content is in $previous"; }
+  progress "replaced $PROJECT_FILE; the previous one is $previous" || :
 )
-# Starts the unfinished service, and waits for it. An old container may hold the only data, so it is never replaced here.
-start_unfinished() {
-  [ -s "$UNFINISHED" ] || return 0
-  read -r unfinished state <"$UNFINISHED"
+# Starts the unfinished service. An old container may hold the only data, so it is never replaced here.
+resume_unfinished() {
+  read -r unfinished state _ <"$UNFINISHED"
   case $state in
     # After Ctrl-C, it may still be shutting down.
-    old) own_project stop -t "$STOP_SECONDS" "$unfinished"; own_project start "$unfinished" ;;
-    *) rm -f -- "$REPLACED_FILES"/*.filling; apply_to "$unfinished" ;;
-  esac
-
+    old) own_project stop -t "$STOP_SECONDS" "$unfinished" || :; own_project start "$unfinished" ;;
+    new) apply_to "$unfinished" && rm -f -- "$REPLACED_FILES"/*.filling ;;
+    *) ! has_ended "$unfinished" || own_project start "$unfinished" ;;
+  esac || return 1
+  note_unfinished "$unfinished" started
+}
+# Also waits for it.
+start_unfinished() {
+  [ -s "$UNFINISHED" ] || return 0
+  resume_unfinished
   STARTED="$unfinished localhost"
   wait_for_service "$unfinished"
   rm -- "$UNFINISHED"

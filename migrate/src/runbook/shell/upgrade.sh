@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# shellcheck disable=SC2016,SC2034,SC2086 # Containers expand the quoted words, the other parts use these names, and some are lists.
+# shellcheck disable=SC2034,SC2086,SC2153,SC2154 # The other parts set and use these names, and some are lists.
 # Prints the path of your file after a number of changes.
 version() { if [ "$1" = 0 ]; then printf '%s\n' "$READ_FILE"; else printf '%s\n' "$PREPARED_FOLDER/upgrade/$1.yml"; fi; }
 is_broker() { case " $BROKER_SERVICES " in *" $1 "*) ;; *) return 1 ;; esac; }
@@ -9,7 +9,7 @@ show_problems() { :; }
 address_rules() {
   printf '%s\n' "$BROKER_LISTENERS" | while read -r broker port advertised; do
     address=$(own_project port "$broker" "$port" 2>/dev/null | sed '/^[1-9]/!s/.*:/127.0.0.1:/' | grep -m 1 ':[1-9][0-9]*$') ||
-      address=$(${COMPOSE%[ -]compose*} inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}' \
+      address=$(engine inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}' \
         "$(own_project ps -q "$broker" 2>/dev/null)" 2>/dev/null | sed -n "s/^\([0-9][0-9.]*\).*/\1:$port/p")
     printf '%s\n' "$advertised=${address:-$advertised}"
   done | paste -s -d , -
@@ -45,6 +45,8 @@ begin_step() {                                                        # STEP
   ! own_project ps -a --format '{{.Labels}}' $BROKER_SERVICES | grep -Eq '/(C-brokers|F-dual-write)/compose\.yml' ||
     fail 'the migration has begun, so nothing was changed' "see kr migrate status $PREPARED_FOLDER"
   use_own_file
+  remove_copiers || fail "cannot remove the container $copier of an interrupted copy" "run docker rm -f $copier, and this step again"
+  take_back
   start_unfinished
 
   applied=0
@@ -68,7 +70,7 @@ end_step() {
 }
 
 begin_change() {                                                      # SERVICE PURPOSE NEW_IMAGE
-  service=$1
+  service=$1 copies='' for_volumes=0 for_archives=0
   progress "$service: $2"
   [ "$(own_project ps -q --status running "$service" | grep -c .)" = 1 ] ||
     fail "the service $service needs exactly one running container, so it was not changed" \
@@ -76,45 +78,45 @@ begin_change() {                                                      # SERVICE 
   [ -z "$3" ] || in_project -f "$next_file" pull --policy missing "$service" </dev/null ||
     fail "the image $3 is not available, so $service was not changed" 'pull or load it, and run this step again'
   container_host=$(own_project exec -T "$service" cat /etc/hostname)
+  old_container=$(containers_of "$service")
 
   [ "$UNSAFE" = 1 ] || wait_for_cluster 5
-  echo "$service old" >"$UNFINISHED"
-  trap 'progress "$service: starting it again"; start_unfinished' EXIT
+  trap recover EXIT
+}
+containers_of() { own_project ps -a --format "$IS_ONE_OFF|{{.Name}}:{{.ID}}" "$1" | sed '/^True|/d; s/^[^|]*|//'; }  # SERVICE
+stop_service() {
+  note_unfinished "$service" old "$old_container"
   # ZooKeeper needs no clean shutdown, and some of its images ignore the signal.
   if is_broker "$service"; then own_project stop -t "$STOP_SECONDS" "$service"; else own_project stop "$service"; fi
 }
-# Runs a script as root, with the volumes of the next container and perhaps a backup.
-as_root() {                                                           # BACKUP SCRIPT ARGUMENT...
-  mounted=$1 script=$2
-  shift 2
-  in_project -f "$next_file" run --rm --no-deps -T --user 0 ${mounted:+-v "$mounted:/backup:ro,z"} --entrypoint sh "$service" \
-    -c "(set -e; $script); $REPORT" sh "$@" </dev/null | by_report
-}
-copy_data() {                                                         # VOLUME FROM TO MOUNT OWNER
-  case $2 in *-HOSTNAME) from=${2%HOSTNAME}$container_host ;; *) from=$2 ;; esac
-  backup=$REPLACED_FILES/$1-$(date +%Y%m%d-%H%M%S)
-  progress "$service: copying $from into the volume $1; a backup stays in $backup"
-  mkdir -- "$backup"
-  own_project cp "$service:$from/." "$backup"
-  ! is_broker "$service" || [ -e "$backup/meta.properties" ] ||
-    fail "$from of $service has no meta.properties" 'make your file name the log directory of the running container'
-
-  # Only the remains of an interrupted copy may be deleted.
-  [ -e "$REPLACED_FILES/$1.filling" ] || as_root '' 'mkdir -p "$1"; grep -rq "" "$1" && exit 1; [ $? = 1 ]' "$3" ||
-    fail "the volume $1 cannot be used, or already has data" 'see docker volume ls; remove it if nobody needs it, and run this step again'
-  : >"$REPLACED_FILES/$1.filling"
-  as_root "$backup" 'mkdir -p "$1"; rm -rf "$1"/* "$1"/.[!.]*; cp -a /backup/. "$1"; chown -R "$3" "$2"' "$3" "$4" "$5" ||
-    fail "cannot copy the data into the volume $1" 'check the free space, and run this step again'
-}
-keep_data() {                                                         # DIRECTORY NEW_OWNER
-  # A volume that was only added to the file is still empty.
-  as_root '' 'test -e "$1/meta.properties" || test -d "$1/version-2" || test -d "$1/data/version-2"' "$1" ||
-    fail "the volume at $1 lacks the data of $service" 'make your file name the volumes of the running container'
-  [ -z "$2" ] || as_root '' 'chown -R "$2" "$1"' "$1" "$2"
-}
 finish_change() {
-  replace_file "$(version "$applied")" "$next_file" "$service"
+  replace_file "$(version "$applied")" "$next_file" "$service" "$old_container"
   applied=$((applied + 1))
+  resume_unfinished
   trap - EXIT
   start_unfinished
+}
+
+# Restores your file unless the old container has been replaced. It could otherwise be started, and get ahead of the copy.
+take_back() {
+  [ -s "$UNFINISHED" ] || return 0
+  read -r unfinished state container number <"$UNFINISHED"
+  [ "$state" = new ] && [ -n "$container" ] && [ "$(containers_of "$unfinished")" = "$container" ] || return 0
+  replace_file "$PROJECT_FILE" "$REPLACED_FILES/compose.$number.yml" && note_unfinished "$unfinished" old "$container"
+}
+# Leaves the service running after a failure or a signal. The terminal may be gone, and Compose ends if it cannot write.
+recover() {
+  trap '' HUP INT PIPE TERM
+  set +e
+  remove_copiers
+  [ -s "$UNFINISHED" ] || return 0
+  take_back
+  read -r _ state _ <"$UNFINISHED"
+  if [ "$state" = old ]; then discard_copies; data='its old data'; else data='the new settings'; fi
+
+  progress "$service: starting it with $data"
+  output=$(resume_unfinished 2>&1) && return 0
+  progress "$output" >&2
+  progress "error: $service is stopped" >&2
+  progress 'hint: solve the problem above, and run this step again' >&2
 }

@@ -180,6 +180,10 @@ impl ComposeRoute<'_> {
 
         if let Some(image) = node.known_image() {
             self.keep_data((node, service), image, &mut change);
+            let directories = change.moves.iter().map(|data| &data.to).chain(&change.lasting);
+            change.required_files =
+                directories.map(|directory| format!("{directory}/meta.properties")).collect();
+            refuse_inner_mounts(&service.fields, &mut change);
         }
         change
     }
@@ -223,7 +227,7 @@ impl ComposeRoute<'_> {
         }
     }
 
-    /// Returns the changes that upgrade ZooKeeper, and that let the host reach it.
+    /// Returns the changes that upgrade ZooKeeper, keep its data, and let the host reach it.
     fn zookeeper_round(&self) -> Round {
         let (broker, _) = self.brokers[0];
         let port = missing_zookeeper_port(broker).filter(|_| self.facts.zookeeper.is_none());
@@ -248,17 +252,18 @@ impl ComposeRoute<'_> {
         }
 
         let is_upgrade = changes.iter().any(|change| change.image.is_some());
-        let purpose = if is_upgrade { "upgrade ZooKeeper" } else { "let the host reach ZooKeeper" };
+        let purpose = match port {
+            _ if is_upgrade => "upgrade ZooKeeper",
+            Some(_) => "let the host reach ZooKeeper",
+            None => "prepare ZooKeeper",
+        };
         Round { purpose, script_step: SERVICES, changes }
     }
 
-    /// Adds the successor of an old image. If the container is replaced, also adds the moves that keep its data.
+    /// Adds the successor of an old image, and the moves that keep its data.
     fn keep_zookeeper_data(&self, image: &ZooKeeperImage, change: &mut ServiceChange) {
         let fields = &self.document.services[&change.service];
         change.image = image.successor.filter(|_| self.is_older_than(BRIDGE)).map(str::to_owned);
-        if change.is_empty() {
-            return;
-        }
         change.owner = fields["user"].as_str().map_or(image.user.to_string(), str::to_owned);
 
         let is_upgrade = change.image.is_some();
@@ -273,15 +278,21 @@ impl ComposeRoute<'_> {
                 // The transaction logs stay beside the snapshots.
                 change.set("ZOO_DATA_LOG_DIR", new_directory);
             }
-            match image.storage(fields, directory) {
-                Storage::Lasting if new_directory.is_none() => change.lasting.push(directory.clone()),
-                Storage::Anonymous if !is_upgrade => {}
-                _ => {
-                    let to = new_directory.unwrap_or(directory).to_owned();
-                    change.moves.push(DataMove { from: directory.clone(), mount: to.clone(), to });
-                }
+            let to = new_directory.unwrap_or(directory).to_owned();
+            // The directory of the transaction logs may be unused.
+            if change.required_files.is_empty() {
+                change.required_files.push(format!("{to}/version-2"));
+            }
+            if image.storage(fields, directory) == Storage::Lasting && new_directory.is_none() {
+                change.lasting.push(to);
+            } else {
+                change.moves.push(DataMove { from: directory.clone(), mount: to.clone(), to });
             }
         }
+
+        let is_lost = image.directories.iter().any(|directory| is_in_memory(fields, directory));
+        change.manual_work.extend(is_lost.then(|| in_memory(&change.service)));
+        refuse_inner_mounts(fields, change);
     }
 }
 
@@ -309,14 +320,29 @@ fn change_image(node: &Properties, target: Target, change: &mut ServiceChange) {
 fn doubt_about_data(node: &Properties, service: &Service) -> Option<String> {
     let name = &service.name;
     if log_directories(node).iter().any(|directory| is_in_memory(&service.fields, directory)) {
-        return Some(format!(
-            "{name} has its data in a tmpfs, which every restart empties: save the topics with `kr copy`"
-        ));
+        return Some(in_memory(name));
     }
     let is_known = node.known_image().is_some()
         && service.fields["volumes_from"].is_null()
         && !node.is_unresolved("log.dirs");
     (!is_known).then(|| check_volume(name))
+}
+
+fn in_memory(service: &str) -> String {
+    format!("{service} has its data in a tmpfs, which every restart empties: save the topics with `kr copy`")
+}
+
+/// Leaves a copy to the operator if it would write into another mount.
+fn refuse_inner_mounts(service: &Value, change: &mut ServiceChange) {
+    for mount in mounts(service) {
+        if !change.removes(&mount) && change.moves.iter().any(|data| mount.target.starts_with(&data.to)) {
+            change.manual_work.push(format!(
+                "edit {} without restarting it: remove the mount at {}, whose files are copied with the data around it",
+                change.service,
+                mount.target.display()
+            ));
+        }
+    }
 }
 
 fn check_volume(service: &str) -> String {
