@@ -13,11 +13,19 @@ for_node() {                                                          # NODE PAT
 # Nodes with the same role on one machine have their ids in the names of their files and services.
 suffix()  { case " ${COLOCATED_NODES:-} " in *" $1 "*) echo "-${1#*-}" ;; esac; }
 
-start()   { run_as "$2" root systemctl start "$(service "$1")"; }     # NODE HOST
+start()   { start_with start "$1" "$2"; }                             # NODE HOST
 # stop and restart must return only after the old process has ended: until then all replicas look in sync, and the next
 # broker would restart at the same time.
 stop()    { run_as "$2" root systemctl stop "$(service "$1")"; }      # NODE HOST
-restart() { run_as "$2" root systemctl restart "$(service "$1")"; }   # NODE HOST
+restart() { start_with restart "$1" "$2"; }                           # NODE HOST
+# Starts a service, and notes its count of automatic restarts. systemd keeps the count of a service that was waiting for one.
+start_with() {                                                        # start|restart NODE HOST
+  run_as "$3" root systemctl "$1" "$(service "$2")" || return
+  RESTART_COUNTS="$RESTART_COUNTS $2=$(restart_count "$2" "$3")"
+}
+RESTART_COUNTS=
+# Prints nothing if the count cannot be read.
+restart_count() { on "$2" systemctl show -p NRestarts "$(service "$1")" 2>/dev/null | sed -n 's/^NRestarts=//p'; }   # NODE HOST
 
 # Installs the file of a node. An existing file keeps its owner and mode. The group of the service's user can read a new one.
 put() (                                                               # NODE HOST FILE
@@ -54,11 +62,13 @@ archive() (                                                           # NODE HOS
   writer=$(writer_of "$2" "$user" "${3%/*}/") || exit 1
   run_as "$2" "$writer" mv -- "$3" "$3.rolled-back-$(date +%Y%m%d-%H%M%S)"
 )
-# Succeeds if a service has ended since this script started it. systemd counts the restarts since then.
+# Succeeds if a service has ended since this script started it, even if systemd has restarted it.
 has_ended() {                                                         # NODE HOST
   ! is_own 'start|restart' || return 1
   case $(on "$2" systemctl is-active "$(service "$1")" 2>/dev/null) in failed | inactive | activating) return 0 ;; esac
-  on "$2" systemctl show -p NRestarts "$(service "$1")" 2>/dev/null | grep -q '^NRestarts=[1-9]'
+  count_at_start=$(printf '%s\n' "$RESTART_COUNTS" | sed -n "s/.* $1=\([0-9]*\).*/\1/p")
+  count_now=$(restart_count "$1" "$2")
+  [ -n "$count_at_start" ] && [ -n "$count_now" ] && [ "$count_now" -gt "$count_at_start" ]
 }
 # Prints the end of the log of a node. Without sudo for it, the login may still be allowed to read the journal.
 show_log() {                                                          # NODE HOST

@@ -413,11 +413,23 @@ fn first_step_lists_what_every_machine_lacks() {
 fn wait_ends_with_the_log_only_if_the_service_has_ended() {
     const FUNCTIONS: &str = r#"WAIT_MINUTES=1
         kr() { [ "$1" != wait ] || return 3; }
-        ssh() { case "$*" in *is-active*) echo "$STATE" ;; *NRestarts*) echo "NRestarts=$RESTARTS" ;; *journalctl*) echo AccessDenied ;; esac; }"#;
+        ssh() {
+          case "$*" in
+            *is-active*) echo "$STATE"; : >has-waited ;;
+            *NRestarts*) if [ -e has-waited ]; then echo "NRestarts=$LATER"; else echo "NRestarts=$AT_START"; fi ;;
+            *journalctl*) echo AccessDenied ;;
+          esac
+        }"#;
     let runbook = plan(&cluster_of(&made(""), None));
-    for (variables, code) in
-        [("STATE=failed RESTARTS=0", 1), ("STATE=active RESTARTS=2", 1), ("STATE=active RESTARTS=0", 3)]
-    {
+    for (variables, code) in [
+        ("STATE=failed AT_START=0 LATER=0", 1),
+        ("STATE=active AT_START=0 LATER=2", 1),
+        ("STATE=active AT_START=0 LATER=0", 3),
+        // systemd keeps the count of a service that is repaired while it waits for its next restart.
+        ("STATE=active AT_START=9 LATER=9", 3),
+        ("STATE=active AT_START=9 LATER=10", 1),
+        ("STATE=active AT_START= LATER=9", 3),
+    ] {
         let ran = run_step(&runbook, "brokers", &format!("{variables}; {FUNCTIONS}"), &[]);
         assert_eq!(
             (ran.code, ran.output.contains("  AccessDenied")),
