@@ -1,16 +1,16 @@
-"""Three machines with Debian's sshd, on which Apache Kafka runs with ZooKeeper as an installation guide would set it up.
+"""Three machines with Debian's systemd and sshd, on which Apache Kafka runs with ZooKeeper as an installation guide would set it up.
 
-Kafka has a user of its own, and its files have the mode 640. The user `ops` has sudo. Each machine has its own processes, its own
-/etc, /var and /opt, and an address on loopback. The scripts in `machines/` stand in for systemd. All of it needs root, and must run
-in the namespaces of `run_isolated`.
+Kafka has a user of its own, and its files have the mode 640. The user `ops` has sudo. Each machine has its own processes, cgroups
+and root directory, and an address on loopback: see `machines/boot`. All of it needs root, and must run in the namespaces of
+`run_isolated`.
 """
 
 import os
 import pathlib
-import shlex
 import shutil
 import subprocess
 import sys
+import tempfile
 
 import distribution
 from cluster import KR
@@ -26,35 +26,13 @@ _JVM_OPTIONS = (
     "-XX:-UsePerfData ${LOG_DIR:+-Xlog:gc:file=$LOG_DIR/gc.log}"
 )
 
-_BOOT = """
-set -e
-cd {root}
-cp -a /etc etc
-mkdir -p var/lib var/log/journal var/tmp run/sshd home
-chmod 700 var/log/journal
-mount --bind {jars} {opt}/kafka/libs
-mount --bind {stand_ins} /usr/local/bin
-for directory in etc run home var; do mount --bind $directory /$directory; done
-mount --rbind {opt} /opt
-readlink /proc/self/ns/pid >/run/machine-processes
-
-useradd --system --user-group --shell /usr/sbin/nologin kafka
-useradd --create-home --user-group --shell /bin/sh --password '*' ops
-sed -i 's|^root:.*|root:*:0:0::/home:/bin/sh|' /etc/passwd
-echo 'ops ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ops
-cp ../user.pub /etc/ssh/authorized_keys
-mkdir -p /etc/systemd/system
-install -d -o root -g kafka -m 750 /etc/kafka
-install -d -o kafka -g kafka -m 750 /var/lib/kafka /var/lib/zookeeper /var/log/kafka
-exec /usr/sbin/sshd -D -e -f /dev/null -h {key} -o ListenAddress={address} -o PidFile=none -o AuthenticationMethods=publickey \\
-    -o AuthorizedKeysFile=/etc/ssh/authorized_keys -o KexAlgorithms=curve25519-sha256 -o LogLevel=ERROR
-"""
 _UNIT = """[Service]
 User=kafka
 ExecStart=/opt/kafka/bin/{program}-server-start.sh /etc/kafka/{file}.properties
 """
 # Most installation guides end the unit of a broker like this.
-_USUAL_ENDING = "ExecStop=/usr/local/bin/kafka-server-stop.sh\n[Unit]\nRequires=zookeeper.service\n"
+_USUAL_STOP = "ExecStop=/usr/local/bin/kafka-server-stop.sh\n"
+_USUAL_DEPENDENCY = "[Unit]\nRequires=zookeeper.service\nAfter=zookeeper.service\n"
 _BROKER = """broker.id={id}
 listeners=PLAINTEXT://{host}:9092
 log.dirs=/var/lib/kafka
@@ -67,7 +45,20 @@ _ZOOKEEPER = "dataDir=/var/lib/zookeeper\nclientPort=2181\nadmin.enableServer=fa
 
 
 def is_isolated():
-    return "KR_INTEROP_ISOLATED" in os.environ
+    return "KR_INTEROP_CGROUP" in os.environ
+
+
+def _make_cgroup():
+    """Creates a cgroup of version 2 below that of this process, and returns its directory."""
+    mount = run(["findmnt", "--types=cgroup2", "--first-only", "--noheadings", "--output=TARGET"]).stdout.decode().strip()
+    own = pathlib.Path("/proc/self/cgroup").read_text().rpartition("0::")[2].strip()
+    return tempfile.mkdtemp(prefix="kr-machines-", dir=mount + own)
+
+
+def _remove_cgroup(cgroup):
+    until("the machines have ended", lambda: "populated 0" in pathlib.Path(cgroup, "cgroup.events").read_text())
+    for directory, _, _ in os.walk(cgroup, topdown=False):
+        os.rmdir(directory)
 
 
 def run_isolated(test):
@@ -75,7 +66,10 @@ def run_isolated(test):
     namespaces = ["unshare", "--mount", "--net", "--pid", "--uts", "--kill-child", "--mount-proc"]
     # The shell is the first process, which collects the orphans.
     command = ["sh", "-c", 'ip link set lo up && hostname localhost && "$@"', "sh", sys.executable, "-B", "-m", "unittest", test.id()]
-    done = subprocess.run([*namespaces, *command], cwd=INTEROP / "suites", env=os.environ | {"KR_INTEROP_ISOLATED": "1"})
+    cgroup = _make_cgroup()
+    test.addCleanup(_remove_cgroup, cgroup)
+
+    done = subprocess.run([*namespaces, *command], cwd=INTEROP / "suites", env=os.environ | {"KR_INTEROP_CGROUP": cgroup})
     test.assertEqual(0, done.returncode, "see the output above")
 
 
@@ -98,7 +92,8 @@ class Machines:
 
         self._start("kafka1", "zookeeper", "zookeeper", _ZOOKEEPER)
         for id, host in enumerate(HOSTS, 1):
-            self._start(host, "kafka", "broker", _BROKER.format(id=id, host=host), _USUAL_ENDING)
+            ending = _USUAL_STOP + (_USUAL_DEPENDENCY if host == "kafka1" else "")
+            self._start(host, "kafka", "broker", _BROKER.format(id=id, host=host), ending)
 
     def _set_up_operator(self):
         home = self.home
@@ -113,14 +108,16 @@ class Machines:
         self.env = {"PATH": f"{programs}:{os.environ['PATH']}", "HOME": str(home), "LC_ALL": "C.UTF-8"}
 
     def _boot(self, host):
-        (self.home / host).mkdir()
-        paths = {"root": self.home / host, "opt": self.home / "opt", "key": self.home / "host", "stand_ins": INTEROP / "machines"}
-        paths["jars"] = CACHE / f"kafka-{ZOOKEEPER}"
-        script = _BOOT.format(address=HOSTS[host], **{name: shlex.quote(str(path)) for name, path in paths.items()})
-        namespaces = ["unshare", "--mount", "--pid", "--kill-child", "--mount-proc"]
-        sshd = Background([*namespaces, "sh", "-c", script], self.home / f"{host}.out")
-        until(f"{host} accepts a login", lambda: sshd.running() and self.on(host, "true", check=False).returncode == 0, poll=0.2)
-        return sshd
+        cgroup = pathlib.Path(os.environ["KR_INTEROP_CGROUP"], host)
+        cgroup.mkdir()
+        # The cgroup of a process becomes the root of its new cgroup namespace.
+        join = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', cgroup / "cgroup.procs"]
+        namespaces = ["unshare", "--mount", "--pid", "--cgroup", "--ipc", "--uts", "--kill-child", "--mount-proc"]
+        boot = [INTEROP / "machines" / "boot", self.home, CACHE / f"kafka-{ZOOKEEPER}", host, HOSTS[host]]
+
+        systemd = Background([*join, *namespaces, *boot], self.home / f"{host}.out")
+        until(f"{host} accepts a login", lambda: systemd.running() and self.on(host, "true", check=False).returncode == 0, poll=0.2)
+        return systemd
 
     def _start(self, host, program, file, settings, ending=""):
         self.on(host, f"install -o root -g kafka -m 640 /dev/stdin /etc/kafka/{file}.properties", stdin=settings.encode())
@@ -128,7 +125,7 @@ class Machines:
         self.on(host, f"systemctl start {program}")
 
     def install_service(self, host, name, text):
-        self.on(host, f"cat >/etc/systemd/system/{name}", stdin=text.encode())
+        self.on(host, f"cat >/etc/systemd/system/{name} && systemctl daemon-reload", stdin=text.encode())
 
     def on(self, host, line, **options):
         """Runs a command line on a machine, as root."""

@@ -1,4 +1,4 @@
-"""Migrates Apache Kafka 3.9.2 over real ssh, with the scripts and the example services of `kr migrate prepare` as they are."""
+"""Migrates Apache Kafka 3.9.2 with real ssh and systemd, and with the scripts and example services of `kr migrate prepare`."""
 
 import concurrent.futures
 import contextlib
@@ -129,12 +129,15 @@ class MachinesSuite(unittest.TestCase):
         def is_active(host):
             return self.machines.on(host, "systemctl is-active kafka-controller", check=False).returncode == 0
 
-        self.machines.on("kafka3", "rm -r /etc/systemd/system/kafka.service.d && systemctl stop kafka", seconds=400)
+        self.machines.on("kafka3", "rm -r /etc/systemd/system/kafka.service.d && systemctl daemon-reload")
+        self.machines.on("kafka3", "systemctl stop kafka", seconds=400)
         until("the controller has ended", lambda: not is_active("kafka3"))
         self.assertTrue(is_active("kafka1") and is_active("kafka2"))
 
     def check_ended_service_is_shown(self):
-        self.machines.on("kafka2", "echo Environment=KAFKA_OPTS=-XX:+Mistyped >>/etc/systemd/system/kafka-controller.service")
+        example = self.folder / "services" / "kafka-controller.service"
+        mistake = "[Service]\nEnvironment=KAFKA_OPTS=-XX:+Mistyped\n"
+        self.machines.install_service("kafka2", example.name, example.read_text() + mistake)
         output = self.run_step("plan.sh", "controllers", code=1)
         self.assertRegex(output, "controller-3002: its service on kafka2 has ended.*\n(.*\n)*.*Unrecognized VM option 'Mistyped'")
         self.install_examples()
