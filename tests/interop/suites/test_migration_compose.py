@@ -3,6 +3,7 @@
 import functools
 import itertools
 import json
+import math
 import re
 import shutil
 import sys
@@ -12,6 +13,8 @@ from compose.cases import DockerCase, PodmanCase, ProjectCase
 from compose.client import CLIENT, merge
 from compose.ledger import Ledger, repeating
 from compose.setups import (
+    ANONYMOUS_BROKER,
+    ANONYMOUS_ZOOKEEPER,
     BITNAMI,
     CLUSTER_ID,
     CONFLUENT,
@@ -172,7 +175,7 @@ class FirstChangeTests:
         self.run_script("plan.sh", "controllers")
 
     def test_failed_copy_leaves_the_old_container_running(self):
-        self.start(LOCALHOST + "      KAFKA_LOG_DIRS: /tmp/logs\n")
+        self.start(ANONYMOUS_BROKER.replace("      KAFKA_BROKER_ID", "      KAFKA_LOG_DIRS: /tmp/logs\n      KAFKA_BROKER_ID"))
         self.client("topic", "create", "orders")
         self.client("produce", "orders", stdin=b"kept")
         self.prepare(check=False)
@@ -330,8 +333,10 @@ class MigrationTests:
         self.assertEqual(set(), self.alarms)
 
     def test_down_and_up_in_each_phase_keep_the_records_and_the_rollback(self):
-        self.start(CONFLUENT.file(1, zookeeper_volumes=False))
+        self.start(ANONYMOUS_ZOOKEEPER)
         self.open_ledger()
+        # The other tests judge how long writes stop.
+        self.allowed_delay = math.inf
         self.upgrade("services")
         self.down_and_up()
 

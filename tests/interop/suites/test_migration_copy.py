@@ -18,7 +18,7 @@ from compose.cases import DockerCase
 from compose.faulty_client import Plan, noted
 from compose.ledger import Ledger
 from compose.local_image import BITNAMI_IMAGE, BITNAMI_USER
-from compose.setups import CONFLUENT
+from compose.setups import ANONYMOUS_BROKER, ANONYMOUS_ZOOKEEPER, BROKER_VOLUME, CONFLUENT
 from waiting import run, until
 
 SEED = int(os.environ.get("KR_INTEROP_SEED", "1"))
@@ -34,10 +34,6 @@ DAMAGES = ("truncated", "truncated-between-files", "changed-byte")
 # A full disk has room for a restart, but not for a copy of these records, or of ZooKeeper's log of 64 MiB.
 BALLAST = [f"{number:04}" * 25_000 for number in range(60)]
 FREE_BYTES = 2 << 20
-
-BROKER_VOLUME = f'    volumes: ["data1:{CONFLUENT.data}"]\n'
-ANONYMOUS_BROKER = CONFLUENT.file(1).replace(BROKER_VOLUME, "").replace("  data1:\n", "")
-ANONYMOUS_ZOOKEEPER = CONFLUENT.file(1, zookeeper_volumes=False)
 
 
 def bitnami(mount):

@@ -72,6 +72,11 @@ BITNAMI = dataclasses.replace(OLD_BITNAMI, prefix="KAFKA_CFG_", node_prefix="KAF
 _DEBEZIUM_ZOOKEEPER = ("/zookeeper/data", "/zookeeper/txns")
 DEBEZIUM = Setup("quay.io/debezium/kafka:3.1", "quay.io/debezium/zookeeper:3.1", "/kafka/data", _DEBEZIUM_ZOOKEEPER, node_prefix="")
 
+BROKER_VOLUME = f'    volumes: ["data1:{CONFLUENT.data}"]\n'
+# In each of these, the data of one service must be copied.
+ANONYMOUS_BROKER = CONFLUENT.file(1).replace(BROKER_VOLUME, "").replace("  data1:\n", "")
+ANONYMOUS_ZOOKEEPER = CONFLUENT.file(1, zookeeper_volumes=False)
+
 # The only listener serves the host, and the broker itself.
 LOCALHOST = f"""{_ZOOKEEPER.format(image=ZOOKEEPER_IMAGE)}  kafka1:
     image: {KAFKA_IMAGE}
