@@ -119,6 +119,32 @@ fn broker_keeps_its_records_whichever_command_is_interrupted() {
 }
 
 #[test]
+fn repetition_after_a_crash_keeps_what_the_user_has_changed() {
+    let healthy = prepared();
+    upgrade(&healthy, &[]);
+    let at = healthy.read("calls").lines().position(|call| call.contains(" up ")).unwrap() + 1;
+    let crashed = || {
+        let cluster = prepared();
+        upgrade(&cluster, &[("AT", &at.to_string()), ("FAULT", "KILL")]);
+        cluster
+    };
+
+    let cluster = crashed();
+    fs::write(cluster.path("compose.yml"), cluster.read("compose.yml") + "# mine\n").unwrap();
+    let (is_done, output) = upgrade(&cluster, &[]);
+    assert!(!is_done && cluster.read("compose.yml").contains("# mine"), "{output}");
+
+    // The copy is all that is left of a container that was replaced.
+    let cluster = crashed();
+    fs::copy(cluster.path("m/compose.read.yml"), cluster.path("compose.yml")).unwrap();
+    for (name, text) in [("m/replaced/unfinished", "north old"), ("container", "other"), (RECORDS[0], "")] {
+        fs::write(cluster.path(name), text).unwrap();
+    }
+    let (is_done, output) = upgrade(&cluster, &[]);
+    assert!(!is_done && cluster.read(RECORDS[1]) == "QQQ", "{output}");
+}
+
+#[test]
 fn copy_that_differs_is_not_used() {
     for fault in ["omit", "alter"] {
         let cluster = prepared();

@@ -23,6 +23,8 @@ use crate::folder::has_begun;
 use crate::timeline::Step;
 
 const NOT_NAMED: &str = "is in no named volume, so `docker compose down` abandons it";
+const CHECK_VOLUME: &str =
+    "make sure that the data is in a named volume or on the host, before any container is replaced";
 const ONLY_STOP: &str =
     "until upgrade.sh has moved it into a named volume, stop the project only with `docker compose stop`";
 
@@ -100,26 +102,30 @@ fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
         }
     }
     found.extend(
-        given(facts)
-            .into_iter()
-            .find(|node| node.is_broker())
-            .and_then(lost_by_zookeeper)
-            .unwrap_or_default(),
+        given(facts).into_iter().find(|node| node.is_broker()).into_iter().flat_map(lost_by_zookeeper),
     );
     found
 }
 
 /// Returns a symptom for each server of a broker's ZooKeeper whose data would not last as long as that of the brokers.
-fn lost_by_zookeeper(broker: &Properties) -> Option<Vec<Symptom>> {
-    let document = &broker.service().filter(|service| service.unmerged_file.is_none())?.document;
+fn lost_by_zookeeper(broker: &Properties) -> Vec<Symptom> {
     let symptoms = zookeeper_services(broker).into_iter().filter_map(|server| {
-        let fields = &document.services[server.name];
-        let image = ZooKeeperImage::from_service(fields)?;
-        let problem = format!("{} {NOT_NAMED}", image.exposed_directories(fields).first()?);
+        let fields =
+            &broker.service().filter(|own| own.unmerged_file.is_none())?.document.services[server.name];
         let subject = format!("{}#{}", broker.name.rsplit_once('#')?.0, server.name);
-        Some(Symptom::of(subject, &problem).with_value("problem", problem).with_fix(ONLY_STOP))
+        if let Some(image) = ZooKeeperImage::from_service(fields) {
+            let problem = format!("{} {NOT_NAMED}", image.exposed_directories(fields).first()?);
+            return Some(Symptom::of(subject, &problem).with_value("problem", problem).with_fix(ONLY_STOP));
+        }
+
+        let has_volume = mounts(fields).iter().any(|mount| mount.storage == Storage::Lasting);
+        (!has_volume && fields["volumes_from"].is_null()).then(|| {
+            let symptom =
+                Symptom::of(subject, "has no named volume, and kr does not know where it keeps its data");
+            symptom.with_sentence("{subject} {evidence}").at(Severity::Warning).with_fix(CHECK_VOLUME)
+        })
     });
-    Some(symptoms.collect())
+    symptoms.collect()
 }
 
 /// Warns unless the log directories are set and mounted. The defaults and the declared volumes of the image are unknown.
@@ -138,8 +144,7 @@ fn doubtful_data(node: &Properties, service: &Service) -> Option<Symptom> {
         }
         None => return None,
     };
-    let fix = "make sure that the data is in a named volume or on the host, before any container is replaced";
-    Some(symptom.at(Severity::Warning).with_fix(fix))
+    Some(symptom.at(Severity::Warning).with_fix(CHECK_VOLUME))
 }
 
 fn lost_directory(node: &Properties, service: &Service, image: &Image, directory: &str) -> Option<Symptom> {

@@ -275,6 +275,7 @@ fn only_a_known_tool_loses_a_variable_and_only_its_own() {
         ("confluentinc/cp-kafka-connect", "LEADER_LOCK", true),
         ("provectuslabs/kafka-ui", "KAFKA_CLUSTERS_LOCK_ZOOKEEPER", true),
         ("shop/kafka-ui", OF_UI, true),
+        ("confluentinc/cp-kafka:7.9.2", "ZOOKEEPER_CONNECT", true),
         ("shop/kafka-billing:1", "LEADER_LOCK", true),
         ("shop/billing:confluent", "LEADER_LOCK", true),
         ("shop/cmake", "ZK_HOSTS", true),

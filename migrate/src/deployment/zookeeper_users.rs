@@ -3,7 +3,7 @@
 //! Only the exact repository of an image identifies a tool of Kafka, and only that tool's own variable is ever removed.
 //! Mounted files are not read. In case of doubt a service counts as a user, because an idle ZooKeeper does no harm.
 
-use kr_kafka::image::{Image, split_reference};
+use kr_kafka::image::{Image, Vendor, split_reference};
 use kr_kafka::properties::Properties;
 use serde_json::Value;
 
@@ -25,8 +25,8 @@ impl KnownTool {
 
     fn from_service(service: &Value) -> Option<&'static Self> {
         let reference = service["image"].as_str()?;
-        if Image::named(reference).is_some() {
-            return Some(&KAFKA_SCRIPTS);
+        if let Some(image) = Image::named(reference) {
+            return Some(if image.vendor == Vendor::Debezium { &DEBEZIUM_SCRIPTS } else { &KAFKA_SCRIPTS });
         }
         let (vendor, name, _) = split_reference(reference)?;
         let repository = format!("{vendor}/{name}");
@@ -41,8 +41,9 @@ impl KnownTool {
     }
 }
 
-/// Image of a broker in a service that only runs Kafka's scripts. The variable is that of Debezium's image.
-static KAFKA_SCRIPTS: KnownTool = KnownTool::new(&[], Some("ZOOKEEPER_CONNECT"));
+/// Image of a broker in a service that only runs Kafka's scripts.
+static KAFKA_SCRIPTS: KnownTool = KnownTool::new(&[], None);
+static DEBEZIUM_SCRIPTS: KnownTool = KnownTool::new(&[], Some("ZOOKEEPER_CONNECT"));
 
 static KNOWN_TOOLS: [KnownTool; 8] = [
     KnownTool::new(&["provectuslabs/kafka-ui", "kafbat/kafka-ui"], Some("KAFKA_CLUSTERS_{n}_ZOOKEEPER")),

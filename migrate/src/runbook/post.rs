@@ -130,24 +130,23 @@ fn in_zookeeper(facts: &Facts<'_>) -> Vec<CleanupStep> {
         return nodes.map(|node| zookeeper_broker(node.name())).collect();
     };
 
-    let mut found: Vec<CleanupStep> =
-        model.brokers.keys().map(|id| zookeeper_broker(format!("/brokers/ids/{id}"))).collect();
     let precondition = match End::of(facts, model) {
         // The data in ZooKeeper is still needed, by the cluster or for a rollback.
         End::Open(why) => {
             let fix = "finish it first; `kr migrate status` shows the next step. Delete nothing in ZooKeeper";
-            found.push(to_do(
+            return vec![to_do(
                 Severity::Blocker,
                 "migration",
                 format!("the migration is not over: {why}"),
                 fix,
-            ));
-            return found;
+            )];
         }
         End::Final => "",
         End::Unknown => "when --controllers or --metadata-dir show that the migration is over: ",
     };
 
+    let mut found: Vec<CleanupStep> =
+        model.brokers.keys().map(|id| zookeeper_broker(format!("/brokers/ids/{id}"))).collect();
     for path in ["/controller", "/migration"] {
         if tree.get(path).is_some() {
             let fix = format!("{precondition}zookeeper-shell.sh <zookeeper.connect> delete {path}");
@@ -181,7 +180,10 @@ fn of_node(node: &Properties) -> Vec<CleanupStep> {
     // Images write a setting without a value for a variable that they only declare.
     for (key, _) in node.entries().filter(|(key, value)| is_removed(key) && !value.is_empty()) {
         let replaced = REPLACED.iter().find(|(old, _)| *old == key);
-        let fix = replaced.map_or("remove it".to_owned(), |(_, new)| format!("use {new}"));
+        let mut fix = replaced.map_or("remove it".to_owned(), |(_, new)| format!("use {new}"));
+        if node.get("zookeeper.connect").is_some() && !node.is_kraft() {
+            fix.insert_str(0, "first migrate this broker, which still uses ZooKeeper; then ");
+        }
         found.push(to_do(Severity::Warning, &node.name, format!("{key} does not exist in 4.0"), fix));
     }
     if let Some(bytes) = node.get("log.segment.bytes").filter(|bytes| is_small_segment(bytes)) {
@@ -268,6 +270,13 @@ mod tests {
         let found = left(&Facts { nodes: &nodes, ..Facts::new(&settings, 0) });
         let found: Vec<_> = found.iter().map(|left| (left.severity, &*left.subject)).collect();
         assert_eq!(found, [(Severity::Blocker, "broker 1")]);
+    }
+
+    #[test]
+    fn broker_keeps_its_settings_for_zookeeper_until_it_has_migrated() {
+        let fix = |text: &str| of_node(&Properties::parse("b1", text.as_bytes())).remove(0).fix;
+        assert!(fix("zookeeper.connect=zk:2181").starts_with("first migrate"));
+        assert_eq!(fix("zookeeper.connect=zk:2181\nprocess.roles=broker"), "remove it");
     }
 
     #[test]

@@ -145,6 +145,7 @@ impl Upgrade {
             volumes.iter().map(|(data, volume)| call("prepare_copy", &[volume, &data.from, &data.to])),
         );
         lines.push("stop_service".to_owned());
+        lines.extend(change.port.is_some().then(|| "require_ports".to_owned()));
         for (data, volume) in &volumes {
             lines.push(call("copy_data", &[volume, &data.from, &data.to, &data.mount, &change.owner]));
         }

@@ -119,6 +119,21 @@ fn zookeeper_is_copied_like_a_broker_unless_its_data_lasts() {
 }
 
 #[test]
+fn unknown_zookeeper_without_a_volume_gets_a_warning() {
+    let mut project = with_volume(project("shop/coordination", "confluentinc/cp-kafka:7.9.2", INNER));
+    let count = |project: &Value| {
+        with_facts(project, "", |facts| {
+            Verdict::of_checks(facts, all().filter(|check| check.id == "F08")).open().count()
+        })
+    };
+    assert_eq!(count(&project), 0);
+
+    project["services"]["zk"]["volumes"] = json!([]);
+
+    assert_eq!((count(&project), blockers(&project)), (1, Vec::new()));
+}
+
+#[test]
 fn script_copies_nothing_from_memory_or_into_another_mount() {
     for (field, entry, advice) in [
         ("tmpfs", "/data", Some("in a tmpfs")),

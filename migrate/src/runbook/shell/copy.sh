@@ -7,7 +7,8 @@
 next_container() {                                                    # SCRIPT ARGUMENT...
   script=$1
   shift
-  in_project -f "$next_file" run --rm --no-deps -T --user 0 --entrypoint sh "$service" -c "(set -e; $script); $REPORT" sh "$@"
+  in_project -f "$next_file" run --rm --no-deps -T --user 0 --cap-add=CHOWN --cap-add=DAC_OVERRIDE --cap-add=FOWNER \
+    ${with_ports:+--service-ports} --entrypoint sh "$service" -c "(set -e; $script); $REPORT" sh "$@"
 }
 as_root() { next_container "$@" </dev/null | by_report; }             # SCRIPT ARGUMENT...
 # Feeds the output of a command to such a script. Both must succeed.
@@ -38,14 +39,15 @@ remove_copiers() {
   done
 }
 
+# Succeeds if the volume has an interrupted copy that the same container can replace. Earlier scripts left the mark empty.
+has_remains() { [ -e "$kept.filling" ] && { [ ! -s "$kept.filling" ] || [ "$(cat -- "$kept.filling")" = "$old_container" ]; }; }
 select_copy() {                                                       # VOLUME FROM
   case $2 in *-HOSTNAME) from=${2%HOSTNAME}$container_host ;; *) from=$2 ;; esac
   kept=$REPLACED_FILES/$1
   # The innermost volume or directory of the host around the data. Without one, the data would end with its container.
   home=$(engine inspect -f '{{range .Mounts}}{{.Destination}}/|{{or .Name .Source}}{{println}}{{end}}' "${old_container%:*}" 2>/dev/null |
     LC_ALL=C sort -t '|' -k 1,1 | FROM=$from/ awk -F '|' 'NF == 2 && index(ENVIRON["FROM"], $1) == 1 { home = $2 } END { print home }')
-  # Only the remains of an interrupted copy may be deleted.
-  if [ -e "$kept.filling" ]; then claim=$EMPTY; else claim='grep -rq "" "$1" && exit 3; [ $? = 1 ]'; fi
+  if has_remains; then claim=$EMPTY; else claim='grep -rq "" "$1" && exit 3; [ $? = 1 ]'; fi
   claim='mkdir -p "$1"; '$claim
 }
 refuse_volume() {                                                     # VOLUME
@@ -64,12 +66,13 @@ require_space() {                                                     # PLACE NE
 # Demands an unused volume and enough space, while the service still runs.
 prepare_copy() {                                                      # VOLUME FROM TO
   select_copy "$1" "$2"
-  [ ! -e "$kept.filling" ] || rm -f -- "$kept.tar" "$kept.old"
-  facts=$(next_container "$claim"'; tar --version | grep -q GNU || exit 4; df -Pk "$1"' "$3" </dev/null) || [ -n "$facts" ] ||
-    fail "the next container of $service does not start, so it was not changed" 'solve the problem above, and run this step again'
+  ! has_remains || rm -f -- "$kept.tar" "$kept.old"
+  facts=$(next_container "$claim"'; tar --version | grep -q GNU || exit 4; df -Pk "$1"' "$3" </dev/null 2>/dev/null) || :
   case $facts in
     *'exit code 4') fail "the image of $service lacks GNU tar, so its data was not copied" 'use an image that has it' ;;
     *'exit code '[1-9]*) refuse_volume "$1" ;;
+    # With a fixed address, the next container starts only after the stop.
+    '') facts=$(own_project exec -T --user 0 "$service" df -Pk "$from/." 2>/dev/null) || : ;;
   esac
 
   # The copy fills the holes in ZooKeeper's logs. A broker trims its indexes when it stops.
@@ -90,7 +93,7 @@ copy_data() {                                                         # VOLUME F
   select_copy "$1" "$2"
   progress "$service: copying $from into the volume $1"
   as_root "$claim" "$3" || refuse_volume "$1"
-  : >"$kept.filling"
+  printf '%s\n' "$old_container" >"$kept.filling"
   copies="$copies$1 $3
 "
 
@@ -116,6 +119,11 @@ discard_copies() {
   done
 }
 
+# Compose would remove the old container before it finds that a port is in use.
+require_ports() {
+  (with_ports=1 && as_root :) ||
+    fail "the next container of $service cannot get its ports" "free the port above, or publish another in your file and run $NEXT_COMMAND"
+}
 # Fails unless the next container finds data. A volume that was only added to the file is still empty.
 require_data() {                                                      # FILE
   as_root 'test -e "$1"' "$1" ||

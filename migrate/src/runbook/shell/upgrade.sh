@@ -92,7 +92,7 @@ stop_service() {
 finish_change() {
   replace_file "$(version "$applied")" "$next_file" "$service" "$old_container"
   applied=$((applied + 1))
-  resume_unfinished
+  resume_unfinished || fail "the new container of $service did not start" 'solve the problem above, and run this step again'
   trap - EXIT
   start_unfinished
 }
@@ -102,7 +102,13 @@ take_back() {
   [ -s "$UNFINISHED" ] || return 0
   read -r unfinished state container number <"$UNFINISHED"
   [ "$state" = new ] && [ -n "$container" ] && [ "$(containers_of "$unfinished")" = "$container" ] || return 0
-  replace_file "$PROJECT_FILE" "$REPLACED_FILES/compose.$number.yml" && note_unfinished "$unfinished" old "$container"
+  previous=$REPLACED_FILES/compose.$number.yml
+  for known in "$previous" "$PREPARED_FOLDER"/upgrade/*.yml ''; do
+    [ -n "$known" ] || fail "$PROJECT_FILE was edited during the change of $unfinished" "save your edits, put $previous back, and run this step again"
+    ! cmp -s -- "$known" "$PROJECT_FILE" || break
+  done
+  replace_file "$known" "$previous" >/dev/null && note_unfinished "$unfinished" old "$container" &&
+    progress "restored $PROJECT_FILE, because $unfinished still has its old container"
 }
 # Leaves the service running after a failure or a signal. The terminal may be gone, and Compose ends if it cannot write.
 recover() {
