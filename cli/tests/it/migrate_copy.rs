@@ -142,6 +142,10 @@ fn repetition_after_a_crash_keeps_what_the_user_has_changed() {
     }
     let (is_done, output) = upgrade(&cluster, &[]);
     assert!(!is_done && cluster.read(RECORDS[1]) == "QQQ", "{output}");
+
+    fs::remove_dir_all(cluster.path("bitnami")).unwrap();
+    let (is_done, output) = upgrade(&cluster, &[]);
+    assert!(!is_done && cluster.read("m/replaced/north-data.tar").contains("QQQ"), "{output}");
 }
 
 #[test]

@@ -103,7 +103,8 @@ fn with_files(verb: &[&str], directory: &Path, pattern: &str) -> Ran {
 
 #[test]
 fn list_of_files_leaves_out_other_files_and_backup_copies() {
-    let others: [(&str, &[u8]); 7] = [
+    let others: [(&str, &[u8]); 8] = [
+        ("meta.properties", b"version=0\nbroker.id=1\n"),
         ("log4j.properties", b"log4j.rootLogger=INFO\n"),
         ("log4j2.yaml", b"Configuration:\n  name: kafka\n"),
         ("zookeeper.properties", b"clientPort=2181\n"),
@@ -124,7 +125,7 @@ fn list_of_files_leaves_out_other_files_and_backup_copies() {
         assert_eq!(all.stdout.lines().count(), only_brokers.stdout.lines().count(), "{}", all.page());
         assert!(!only_brokers.stderr.contains("left out"), "{}", only_brokers.page());
         for (name, _) in others {
-            assert_eq!(all.page().matches(name).count(), 1, "{verb:?} {name}: {}", all.page());
+            assert_eq!(all.page().matches(&format!("/{name}")).count(), 1, "{verb:?} {name}: {}", all.page());
         }
     }
 }

@@ -16,6 +16,8 @@ pub fn old_data(folder: &Path) -> Vec<CleanupStep> {
     let entries = folder.join("replaced").read_dir().into_iter().flatten().flatten();
     let mut paths: Vec<_> = entries.map(|entry| entry.path()).collect();
     paths.sort();
+    // A copy that is not in use yet has no old data.
+    paths.retain(|path| !path.with_extension("filling").exists());
     paths.iter().filter_map(|path| task(path)).collect()
 }
 
@@ -58,6 +60,8 @@ mod tests {
             ("a-data.old", anonymous.as_str()),
             ("b-data.old", "shop_shared\n"),
             ("c-data.tar", ""),
+            ("e-data.tar", ""),
+            ("e-data.filling", ""),
             ("compose.1.yml", ""),
             ("broker-1.1", ""),
             ("unfinished", ""),

@@ -143,19 +143,6 @@ class FirstChangeTests:
         for step in ("controllers", "controllers", "brokers"):
             self.assertNotIn("warning:", self.run_script("plan.sh", step))
 
-    def test_address_that_leads_elsewhere_stops_the_script(self):
-        # The name leads the broker to itself, and other containers to ZooKeeper.
-        text = CONFLUENT.file(1).replace("INSIDE://kafka1", "INSIDE://inside")
-        text = text.replace("  zookeeper:\n", "  zookeeper:\n    networks: {default: {aliases: [inside]}}\n")
-        self.start(text.replace("  kafka1:\n", "  kafka1:\n    hostname: inside\n"))
-        self.prepare("--zookeeper=localhost:2181")
-        self.check_stop("controller-3001 cannot connect to broker-1 at inside:19092")
-
-        self.edit("inside:19092", "inside:2181")
-        self.replace_broker()
-        self.prepare("--zookeeper=localhost:2181")
-        self.check_stop("controller-3001 reaches another program than broker-1 at inside:2181")
-
     def test_files_that_kr_has_not_read_stop_the_script_until_they_are_merged(self):
         self.start(CONFLUENT.file(1))
         self.edit("  kafka1:\n", "  kafka1:\n    profiles: [kafka]\n")
@@ -397,7 +384,18 @@ class FirstChangeOnDocker(FirstChangeTests, DockerCase):
 
 
 class FirstChangeOnPodman(FirstChangeTests, PodmanCase):
-    pass
+    def test_address_that_leads_elsewhere_stops_the_script(self):
+        # The name leads the broker to itself, and other containers to ZooKeeper. Docker would also lead them to the broker.
+        text = CONFLUENT.file(1).replace("INSIDE://kafka1", "INSIDE://inside")
+        text = text.replace("  zookeeper:\n", "  zookeeper:\n    networks: {default: {aliases: [inside]}}\n")
+        self.start(text.replace("  kafka1:\n", "  kafka1:\n    hostname: inside\n"))
+        self.prepare("--zookeeper=localhost:2181")
+        self.check_stop("controller-3001 cannot connect to broker-1 at inside:19092")
+
+        self.edit("inside:19092", "inside:2181")
+        self.replace_broker()
+        self.prepare("--zookeeper=localhost:2181")
+        self.check_stop("controller-3001 reaches another program than broker-1 at inside:2181")
 
 
 class MigrationOnDocker(MigrationTests, DockerCase):

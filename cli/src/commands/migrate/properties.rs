@@ -174,7 +174,9 @@ impl Selection {
 
 /// Returns true if a file has a setting that only a broker or a controller needs.
 fn is_node(file: &Properties) -> bool {
-    ["zookeeper.connect", "process.roles", "broker.id", "node.id"].iter().any(|key| file.get(key).is_some())
+    let keys = ["zookeeper.connect", "process.roles", "broker.id", "node.id"];
+    // Each log directory has this file, with the id of its node.
+    !Path::new(&file.name).ends_with("meta.properties") && keys.iter().any(|key| file.get(key).is_some())
 }
 
 fn has_backup_ending(path: &Path) -> bool {

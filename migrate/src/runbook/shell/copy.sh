@@ -66,7 +66,12 @@ require_space() {                                                     # PLACE NE
 # Demands an unused volume and enough space, while the service still runs.
 prepare_copy() {                                                      # VOLUME FROM TO
   select_copy "$1" "$2"
-  ! has_remains || rm -f -- "$kept.tar" "$kept.old"
+  if has_remains; then
+    rm -f -- "$kept.tar" "$kept.old"
+  elif [ -e "$kept.filling" ] || [ -e "$kept.tar" ]; then
+    fail "the volume $1 and $kept.* may hold the only data of an earlier container of $service, so nothing was changed" \
+      'to give that data up, move those files away, remove the volume, and run this step again'
+  fi
   facts=$(next_container "$claim"'; tar --version | grep -q GNU || exit 4; df -Pk "$1"' "$3" </dev/null 2>/dev/null) || :
   case $facts in
     *'exit code 4') fail "the image of $service lacks GNU tar, so its data was not copied" 'use an image that has it' ;;

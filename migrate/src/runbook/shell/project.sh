@@ -112,7 +112,7 @@ resume_unfinished() {
     new) apply_to "$unfinished" && rm -f -- "$REPLACED_FILES"/*.filling ;;
     *) ! has_ended "$unfinished" || own_project start "$unfinished" ;;
   esac || return 1
-  note_unfinished "$unfinished" started
+  note_unfinished "$unfinished" started || :
 }
 # Also waits for it.
 start_unfinished() {

@@ -104,10 +104,11 @@ take_back() {
   [ "$state" = new ] && [ -n "$container" ] && [ "$(containers_of "$unfinished")" = "$container" ] || return 0
   previous=$REPLACED_FILES/compose.$number.yml
   for known in "$previous" "$PREPARED_FOLDER"/upgrade/*.yml ''; do
-    [ -n "$known" ] || fail "$PROJECT_FILE was edited during the change of $unfinished" "save your edits, put $previous back, and run this step again"
+    [ -n "$known" ] || fail "$PROJECT_FILE was edited during the change of $unfinished" \
+      "do not run docker compose up, which may use an outdated copy: save your edits, put $previous back, and run this step again"
     ! cmp -s -- "$known" "$PROJECT_FILE" || break
   done
-  replace_file "$known" "$previous" >/dev/null && note_unfinished "$unfinished" old "$container" &&
+  cat -- "$previous" >"$PROJECT_FILE" && note_unfinished "$unfinished" old "$container" &&
     progress "restored $PROJECT_FILE, because $unfinished still has its old container"
 }
 # Leaves the service running after a failure or a signal. The terminal may be gone, and Compose ends if it cannot write.
@@ -121,8 +122,17 @@ recover() {
   if [ "$state" = old ]; then discard_copies; data='its old data'; else data='the new settings'; fi
 
   progress "$service: starting it with $data"
-  output=$(resume_unfinished 2>&1) && return 0
+  output=$(resume_unfinished 2>&1) && { revive_brokers; return 0; }
   progress "$output" >&2
   progress "error: $service is stopped" >&2
   progress 'hint: solve the problem above, and run this step again' >&2
+}
+# A full disk also ends the other brokers. They all ran before the change, unless its wait was skipped.
+revive_brokers() {
+  for broker in $BROKER_SERVICES; do
+    if [ "$UNSAFE" = 1 ] || [ "$broker" = "$service" ] || ! has_ended "$broker"; then continue; fi
+    progress "$broker: it has ended too; starting it in 30 s, when its session with ZooKeeper has expired"
+    sleep 30
+    output=$(own_project start "$broker" 2>&1) || progress "$output" >&2
+  done
 }
