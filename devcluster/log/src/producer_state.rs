@@ -198,8 +198,13 @@ impl ProducerState {
         origin: Origin,
     ) -> Result<Checked, AppendError> {
         let Some(id) = header.producer_id else { return Ok(Checked::New) };
-        // A producer without state may start with any epoch and sequence number.
-        let Some(producer) = self.producers.get(&id) else { return Ok(Checked::New) };
+        // A producer without state has the epoch -1, and may start with any sequence number.
+        let Some(producer) = self.producers.get(&id) else {
+            return match header.producer_epoch {
+                found @ ..-1 => Err(AppendError::InvalidProducerEpoch { producer: id, found, current: -1 }),
+                _ => Ok(Checked::New),
+            };
+        };
 
         if effect == ProducerEffect::Data
             && origin == Origin::Client

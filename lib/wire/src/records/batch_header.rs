@@ -196,6 +196,14 @@ impl BatchHeader {
     /// Fails if there are fewer than 61 bytes, the magic is not 2, or the length, an offset, a delta or the count is
     /// impossible.
     pub fn parse(bytes: &[u8]) -> Result<Self, BatchError> {
+        Self::parse_unchecked(bytes)?.check()
+    }
+
+    /// Like [`Self::parse`], but accepts impossible values. Kafka looks at the producer of a batch before it rejects them.
+    ///
+    /// # Errors
+    /// Fails if there are fewer than 61 bytes, or the magic is not 2.
+    pub fn parse_unchecked(bytes: &[u8]) -> Result<Self, BatchError> {
         let Some(header) = bytes.first_chunk::<HEADER_BYTES>() else {
             return Err(BatchError::Truncated { needed: HEADER_BYTES, available: bytes.len() });
         };
@@ -203,7 +211,7 @@ impl BatchHeader {
         if magic != MAGIC {
             return Err(BatchError::Magic(magic));
         }
-        Self::read(header).expect("the fields take 61 bytes").check()
+        Ok(Self::read(header).expect("the fields take 61 bytes"))
     }
 
     fn read(header: &[u8; HEADER_BYTES]) -> Decoded<Self> {

@@ -38,6 +38,7 @@ class Plan:
             self._run_one(clusters, records.rare_logs)
             self._send_missing_versions(clusters)
             self._run_one(clusters, groups.streams_founder_with_endpoint)
+            self._run_one(clusters, records.rare_transactions)
             self._run_one(clusters, administration.internal_topics_deleted)
 
     def secured_node(self):

@@ -245,3 +245,33 @@ def aborted_by_an_administrator(s):
     marker = own.producer | {"Topics": own.log.items(int, "PartitionIndexes"), "CoordinatorEpoch": 0}
     s.perform(3, lambda: s.ask("WriteTxnMarkers", {"Markers": [marker]}, ["PartitionIndexes"]))
     s.perform(4, own.log.fetch, own.log.describe_producers, own.log.list_offsets)
+
+
+def rare_transactions(s):
+    """Requests at the limits, which random ones reach too rarely."""
+    log = Log(s, s.create_topic("topic", 3), 3)
+    named = {"TransactionalId": s.name("txn")}
+    found = s.need(s.send("InitProducerId", named | {"TransactionTimeoutMs": 900_000}))
+    producer = named | {field: found[field] for field in ("ProducerId", "ProducerEpoch")}
+
+    def write(index, **fields):
+        batch = log.batch(attributes=TRANSACTIONAL, producer=found["ProducerId"], epoch=0, sequence=0, **fields)
+        topic = s.topic(log.name) | {"PartitionData": [{"Index": index, "Records": batch}]}
+        s.send("Produce", named | {"Acks": -1, "TimeoutMs": 30_000, "TopicData": [topic]}, versions=[11])
+
+    write(0, values=())
+    transaction = producer | {"Topics": [{"Name": log.name, "Partitions": [0, 1]}]}
+    s.send("AddPartitionsToTxn", {f"V3AndBelow{field}": value for field, value in transaction.items()}, versions=[3])
+    write(0, values=())
+    write(0)
+    write(1)
+    s.send("EndTxn", producer | {"Committed": False}, versions=[4])
+
+    for limit in (1, 100, 1000):
+        partitions = [{"Partition": at, "PartitionMaxBytes": limit} for at in log.indexes]
+        request = {"MaxBytes": 1 << 20, "IsolationLevel": 1, "Topics": [s.topic(log.name) | {"Partitions": partitions}]}
+        s.send("Fetch", request, to=Target("broker"), versions=[12])
+
+    for index, epoch in ((2, -2), (2, -1)):
+        marker = producer | {"ProducerEpoch": epoch, "Topics": [{"Name": log.name, "PartitionIndexes": [index]}]}
+        s.send("WriteTxnMarkers", {"Markers": [marker]})

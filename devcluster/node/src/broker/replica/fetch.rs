@@ -254,6 +254,8 @@ fn fetch_partition(
         // file.
         let min_bytes_from_file = if is_consumer { SENT_FROM_FILE_BYTES } else { usize::MAX };
         match partition.log.slice(span, min_bytes_from_file) {
+            // Kafka sends no list of aborted transactions if the first batch exceeds a limit.
+            Ok(records) if records.is_empty() && max_bytes > 0 => return answer,
             Ok(records) => answer.records = Some(records),
             Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
         }

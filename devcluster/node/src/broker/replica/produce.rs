@@ -387,7 +387,7 @@ pub(crate) fn allows_transaction(access: &Access<'_>, request: &ProduceRequest) 
 fn has_transactional_batch(request: &ProduceRequest) -> bool {
     let batches =
         request.topics.iter().flat_map(|topic| &topic.partitions).filter_map(|p| p.records.as_ref());
-    batches.filter_map(|records| BatchHeader::parse(records).ok()).any(|h| h.attributes.is_transactional())
+    batches.filter_map(|records| BatchHeader::parse_unchecked(records).ok()).any(|h| h.attributes.is_transactional())
 }
 
 /// Returns the properties of a transactional batch that may start a transaction, or `None` for other batches.
@@ -407,7 +407,7 @@ fn first_write(header: &BatchHeader, version: i16) -> Option<FirstWrite> {
 
 /// Checks the requirements of the request version. The log checks the rest.
 fn check_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Failure> {
-    let header = BatchHeader::parse(records)
+    let header = BatchHeader::parse_unchecked(records)
         .map_err(|error| Failure::with_message(ErrorCode::CORRUPT_MESSAGE, &error.to_string()))?;
     if version < FIRST_WITH_ZSTD && matches!(header.attributes.codec(), Ok(Codec::Zstd)) {
         return Err(ErrorCode::UNSUPPORTED_COMPRESSION_TYPE.into());

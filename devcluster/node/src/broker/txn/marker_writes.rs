@@ -130,6 +130,10 @@ fn write_marker(
     key: PartitionKey,
     marker: &WritableTxnMarker,
 ) -> Result<Appended, ErrorCode> {
+    // Kafka cannot build such a batch. A lower epoch fails like any outdated one.
+    if marker.producer_id.0 == -1 || marker.producer_epoch == -1 {
+        return Err(ErrorCode::UNKNOWN_SERVER_ERROR);
+    }
     let partition = replicas.get(key).filter(|p| p.is_leader()).ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
     let epoch = partition.assignment.leader_epoch;
     // Such a marker also completes committed offsets, so the group coordinator of the partition must be loaded.

@@ -98,7 +98,23 @@ impl Producer {
         let mut batch =
             BatchBuilder::new(Offset(0)).producer(self.id, self.epoch, Some(self.sequence)).transactional();
         batch.push(1_700_000_000_000, None, Some(value.as_bytes()), &[]);
-        let partition = ProducePartition { index: 0.into(), records: Some(batch.build()) };
+        self.send(solo, batch.build().to_vec())
+    }
+
+    /// Sends a batch without records, whose last offset delta is -1.
+    fn write_nothing(&mut self, solo: &mut Solo) -> ErrorCode {
+        let mut batch =
+            BatchBuilder::new(Offset(0)).producer(self.id, self.epoch, Some(self.sequence)).transactional();
+        batch.push(1_700_000_000_000, None, None, &[]);
+        let mut bytes = batch.build()[..61].to_vec();
+        for (at, value) in [(8, 49_i32), (23, -1), (57, 0)] {
+            bytes[at..at + 4].copy_from_slice(&value.to_be_bytes());
+        }
+        self.send(solo, bytes)
+    }
+
+    fn send(&mut self, solo: &mut Solo, batch: Vec<u8>) -> ErrorCode {
+        let partition = ProducePartition { index: 0.into(), records: Some(batch.into()) };
         let request = ProduceRequest {
             acks: -1,
             timeout_ms: 5000,
@@ -240,7 +256,10 @@ fn write_to_a_partition_outside_the_transaction_is_rejected() {
     assert_eq!(producer.write(&mut solo, "lost"), ErrorCode::TRANSACTION_ABORTABLE);
     producer.versions.0 = 9;
     assert_eq!(producer.write(&mut solo, "lost"), ErrorCode::INVALID_TXN_STATE);
+    assert_eq!(producer.write_nothing(&mut solo), ErrorCode::INVALID_TXN_STATE);
     assert_eq!(producer.commit_offset(&mut solo, 3, 1), ErrorCode::INVALID_TXN_STATE);
+    assert_eq!(producer.add_partition(&mut solo), ErrorCode::NONE);
+    assert_eq!(producer.write_nothing(&mut solo), ErrorCode::INVALID_RECORD);
     assert_eq!(read_committed(&mut solo), (Vec::new(), 0));
 }
 
@@ -253,16 +272,22 @@ fn unverified_write_hangs_until_an_administrator_aborts_it() {
     assert_eq!(producer.end(&mut solo, true), ErrorCode::INVALID_TXN_STATE);
     (0..2).for_each(|_| solo.run_for(std::time::Duration::from_secs(50)));
     assert_eq!(read_committed(&mut solo), (Vec::new(), 0));
-    let topic = WritableTxnMarkerTopic::default().with_name(m::TopicName(name("orders")));
-    let marker = WritableTxnMarker::default()
-        .with_producer_id(producer.id.0.into())
-        .with_producer_epoch(producer.epoch)
-        .with_coordinator_epoch(-1)
-        .with_topics(vec![topic.with_partition_indexes(vec![0])]);
-    let request = m::WriteTxnMarkersRequest::default().with_markers(vec![marker]);
-    let answer = solo.call(Listener::Broker, 1, &RequestKind::WriteTxnMarkers(request));
-    let ResponseKind::WriteTxnMarkers(answer) = answer else { panic!("unexpected answer") };
-    assert_eq!(answer.markers[0].topics[0].partitions[0].error_code, 0);
+    for (id, epoch, expected) in [
+        (producer.id.0 + 1, -1, ErrorCode::UNKNOWN_SERVER_ERROR),
+        (producer.id.0 + 1, -2, ErrorCode::INVALID_PRODUCER_EPOCH),
+        (producer.id.0, producer.epoch, ErrorCode::NONE),
+    ] {
+        let topic = WritableTxnMarkerTopic::default().with_name(m::TopicName(name("orders")));
+        let marker = WritableTxnMarker::default()
+            .with_producer_id(id.into())
+            .with_producer_epoch(epoch)
+            .with_coordinator_epoch(-1)
+            .with_topics(vec![topic.with_partition_indexes(vec![0])]);
+        let request = m::WriteTxnMarkersRequest::default().with_markers(vec![marker]);
+        let answer = solo.call(Listener::Broker, 1, &RequestKind::WriteTxnMarkers(request));
+        let ResponseKind::WriteTxnMarkers(answer) = answer else { panic!("unexpected answer") };
+        assert_eq!(ErrorCode(answer.markers[0].topics[0].partitions[0].error_code), expected);
+    }
     assert_eq!(read_committed(&mut solo), (Vec::new(), 2));
 }
 
