@@ -6,10 +6,12 @@ A benchmark lists its cases and calls `print_table`. Needs Linux and `tests/inte
 import itertools
 import os
 import pathlib
+import ssl
 import statistics
 import sys
 import time
 from collections.abc import Callable, Iterable
+from functools import partial
 from typing import Any, NamedTuple
 
 os.environ.setdefault("KR_INTEROP_CACHE", os.path.expanduser("~/.cache/kr-interop"))
@@ -27,16 +29,44 @@ CREATED_AT_ONCE = 2000
 NAME = "shop.orders-{}"
 CONFIGS = [{"Name": "retention.ms", "Value": "3600000"}]
 HOUR_MS = 3_600_000
+TIMEOUT_SECONDS = 300
 COORDINATOR_LOAD_IN_PROGRESS = 14
 
 
-class Node:
-    """Connection to a cluster of one node."""
+class AuthenticatedConnection(Connection):  # type: ignore[misc]
+    """Connection to a cluster that was started with `--secure plain`."""
 
-    def __init__(self, cluster: Any) -> None:
-        self.pid: int = cluster.status()["pid"]
-        self.connection = Connection(addresses(cluster.bootstrap)[0], SCHEMAS, 300)
+    def __init__(self, address: tuple[str, int], security_dir: pathlib.Path, user: str) -> None:
+        super().__init__(address, SCHEMAS, TIMEOUT_SECONDS)
+        self._stream.close()  # type: ignore[has-type]
+        context = ssl.create_default_context(cafile=security_dir / "ca.pem")
+        self.socket: ssl.SSLSocket = context.wrap_socket(self.socket, server_hostname=address[0])
+        self._stream = self.socket.makefile("rb")
+
+        password = (security_dir / "users" / user / "password").read_text().strip()
+        self.ask("SaslHandshake", 1, {"Mechanism": "PLAIN"})
+        response = self.ask("SaslAuthenticate", 2, {"AuthBytes": f"\0{user}\0{password}".encode()})
+        assert response["ErrorCode"] == 0, response
+
+
+class Node:
+    """Connection to the first node of a cluster. All nodes share one process. Only secured clusters know users."""
+
+    def __init__(self, cluster: Any, user: str = "admin") -> None:
+        status = cluster.status()
+        self.cluster = cluster
+        self.pid: int = status["pid"]
+        self.user = user
+        self.security_dir = pathlib.Path(status["data_dir"]) / "security" if status["secure"] else None
         self.numbers = itertools.count()
+        self.connect(addresses(cluster.bootstrap)[0])
+
+    def connect(self, address: tuple[str, int]) -> None:
+        """Replaces the connection."""
+        if self.security_dir:
+            self.connection = AuthenticatedConnection(address, self.security_dir, self.user)
+        else:
+            self.connection = Connection(address, SCHEMAS, TIMEOUT_SECONDS)
 
     def cpu_ms(self) -> float:
         # Linux derives the CPU clock of a process from its id.
@@ -80,10 +110,11 @@ class Case(NamedTuple):
     large: Workload
     # Further options of `kr dev up`.
     options: tuple[str, ...] = ()
+    brokers: int = 1
 
 
-def measure(workload: Workload, options: Iterable[str] = ()) -> float:
-    with Cluster("scaling", "-n", "1", *options) as cluster:
+def measure(workload: Workload, options: Iterable[str] = (), brokers: int = 1) -> float:
+    with Cluster("scaling", "-n", str(brokers), *options) as cluster:
         return workload(Node(cluster))
 
 
@@ -100,4 +131,5 @@ def print_row(name: str, pairs: Iterable[tuple[float, float]]) -> None:
 def print_table(cases: Iterable[Case], rounds: int) -> None:
     print_header()
     for case in cases:
-        print_row(case.name, [(measure(case.small, case.options), measure(case.large, case.options)) for _ in range(rounds)])
+        run = partial(measure, options=case.options, brokers=case.brokers)
+        print_row(case.name, [(run(case.small), run(case.large)) for _ in range(rounds)])
