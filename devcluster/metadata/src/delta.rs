@@ -1,15 +1,16 @@
 //! Difference between two published images, to which a broker reacts.
 //!
-//! The records between them name the topics, partitions and configs that may have changed, and only those are compared.
+//! The records between them name the entries that may have changed, and only those are compared.
 //! An aborted transaction therefore needs no special treatment. After a snapshot, the whole images are compared.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kr_wire::ids::{NodeId, PartitionId, TopicId};
+use kr_maps::SharedMap;
+use kr_wire::ids::{NodeId, PartitionId, TopicId, Uuid};
 use kr_wire::metadata_records::MetadataRecord;
 
-use crate::image::{Image, Partition, ResourceType, Topic};
+use crate::image::{Image, Partition, QuotaKey, ResourceType, Topic, quota_key};
 
 /// New or changed partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,14 +44,14 @@ pub struct Delta {
     pub configs: Vec<(ResourceType, String)>,
     /// True if a feature level changed.
     pub features: bool,
-    /// True if client quotas changed.
-    pub quotas: bool,
-    /// True if ACLs changed.
-    pub acls: bool,
-    /// True if SCRAM credentials changed.
-    pub scram: bool,
-    /// True if delegation tokens changed.
-    pub tokens: bool,
+    /// Entities with new, changed or removed client quotas.
+    pub quotas: BTreeSet<QuotaKey>,
+    /// Ids of new and removed ACLs.
+    pub acls: BTreeSet<Uuid>,
+    /// Mechanisms and users of new, changed or removed SCRAM credentials.
+    pub scram: BTreeSet<(i8, String)>,
+    /// Ids of new, changed or removed delegation tokens.
+    pub tokens: BTreeSet<String>,
     /// True if producer ids were allocated.
     pub producer_ids: bool,
 }
@@ -65,6 +66,10 @@ pub(crate) struct Touched {
     /// Partitions in the order of their records, possibly repeated.
     partitions: Vec<(TopicId, PartitionId)>,
     configs: BTreeSet<(ResourceType, String)>,
+    quotas: Vec<QuotaKey>,
+    acls: Vec<Uuid>,
+    scram: Vec<(i8, String)>,
+    tokens: Vec<String>,
 }
 
 impl Touched {
@@ -91,6 +96,13 @@ impl Touched {
                 let kind = ResourceType::from_wire(r.resource_type);
                 self.configs.extend(kind.map(|kind| (kind, r.resource_name.clone())));
             }
+            R::ClientQuota(r) => self.quotas.push(quota_key(r)),
+            R::AccessControlEntry(r) => self.acls.push(r.id),
+            R::RemoveAccessControlEntry(r) => self.acls.push(r.id),
+            R::UserScramCredential(r) => self.scram.push((r.mechanism, r.name.clone())),
+            R::RemoveUserScramCredential(r) => self.scram.push((r.mechanism, r.name.clone())),
+            R::DelegationToken(r) => self.tokens.push(r.token_id.clone()),
+            R::RemoveDelegationToken(r) => self.tokens.push(r.token_id.clone()),
             _ => {}
         }
     }
@@ -101,6 +113,7 @@ impl Delta {
     pub fn between(old: &Image, new: &Image) -> Self {
         let mut delta = Self::of_small_parts(old, new);
         delta.compare_all_configs(old, new);
+        delta.compare_all_security(old, new);
         let ids: BTreeSet<TopicId> = old.topic_map().keys().chain(new.topic_map().keys()).copied().collect();
         ids.into_iter().for_each(|id| delta.compare_topic(old, new, id));
         delta
@@ -112,6 +125,11 @@ impl Delta {
             return Self::between(old, new);
         }
         let mut delta = Self::of_small_parts(old, new);
+        delta.quotas = changed_among(&touched.quotas, old.quotas(), new.quotas());
+        delta.acls = changed_among(&touched.acls, old.acls(), new.acls());
+        delta.scram = changed_among(&touched.scram, old.scram(), new.scram());
+        delta.tokens = changed_among(&touched.tokens, old.tokens(), new.tokens());
+
         touched.configs.retain(|(kind, name)| old.configs().differs(new.configs(), *kind, name));
         delta.configs.extend(touched.configs);
         touched.topics.iter().for_each(|id| delta.compare_topic(old, new, *id));
@@ -135,6 +153,7 @@ impl Delta {
     pub fn initial(image: &Image, is_selected: impl Fn(&str) -> bool) -> Self {
         let mut delta = Self::of_small_parts(&Image::default(), image);
         delta.compare_all_configs(&Image::default(), image);
+        delta.compare_all_security(&Image::default(), image);
         for topic in image.topics() {
             delta.created.push(topic.id);
             if is_selected(&topic.name) {
@@ -144,16 +163,12 @@ impl Delta {
         delta
     }
 
-    /// Compares everything except topics and configs.
+    /// Compares everything except topics, configs and security metadata.
     fn of_small_parts(old: &Image, new: &Image) -> Self {
         Self {
             brokers: changed_keys(old.broker_map(), new.broker_map()),
             controllers: changed_keys(old.controller_map(), new.controller_map()),
             features: old.features() != new.features(),
-            quotas: !same(old.quotas(), new.quotas()),
-            acls: !same(old.acls(), new.acls()),
-            scram: !same(old.scram(), new.scram()),
-            tokens: !same(old.tokens(), new.tokens()),
             producer_ids: old.next_producer_id() != new.next_producer_id(),
             ..Self::default()
         }
@@ -169,6 +184,13 @@ impl Delta {
         let resources: BTreeSet<_> = old.resources().chain(new.resources()).collect();
         let changed = resources.into_iter().filter(|(kind, name)| old.differs(new, *kind, name));
         self.configs.extend(changed.map(|(kind, name)| (kind, name.to_owned())));
+    }
+
+    fn compare_all_security(&mut self, old: &Image, new: &Image) {
+        self.quotas = all_changed(old.quotas(), new.quotas());
+        self.acls = all_changed(old.acls(), new.acls());
+        self.scram = all_changed(old.scram(), new.scram());
+        self.tokens = all_changed(old.tokens(), new.tokens());
     }
 
     fn compare_topic(&mut self, old: &Image, new: &Image, id: TopicId) {
@@ -211,8 +233,22 @@ impl Delta {
     }
 }
 
-fn same<K: PartialEq, V: PartialEq>(old: &BTreeMap<K, V>, new: &BTreeMap<K, V>) -> bool {
-    std::ptr::eq(old, new) || old == new
+/// Returns those of the keys whose values differ.
+fn changed_among<'a, K: Ord + Clone + 'a, V: Clone + PartialEq>(
+    keys: impl IntoIterator<Item = &'a K>,
+    old: &SharedMap<K, V>,
+    new: &SharedMap<K, V>,
+) -> BTreeSet<K> {
+    let mut changed = BTreeSet::new();
+    changed.extend(keys.into_iter().filter(|key| old.get(*key) != new.get(*key)).cloned());
+    changed
+}
+
+fn all_changed<K: Ord + Clone, V: Clone + PartialEq>(
+    old: &SharedMap<K, V>,
+    new: &SharedMap<K, V>,
+) -> BTreeSet<K> {
+    changed_among(old.keys().chain(new.keys()), old, new)
 }
 
 fn changed_keys<V: PartialEq>(old: &BTreeMap<NodeId, Arc<V>>, new: &BTreeMap<NodeId, Arc<V>>) -> Vec<NodeId> {

@@ -393,12 +393,13 @@ impl Node {
     fn apply_committed(&mut self) -> bool {
         let Some(mut moved) = self.with_quorum(|quorum| quorum.apply_committed()) else { return false };
         if let Some(delta) = self.quorum.publish() {
-            if delta.quotas {
-                self.env.quotas.changed();
+            let image = self.quorum.image();
+            self.env.quotas.changed(&delta.quotas, image);
+            self.env.tokens.changed(&delta.tokens, image);
+            if !delta.acls.is_empty() {
+                self.env.authorizer.acls_changed(&delta.acls, image);
             }
-            if delta.acls {
-                self.env.authorizer.acls_changed();
-            }
+
             let is_own = |name: &str| name.parse() == Ok(self.env.config.node_id.0);
             if delta.configs.iter().any(|(kind, name)| *kind == ResourceType::Broker && is_own(name)) {
                 self.env.reconfigure_listeners(self.quorum.image());

@@ -8,6 +8,7 @@ use kr_metadata::image::Image;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::time::Now;
 
+use crate::access::tokens::TokenIndex;
 use crate::access::{Access, Authorizer};
 use crate::config::{NodeConfig, Settings};
 use crate::quota::Quotas;
@@ -26,6 +27,7 @@ pub(crate) struct ClusterView<'a> {
     /// Effective Kafka properties from the profile and the user.
     pub(crate) properties: &'a BTreeMap<String, String>,
     pub(crate) authorizer: &'a Authorizer,
+    pub(crate) tokens: &'a TokenIndex,
     pub(crate) quotas: &'a Quotas,
     pub(crate) now: Now,
 }

@@ -1,6 +1,6 @@
 //! CreateAcls (30) and DeleteAcls (31) requests (KIP-140, 290).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kr_kafka::acl::{
     AclOperation, CLUSTER_NAME, FILTER_ANY, FILTER_MATCH, PatternType, Permission, ResourceType,
@@ -16,6 +16,7 @@ use kr_wire::metadata_records::{AccessControlEntryRecord, RemoveAccessControlEnt
 use super::outcome::text;
 use super::{Call, Controller, Outcome};
 use crate::chance;
+use crate::image::{AclTexts, Image};
 use crate::refusal::Refusal;
 
 /// Resource name of an ACL for all resources of a type.
@@ -41,8 +42,16 @@ pub struct AclFilter<'a> {
 }
 
 impl AclFilter<'_> {
-    /// Returns true if an ACL matches all parts of the filter.
-    pub fn matches(&self, acl: &AccessControlEntryRecord) -> bool {
+    /// Returns the ACLs that match all parts of the filter, ordered by id.
+    pub fn find<'a>(&self, image: &'a Image) -> Vec<&'a AccessControlEntryRecord> {
+        let resource_name = if self.pattern_type == FILTER_MATCH { None } else { self.resource_name };
+        let mut acls =
+            image.acl_candidates(AclTexts { resource_name, principal: self.principal, host: self.host });
+        acls.retain(|acl| self.matches(acl));
+        acls
+    }
+
+    fn matches(&self, acl: &AccessControlEntryRecord) -> bool {
         let number = |wanted: i8, own: i8| wanted == FILTER_ANY || wanted == own;
         let word = |wanted: Option<&str>, own: &str| wanted.is_none_or(|wanted| wanted == own);
         number(self.resource_type, acl.resource_type)
@@ -74,15 +83,12 @@ impl Controller {
         let mut records: Vec<AccessControlEntryRecord> = Vec::new();
         let mut results = Vec::with_capacity(request.creations.len());
         let entries: Vec<_> = request.creations.iter().map(entry).collect();
-        let mut missing: BTreeSet<AclContent<'_>> = entries.iter().flatten().map(content).collect();
-        for stored in self.image.acls().values() {
-            missing.remove(&content(stored));
-        }
+        let mut requested = BTreeSet::new();
         for entry in &entries {
             let result = AclCreationResult::default().with_error_message(None);
             results.push(match entry {
                 Ok(acl) => {
-                    if missing.remove(&content(acl)) {
+                    if requested.insert(content(acl)) && !is_stored(acl, &self.image) {
                         records.push(AccessControlEntryRecord {
                             id: chance::uuid(&mut self.rng),
                             ..acl.clone()
@@ -100,11 +106,8 @@ impl Controller {
     /// Deletes all ACLs that match any of the filters.
     pub fn delete_acls(&mut self, request: &DeleteAclsRequest, _call: Call) -> Outcome<DeleteAclsResponse> {
         let mut deleted = BTreeSet::new();
-        let index = AclIndex::new(self.image.acls().values().collect());
         let results = request.filters.iter().map(|wanted| {
-            let filter = filter(wanted);
-            let matching = index.candidates(&filter).iter().filter(|acl| filter.matches(acl));
-            let matching = matching.map(|acl| {
+            let matching = filter(wanted).find(&self.image).into_iter().map(|acl| {
                 deleted.insert(acl.id);
                 DeleteAclsMatchingAcl::default()
                     .with_error_message(None)
@@ -132,35 +135,14 @@ fn content(acl: &AccessControlEntryRecord) -> AclContent<'_> {
     (&acl.resource_name, &acl.principal, &acl.host, numbers)
 }
 
-/// ACLs by the texts that filters compare exactly, so that a request with many filters does not read all ACLs for each.
-struct AclIndex<'a> {
-    all: Vec<&'a AccessControlEntryRecord>,
-    /// By resource name, by principal and by host.
-    by_text: [BTreeMap<&'a str, Vec<&'a AccessControlEntryRecord>>; 3],
-}
-
-impl<'a> AclIndex<'a> {
-    fn new(all: Vec<&'a AccessControlEntryRecord>) -> Self {
-        let mut by_text: [BTreeMap<&str, Vec<&AccessControlEntryRecord>>; 3] = Default::default();
-        for acl in &all {
-            for (index, text) in by_text.iter_mut().zip([&acl.resource_name, &acl.principal, &acl.host]) {
-                index.entry(text).or_default().push(acl);
-            }
-        }
-        Self { all, by_text }
-    }
-
-    /// Returns the shortest list that contains all ACLs that a filter matches.
-    fn candidates(&self, filter: &AclFilter<'_>) -> &[&'a AccessControlEntryRecord] {
-        let exact_name = if filter.pattern_type == FILTER_MATCH { None } else { filter.resource_name };
-        let texts = [exact_name, filter.principal, filter.host];
-        let lists = self
-            .by_text
-            .iter()
-            .zip(texts)
-            .filter_map(|(index, text)| Some(index.get(text?).map_or(&[][..], Vec::as_slice)));
-        lists.min_by_key(|list| list.len()).unwrap_or(&self.all)
-    }
+/// Returns true if the image has an ACL with the same content.
+fn is_stored(acl: &AccessControlEntryRecord, image: &Image) -> bool {
+    let texts = AclTexts {
+        resource_name: Some(&acl.resource_name),
+        principal: Some(&acl.principal),
+        host: Some(&acl.host),
+    };
+    image.acl_candidates(texts).into_iter().any(|stored| content(stored) == content(acl))
 }
 
 fn filter(filter: &DeleteAclsFilter) -> AclFilter<'_> {

@@ -1,7 +1,7 @@
 //! Metadata image: the result of all records up to an offset.
 //!
-//! Images are cheap to clone, because they share all parts. A change copies only a few entries of the topics, partitions and
-//! configs. An image does not know its offset. Records are applied without further validation.
+//! Images are cheap to clone, because they share all parts. A change copies only a few entries of the topics, partitions,
+//! configs and security metadata. An image does not know its offset. Records are applied without further validation.
 
 mod brokers;
 mod configs;
@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_kafka::features;
+use kr_maps::SharedMap;
 use kr_wire::ids::{NodeId, PartitionId, ProducerId, TopicId, Uuid};
 use kr_wire::metadata_records::{
     AccessControlEntryRecord, DelegationTokenRecord, FeatureLevelRecord, MetadataRecord,
@@ -24,6 +25,7 @@ pub use brokers::{Broker, ControllerNode};
 pub use configs::{Configs, ResourceType};
 pub use error::ReplayError;
 pub use security::QuotaKey;
+pub(crate) use security::{AclTexts, quota_key};
 pub(crate) use topics::merge;
 pub use topics::{Partition, Topic};
 
@@ -215,22 +217,27 @@ impl Image {
     }
 
     /// Returns the ACLs, ordered by id.
-    pub fn acls(&self) -> &BTreeMap<Uuid, AccessControlEntryRecord> {
+    pub fn acls(&self) -> &SharedMap<Uuid, AccessControlEntryRecord> {
         &self.security.acls
     }
 
+    /// Returns a list, ordered by id, that contains all ACLs with these texts, and usually few others.
+    pub(crate) fn acl_candidates(&self, texts: AclTexts<'_>) -> Vec<&AccessControlEntryRecord> {
+        self.security.acl_candidates(texts)
+    }
+
     /// Returns the SCRAM credentials by mechanism and user.
-    pub fn scram(&self) -> &BTreeMap<(i8, String), UserScramCredentialRecord> {
+    pub fn scram(&self) -> &SharedMap<(i8, String), UserScramCredentialRecord> {
         &self.security.scram
     }
 
     /// Returns the delegation tokens, ordered by id.
-    pub fn tokens(&self) -> &BTreeMap<String, DelegationTokenRecord> {
+    pub fn tokens(&self) -> &SharedMap<String, DelegationTokenRecord> {
         &self.security.tokens
     }
 
     /// Returns the client quotas by entity and key.
-    pub fn quotas(&self) -> &BTreeMap<QuotaKey, BTreeMap<String, f64>> {
+    pub fn quotas(&self) -> &SharedMap<QuotaKey, BTreeMap<String, f64>> {
         &self.security.quotas
     }
 }

@@ -17,7 +17,7 @@ enum Step {
 
 /// Few ids and names, so that topics are deleted and created again, and many records contradict the image.
 fn step() -> impl Strategy<Value = Step> {
-    (0..20u8, 1..5u128, 0..3u8, 0..3i32, 1..4i32).prop_map(|(kind, id, name, index, node)| {
+    (0..28u8, 1..5u128, 0..3u8, 0..3i32, 1..4i32).prop_map(|(kind, id, name, index, node)| {
         let topic_id = TopicId(Uuid::from_u128(id));
         let name = format!("t{name}");
         let partition_id = PartitionId(index);
@@ -50,6 +50,20 @@ fn step() -> impl Strategy<Value = Step> {
             14 => EndTransactionRecord::default().into(),
             15 => AbortTransactionRecord::default().into(),
             16 if node == 1 => return Step::Install(id as usize),
+            20 | 21 => {
+                AccessControlEntryRecord { id: topic_id.0, resource_name: name, ..Default::default() }.into()
+            }
+            22 => RemoveAccessControlEntryRecord { id: topic_id.0 }.into(),
+            23 | 24 => {
+                let entity = vec![QuotaEntity { entity_type: "user".to_owned(), entity_name: Some(name) }];
+                ClientQuotaRecord { entity, key: "key".to_owned(), value: node.into(), remove: index == 0 }
+                    .into()
+            }
+            25 if index == 0 => RemoveUserScramCredentialRecord { name, mechanism: 0 }.into(),
+            25 => UserScramCredentialRecord { name, iterations: node, ..Default::default() }.into(),
+            26 if index == 0 => RemoveDelegationTokenRecord { token_id: name }.into(),
+            26 => DelegationTokenRecord { token_id: name, max_timestamp: node.into(), ..Default::default() }
+                .into(),
             _ => return Step::Publish,
         })
     })
@@ -82,6 +96,18 @@ fn check(delta: &Delta, old: &Image, new: &Image) {
         old.configs().resource(*kind, name) != new.configs().resource(*kind, name)
     };
     assert_eq!(delta.configs, resources.filter(differs).collect::<Vec<_>>());
+
+    assert_eq!(delta.acls, keys_of_unshared(old.acls().iter().collect(), new.acls().iter().collect()));
+    assert_eq!(delta.quotas, keys_of_unshared(old.quotas().iter().collect(), new.quotas().iter().collect()));
+    assert_eq!(delta.scram, keys_of_unshared(old.scram().iter().collect(), new.scram().iter().collect()));
+    assert_eq!(delta.tokens, keys_of_unshared(old.tokens().iter().collect(), new.tokens().iter().collect()));
+}
+
+/// Returns the keys of the entries that only one list has.
+fn keys_of_unshared<K: Ord + Clone, V: PartialEq>(old: Vec<(&K, &V)>, new: Vec<(&K, &V)>) -> BTreeSet<K> {
+    let all = [old, new].concat();
+    let unshared = all.iter().filter(|entry| all.iter().filter(|other| other == entry).count() == 1);
+    unshared.map(|(key, _)| (*key).clone()).collect()
 }
 
 proptest! {

@@ -5,11 +5,13 @@
 
 mod audit;
 pub(crate) mod principal;
+pub(crate) mod tokens;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::Path;
+use std::sync::Arc;
 
 use kr_kafka::acl::{
     Acl, AclIndex, AclOperation, AclQuestion, AclVerdict, CLUSTER_NAME, LEARNING_AUTHORIZER, ResourceType,
@@ -18,6 +20,7 @@ use kr_kafka::acl::{
 use kr_log::Disk;
 use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::Uuid;
 use kr_wire::message::ResponseKind;
 use kr_wire::topic_ref::TopicRef;
 
@@ -47,9 +50,10 @@ pub(crate) struct Authorizer {
     super_users: BTreeSet<String>,
     /// `allow.everyone.if.no.acl.found`.
     allows_everyone: bool,
-    acls: AclIndex,
-    /// True if the metadata has other ACLs than `acls`.
-    is_outdated: bool,
+    /// Group requests that are still waiting may share them.
+    acls: Arc<AclIndex>,
+    /// True if `acls` has the ACLs of the metadata. It is empty until they apply to a client.
+    is_indexed: bool,
     /// Handlers only read the node, but their checks must be reported.
     audit: RefCell<Audit>,
 }
@@ -73,28 +77,40 @@ impl Authorizer {
             knows_nodes: knows_nodes || mode != Mode::Off,
             super_users: property("super.users").split(';').map(|name| name.trim().to_owned()).collect(),
             allows_everyone: property("allow.everyone.if.no.acl.found").eq_ignore_ascii_case("true"),
-            acls: AclIndex::new(&[], true),
-            is_outdated: true,
+            acls: Arc::new(AclIndex::new(&[], true)),
+            is_indexed: false,
             audit: RefCell::new(audit),
         }
     }
 
-    /// Notes that the ACLs in the metadata have changed.
-    pub(crate) fn acls_changed(&mut self) {
-        self.is_outdated = true;
+    /// Takes over the ACLs that have changed in the metadata.
+    pub(crate) fn acls_changed(&mut self, ids: &BTreeSet<Uuid>, image: &Image) {
         self.audit.get_mut().forget_denials();
+        if self.is_indexed {
+            self.index(ids, image);
+        }
     }
 
-    /// Prepares for a request. The ACLs are indexed only now, so that a super user can add thousands one by one.
+    fn index<'a>(&mut self, ids: impl IntoIterator<Item = &'a Uuid>, image: &Image) {
+        let index = Arc::make_mut(&mut self.acls);
+        for id in ids {
+            match image.acls().get(id) {
+                Some(acl) => index.insert(id.as_u128(), Acl::from(acl)),
+                None => index.remove(id.as_u128()),
+            }
+        }
+    }
+
+    /// Prepares for a request. The first one to which ACLs apply builds their index.
     pub(crate) fn prepare(&mut self, principal: &Principal, image: &Image, disk: &dyn Disk) {
         if !self.restricts(principal) {
             return;
         }
         if self.mode == Mode::Learn {
             self.audit.get_mut().notice_reset(disk);
-        } else if std::mem::take(&mut self.is_outdated) {
-            let acls: Vec<Acl> = image.acls().values().map(Acl::from).collect();
-            self.acls = AclIndex::new(&acls, true);
+        } else if !self.is_indexed {
+            self.index(image.acls().keys(), image);
+            self.is_indexed = true;
         }
     }
 
@@ -192,6 +208,29 @@ impl Access<'_> {
     /// Returns true if a resource appears in listings.
     pub(crate) fn lists(&self, kind: ResourceType, name: &str) -> bool {
         self.allows_optional(AclOperation::Describe, kind, name)
+    }
+
+    /// Returns a test for the topics that [`Self::lists`] omits, which can outlive the request. Returns `None` if no ACLs
+    /// are enforced for the sender.
+    pub(crate) fn hidden_topics(&self) -> Option<impl Fn(&str) -> bool + Send + Sync + use<>> {
+        if self.authorizer.mode != Mode::Enforce {
+            return None;
+        }
+        let host = self.host.clone()?;
+        let principal = self.principal.as_str().to_owned();
+        let acls = Arc::clone(&self.authorizer.acls);
+        let allows_everyone = self.authorizer.allows_everyone;
+
+        Some(move |topic: &str| {
+            let question = AclQuestion {
+                principal: &principal,
+                host: &host,
+                operation: AclOperation::Describe,
+                resource_type: ResourceType::Topic,
+                resource_name: topic,
+            };
+            acls.decide(&question).is_allowed(Some(allows_everyone)) != Some(true)
+        })
     }
 
     /// Returns true if an operation on the cluster replaces the narrower rights that are checked otherwise. It never does

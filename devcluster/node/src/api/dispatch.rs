@@ -153,7 +153,7 @@ impl Node {
         }
 
         let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
-        self.env.charge_request(self.quorum.image(), conn, &mut ctx, row.options.quota, frame.len());
+        self.env.charge_request(conn, &mut ctx, row.options.quota, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {
             Ok(body) => {
                 if reported == Reported::AsCount

@@ -20,6 +20,7 @@ use kr_wire::time::Now;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::Rng;
 
+use crate::access::tokens::TokenIndex;
 use crate::access::{AuditLine, Authorizer};
 use crate::config::{NodeConfig, Settings};
 use crate::event::FlushToken;
@@ -62,6 +63,7 @@ pub(crate) struct Env {
     /// Effective Kafka properties from the profile and the user.
     pub(crate) properties: BTreeMap<String, String>,
     pub(crate) authorizer: Authorizer,
+    pub(crate) tokens: TokenIndex,
     pub(crate) quotas: Quotas,
     pub(crate) mutes: Mutes,
     pub(crate) held: Held,
@@ -107,6 +109,7 @@ impl Env {
 
         Self {
             authorizer: Authorizer::new(&properties, settings.listeners.is_secured, &config.log_dir),
+            tokens: TokenIndex::new(&properties),
             properties,
             links: Links::new(config.node_id, node_secret, config.link_patience()),
             quotas: Quotas::new(&settings),

@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use kr_metadata::image::Image;
 use kr_wire::message::{ResponseKind, update_throttle_time};
 
 use super::Env;
@@ -26,15 +25,8 @@ impl Env {
     }
 
     /// Charges a request of `size` bytes that has arrived, and mutes the connection if a quota is exceeded.
-    pub(crate) fn charge_request(
-        &mut self,
-        image: &Image,
-        conn: ConnId,
-        ctx: &mut Context,
-        charge: Charge,
-        size: usize,
-    ) {
-        if !self.quotas.prepare(image) || ctx.listener != Listener::Broker {
+    pub(crate) fn charge_request(&mut self, conn: ConnId, ctx: &mut Context, charge: Charge, size: usize) {
+        if self.quotas.is_empty() || ctx.listener != Listener::Broker {
             return;
         }
         let (produce, for_response) = match charge {

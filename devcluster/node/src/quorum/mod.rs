@@ -68,7 +68,7 @@ pub(crate) struct Quorum {
 impl Quorum {
     /// Returns the cluster as this node sees it.
     pub(crate) fn view<'a>(&'a self, env: &'a Env) -> ClusterView<'a> {
-        let Env { config, settings, properties, authorizer, quotas, now, .. } = env;
+        let Env { config, settings, properties, authorizer, tokens, quotas, now, .. } = env;
         ClusterView {
             image: self.image(),
             controller: self.leader(),
@@ -77,6 +77,7 @@ impl Quorum {
             settings,
             properties,
             authorizer,
+            tokens,
             quotas,
             now: *now,
         }

@@ -9,12 +9,12 @@ pub(crate) mod mutations;
 mod mutes;
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_kafka::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
 use kr_maps::CollectMap;
-use kr_metadata::image::Image;
+use kr_metadata::image::{Image, QuotaKey};
 use kr_wire::time::Mono;
 
 use self::client::MeterKey;
@@ -35,8 +35,6 @@ pub(crate) struct Quotas {
     mutation_window: Window,
     /// Quotas of the metadata. Empty if they are not enforced.
     entities: BTreeMap<QuotaEntity, QuotaValues>,
-    /// True if the metadata has other quotas than `entities`.
-    is_outdated: bool,
     /// Fetches only read the node, but their bytes must be recorded.
     meters: RefCell<BTreeMap<MeterKey, Meter>>,
 }
@@ -48,25 +46,27 @@ impl Quotas {
             window: settings.quota_window,
             mutation_window: settings.mutation_quota_window,
             entities: BTreeMap::new(),
-            is_outdated: true,
             meters: RefCell::default(),
         }
     }
 
-    /// Notes that the quotas in the metadata have changed.
-    pub(crate) fn changed(&mut self) {
-        self.is_outdated = true;
+    /// Takes over the quotas of the entities that have changed in the metadata.
+    pub(crate) fn changed(&mut self, keys: &BTreeSet<QuotaKey>, image: &Image) {
+        if !self.is_enforced {
+            return;
+        }
+        for key in keys {
+            let entity = QuotaEntity(key.iter().cloned().collect_map());
+            match image.quotas().get(key) {
+                Some(values) => self.entities.insert(entity, values.clone()),
+                None => self.entities.remove(&entity),
+            };
+        }
     }
 
-    /// Prepares for a request. Returns false if no client has a quota.
-    pub(crate) fn prepare(&mut self, image: &Image) -> bool {
-        if self.is_enforced && std::mem::take(&mut self.is_outdated) {
-            let quotas = image.quotas().iter();
-            self.entities = quotas
-                .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect_map()), values.clone()))
-                .collect_map();
-        }
-        !self.entities.is_empty()
+    /// Returns true if no client has a quota.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.entities.is_empty()
     }
 
     /// Returns the quota of the sender of a request, if it has one.

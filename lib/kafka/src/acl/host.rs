@@ -5,7 +5,7 @@
 use std::net::IpAddr;
 
 /// Parsed host of an ACL or a request.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Host {
     /// All addresses.
     Any,

@@ -52,14 +52,16 @@ impl AclVerdict<'_> {
 }
 
 /// Positions of the ACLs of one resource pattern, by principal and host.
-type Entries = BTreeMap<String, BTreeMap<Host, Vec<usize>>>;
+type Entries = BTreeMap<String, BTreeMap<Host, Vec<u128>>>;
 
 /// ACLs of a cluster, arranged so that a question does not depend on their number. Results keep their order.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct AclIndex {
-    acls: Vec<Acl>,
+    /// ACLs by position.
+    acls: BTreeMap<u128, Acl>,
     knows_subnets: bool,
     patterns: BTreeMap<(ResourceType, PatternType), BTreeMap<String, Entries>>,
+    /// Lengths and sizes to search for. Those of removed ACLs stay, and find nothing.
     prefix_lengths: BTreeSet<usize>,
     subnet_sizes: BTreeSet<u32>,
 }
@@ -68,25 +70,57 @@ impl AclIndex {
     /// Creates the index. Without `knows_subnets`, a subnet is just a text that no address equals.
     pub fn new(acls: &[Acl], knows_subnets: bool) -> Self {
         let mut index = Self {
-            acls: acls.to_vec(),
+            acls: BTreeMap::new(),
             knows_subnets,
             patterns: BTreeMap::new(),
             prefix_lengths: BTreeSet::new(),
             subnet_sizes: BTreeSet::new(),
         };
-        for (position, acl) in acls.iter().enumerate() {
-            let host = Host::parse(&acl.host, knows_subnets);
-            if let Host::Network(network) = host {
-                index.subnet_sizes.insert(network.free_bits);
-            }
-            if acl.pattern == PatternType::Prefixed {
-                index.prefix_lengths.insert(acl.resource_name.len());
-            }
-            let names = index.patterns.entry((acl.resource_type, acl.pattern)).or_default();
-            let entries = names.entry(acl.resource_name.clone()).or_default();
-            entries.entry(acl.principal.clone()).or_default().entry(host).or_default().push(position);
+        for (position, acl) in (0..).zip(acls) {
+            index.insert(position, acl.clone());
         }
         index
+    }
+
+    /// Adds an ACL, or replaces the one at this position. Positions order the results, and may be ids of ACLs.
+    pub fn insert(&mut self, position: u128, acl: Acl) {
+        self.remove(position);
+
+        let host = Host::parse(&acl.host, self.knows_subnets);
+        if let Host::Network(network) = host {
+            self.subnet_sizes.insert(network.free_bits);
+        }
+        if acl.pattern == PatternType::Prefixed {
+            self.prefix_lengths.insert(acl.resource_name.len());
+        }
+
+        let names = self.patterns.entry((acl.resource_type, acl.pattern)).or_default();
+        let entries = names.entry(acl.resource_name.clone()).or_default();
+        entries.entry(acl.principal.clone()).or_default().entry(host).or_default().push(position);
+        self.acls.insert(position, acl);
+    }
+
+    /// Removes the ACL at a position, if there is one.
+    pub fn remove(&mut self, position: u128) {
+        let Some(acl) = self.acls.remove(&position) else { return };
+        let host = Host::parse(&acl.host, self.knows_subnets);
+
+        let names = self.patterns.entry((acl.resource_type, acl.pattern)).or_default();
+        let entries = names.entry(acl.resource_name.clone()).or_default();
+        let by_host = entries.entry(acl.principal.clone()).or_default();
+        let mut positions = by_host.remove(&host).unwrap_or_default();
+        positions.retain(|other| *other != position);
+
+        // A pattern without ACLs must go, because it would still protect its resources.
+        if !positions.is_empty() {
+            by_host.insert(host, positions);
+        }
+        if by_host.is_empty() {
+            entries.remove(&acl.principal);
+        }
+        if entries.is_empty() {
+            names.remove(&acl.resource_name);
+        }
     }
 
     /// Returns true if any ACL applies to a resource.
@@ -183,8 +217,8 @@ impl AclIndex {
         self.in_order(positions)
     }
 
-    fn in_order(&self, positions: BTreeSet<usize>) -> Vec<&Acl> {
-        positions.into_iter().map(|position| &self.acls[position]).collect()
+    fn in_order(&self, positions: BTreeSet<u128>) -> Vec<&Acl> {
+        positions.into_iter().map(|position| &self.acls[&position]).collect()
     }
 }
 
@@ -276,6 +310,42 @@ pub(super) mod tests {
     fn acls_of_other_principals_disable_the_default() {
         assert_eq!(ask(&["allow b read t *"], "a read t h"), Some(false));
         assert_eq!(ask(&["allow b read u *"], "a read t h"), None);
+    }
+
+    #[test]
+    fn index_after_removals_decides_like_a_new_one() {
+        let acls = [
+            "allow a read orders *",
+            "allow a all orders *",
+            "allow a read orders 10.0.0.0/8",
+            "allow b read orders *",
+            "deny a read ord... *",
+            "allow b read * *",
+        ]
+        .map(acl);
+        let question = AclQuestion {
+            principal: "User:a",
+            host: H,
+            operation: AclOperation::Read,
+            resource_type: ResourceType::Topic,
+            resource_name: "orders",
+        };
+
+        for subset in 0..1 << acls.len() {
+            let mut index = AclIndex::new(&acls, true);
+            let mut kept = Vec::new();
+            for (position, acl) in (0..).zip(&acls) {
+                if subset & (1 << position) == 0 {
+                    index.remove(position);
+                } else {
+                    index.insert(position, acl.clone());
+                    kept.push(acl.clone());
+                }
+            }
+
+            assert_eq!(index.decide(&question), AclIndex::new(&kept, true).decide(&question), "{kept:?}");
+            assert_eq!(index.about(ResourceType::Topic, "orders"), Vec::from_iter(&kept));
+        }
     }
 
     #[test]

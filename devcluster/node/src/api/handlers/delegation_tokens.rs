@@ -24,7 +24,6 @@ use kr_wire::messages::{
     RenewDelegationTokenRequest, RenewDelegationTokenResponse,
 };
 use kr_wire::metadata_records::{DelegationTokenRecord, MetadataRecord, RemoveDelegationTokenRecord};
-use ring::digest::{SHA256, digest};
 
 use crate::access::principal::Principal;
 use crate::request::{Answer, Context};
@@ -208,8 +207,7 @@ fn check_login(ctx: &Context) -> Result<(), ErrorCode> {
 }
 
 fn secret_key<'a>(view: &ClusterView<'a>) -> Result<&'a str, ErrorCode> {
-    let secret = view.properties.get("delegation.token.secret.key").map(|secret| secret.trim());
-    secret.filter(|secret| !secret.is_empty()).ok_or(ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED)
+    view.tokens.secret_key().ok_or(ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED)
 }
 
 /// Returns the token with this HMAC.
@@ -220,12 +218,8 @@ fn find<'a>(
     hmac: &[u8],
 ) -> Result<&'a DelegationTokenRecord, ErrorCode> {
     check_login(ctx)?;
-    let secret = secret_key(view)?;
-    // Comparing digests keeps the time of the comparison from revealing an HMAC.
-    let wanted = digest(&SHA256, hmac);
-    let mut tokens = controller.image().tokens().values();
-    let found = tokens
-        .find(|token| digest(&SHA256, &token_hmac(secret, &token.token_id)).as_ref() == wanted.as_ref());
+    secret_key(view)?;
+    let found = view.tokens.find(hmac).and_then(|id| controller.image().tokens().get(id));
     found.ok_or(ErrorCode::DELEGATION_TOKEN_NOT_FOUND)
 }
 

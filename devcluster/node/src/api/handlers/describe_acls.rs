@@ -29,7 +29,7 @@ pub(crate) fn handle(view: &ClusterView<'_>, _: &Context, request: &DescribeAcls
 
     let text = |value: &str| StrBytes::from_string(value.to_owned());
     let mut resources: BTreeMap<(i8, &str, i8), Vec<AclDescription>> = BTreeMap::new();
-    for acl in view.image.acls().values().filter(|acl| filter.matches(acl)) {
+    for acl in filter.find(view.image) {
         let entry = AclDescription::default()
             .with_principal(text(&acl.principal))
             .with_host(text(&acl.host))
