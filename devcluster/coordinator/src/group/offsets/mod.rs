@@ -58,6 +58,8 @@ type Topics = BTreeMap<Arc<str>, BTreeMap<PartitionId, Box<Slot>>>;
 #[derive(Debug, Default)]
 pub(crate) struct Offsets {
     groups: BTreeMap<Arc<str>, Topics>,
+    /// Topic and group of each entry in `groups`.
+    by_topic: BTreeSet<(Arc<str>, Arc<str>)>,
     staged: BTreeMap<AppendId, Vec<OffsetKey>>,
     /// Transactional offsets that are not replicated yet.
     staged_open: BTreeMap<AppendId, (ProducerId, OpenCommits)>,
@@ -96,42 +98,79 @@ impl Offsets {
     /// Returns the partitions that will have an offset after all pending changes are replicated and all transactions
     /// are committed.
     pub(crate) fn keys_of_group(&self, group: &str) -> Vec<OffsetKey> {
-        let open = self.in_transactions().filter(|(key, value)| value.is_some() && &*key.group == group);
-        let mut keys: BTreeSet<OffsetKey> = open.map(|(key, _)| key.clone()).collect();
-        let Some((group, topics)) = self.groups.get_key_value(group) else {
-            return keys.into_iter().collect();
-        };
-        for (topic, partitions) in topics {
-            for (partition, slot) in partitions {
-                let key = OffsetKey { group: group.clone(), topic: topic.clone(), partition: *partition };
-                match slot.staged.back() {
-                    Some((_, None)) => {
-                        keys.remove(&key);
-                    }
-                    None if slot.committed.is_none() => {}
-                    _ => {
-                        keys.insert(key);
-                    }
+        let committed = self.groups.get(group).into_iter().flat_map(BTreeMap::keys);
+        let topics: BTreeSet<&Arc<str>> =
+            committed.chain(self.unstable(group).into_iter().map(|key| &key.topic)).collect();
+        topics.into_iter().flat_map(|topic| self.keys_of_topic(group, topic)).collect()
+    }
+
+    /// Like [`Self::keys_of_group`], for one topic.
+    pub(crate) fn keys_of_topic(&self, group: &str, topic: &str) -> BTreeSet<OffsetKey> {
+        let open = self.open_from(group, topic).take_while(|(key, _)| &*key.topic == topic);
+        let staged =
+            self.staged_in_transactions().filter(|(key, _)| &*key.group == group && &*key.topic == topic);
+        let mut keys: BTreeSet<OffsetKey> =
+            open.chain(staged).filter(|(_, value)| value.is_some()).map(|(key, _)| key.clone()).collect();
+
+        let Some((group, topics)) = self.groups.get_key_value(group) else { return keys };
+        let Some((topic, partitions)) = topics.get_key_value(topic) else { return keys };
+        for (partition, slot) in partitions {
+            let key = OffsetKey { group: group.clone(), topic: topic.clone(), partition: *partition };
+            match slot.staged.back() {
+                Some((_, None)) => {
+                    keys.remove(&key);
+                }
+                None if slot.committed.is_none() => {}
+                _ => {
+                    keys.insert(key);
                 }
             }
         }
-        keys.into_iter().collect()
+        keys
+    }
+
+    /// Returns the groups that have offsets of a topic, including those in open transactions.
+    pub(crate) fn groups_of_topic(&self, topic: &str) -> BTreeSet<&Arc<str>> {
+        let from_topic = self.by_topic.range((Arc::from(topic), Arc::from(""))..);
+        let committed = from_topic.take_while(|(other, _)| &**other == topic).map(|(_, group)| group);
+        let open = self.in_transactions().filter(|key| &*key.topic == topic).map(|key| &key.group);
+        committed.chain(open).collect()
     }
 
     /// Returns the groups that have offsets, including those in open transactions.
     pub(crate) fn groups(&self) -> BTreeSet<&Arc<str>> {
-        self.groups.keys().chain(self.in_transactions().map(|(key, _)| &key.group)).collect()
+        self.groups.keys().chain(self.in_transactions().map(|key| &key.group)).collect()
     }
 
-    /// Returns the offsets of all open transactions, replicated or not.
-    fn in_transactions(&self) -> impl Iterator<Item = (&OffsetKey, &Option<OffsetCommitValue>)> {
-        let staged = self.staged_open.values().flat_map(|(_, commits)| commits);
-        self.open.values().flatten().chain(staged)
+    /// Returns the partitions with offsets in open transactions, replicated or not.
+    fn in_transactions(&self) -> impl Iterator<Item = &OffsetKey> {
+        self.open_order.keys().chain(self.staged_in_transactions().map(|(key, _)| key))
+    }
+
+    /// Returns the offsets of open transactions that are not replicated yet.
+    fn staged_in_transactions(&self) -> impl Iterator<Item = (&OffsetKey, &Option<OffsetCommitValue>)> {
+        self.staged_open.values().flat_map(|(_, commits)| commits)
+    }
+
+    /// Returns the replicated offsets of a group in open transactions, ordered by topic and starting at `topic`.
+    fn open_from(
+        &self,
+        group: &str,
+        topic: &str,
+    ) -> impl Iterator<Item = (&OffsetKey, &Option<OffsetCommitValue>)> + use<'_> {
+        let group: Arc<str> = group.into();
+        let first =
+            OffsetKey { group: Arc::clone(&group), topic: topic.into(), partition: PartitionId(i32::MIN) };
+        let of_group = self.open_order.range(first..).take_while(move |(key, _)| key.group == group);
+        of_group.flat_map(|(key, producers)| {
+            producers.iter().filter_map(|producer| self.open.get(producer)?.get_key_value(key))
+        })
     }
 
     /// Returns the partitions of a group that have offsets in an open transaction.
     pub(crate) fn unstable(&self, group: &str) -> BTreeSet<&OffsetKey> {
-        self.in_transactions().map(|(key, _)| key).filter(|key| &*key.group == group).collect()
+        let staged = self.staged_in_transactions().filter(|(key, _)| &*key.group == group);
+        self.open_from(group, "").chain(staged).map(|(key, _)| key).collect()
     }
 
     /// Stages offsets or deletions (`None`) until their append is replicated.
@@ -222,16 +261,27 @@ impl Offsets {
     /// Handles an offset that is newer than those in open transactions. The older ones no longer take effect, because
     /// compaction keeps only the latest record, but the partition stays unstable. A deletion removes them completely.
     fn supersede(&mut self, later: &OffsetKey) {
-        if self.slot(later).committed.is_none() {
-            self.open_order.remove(later);
-            return self.open.values_mut().for_each(|commits| drop(commits.remove(later)));
+        let is_deletion = self.slot(later).committed.is_none();
+        for producer in self.open_order.get(later).into_iter().flatten() {
+            let Some(commits) = self.open.get_mut(producer) else { continue };
+            if is_deletion {
+                commits.remove(later);
+            } else {
+                commits.insert(later.clone(), None);
+            }
         }
-        self.open.values_mut().filter_map(|commits| commits.get_mut(later)).for_each(|value| *value = None);
+        if is_deletion {
+            self.open_order.remove(later);
+        }
     }
 
     fn slot(&mut self, key: &OffsetKey) -> &mut Slot {
         let topics = self.groups.entry(key.group.clone()).or_default();
-        topics.entry(key.topic.clone()).or_default().entry(key.partition).or_default()
+        let partitions = topics.entry(key.topic.clone()).or_insert_with(|| {
+            self.by_topic.insert((key.topic.clone(), key.group.clone()));
+            BTreeMap::new()
+        });
+        partitions.entry(key.partition).or_default()
     }
 
     /// Removes an empty slot, and its topic and group if they are empty too.
@@ -244,6 +294,7 @@ impl Offsets {
         }
         if partitions.is_empty() {
             topics.remove(&key.topic);
+            self.by_topic.remove(&(key.topic.clone(), key.group.clone()));
         }
         if topics.is_empty() {
             self.groups.remove(&key.group);
@@ -308,6 +359,33 @@ mod tests {
         assert_eq!(offsets.groups().len(), 1);
         offsets.settle(AppendId(0), true);
         assert_eq!(offsets.groups().len(), 0);
+    }
+
+    #[test]
+    fn offsets_are_found_by_topic_until_they_are_deleted() {
+        let key_of =
+            |group: &str, topic: &str| OffsetKey { group: group.into(), topic: topic.into(), ..key(0) };
+        let groups = |offsets: &Offsets| -> Vec<String> {
+            offsets.groups_of_topic("t").into_iter().map(ToString::to_string).collect()
+        };
+        let mut offsets = Offsets::default();
+        for topic in ["s", "t", "tt"] {
+            offsets.replay(key_of("committed", topic), Some(at(1)), None);
+            offsets.replay(key_of("open", topic), Some(at(1)), Some(ProducerId(1)));
+        }
+        offsets.replay(key_of("other", "tt"), Some(at(1)), Some(ProducerId(2)));
+        offsets.stage_open(AppendId(0), ProducerId(3), vec![(key_of("staged", "t"), Some(at(1)))]);
+
+        assert_eq!(groups(&offsets), ["committed", "open", "staged"]);
+        for group in groups(&offsets) {
+            assert_eq!(offsets.keys_of_topic(&group, "t"), [key_of(&group, "t")].into());
+        }
+        assert_eq!(offsets.keys_of_group("open").len(), 3);
+
+        offsets.settle(AppendId(0), false);
+        offsets.replay(key_of("committed", "t"), None, None);
+        offsets.replay(key_of("open", "t"), None, None);
+        assert!(groups(&offsets).is_empty());
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Deletion of offsets: OffsetDelete, DeleteGroups and deleted topics.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
@@ -12,7 +12,7 @@ use kr_wire::time::Now;
 
 use crate::group::any_group::Group;
 use crate::group::appends::Completion;
-use crate::group::offsets::OffsetKey;
+use crate::group::offsets::{OffsetKey, Offsets};
 use crate::group::request::GroupResponse;
 use crate::group::shard::{GroupShard, TopicPartitions};
 use crate::shard::{Lifecycle, Token};
@@ -30,10 +30,7 @@ impl GroupShard {
             Some(group) if !group.is_empty() && !group.members_are_consumers() => {
                 (refused(ErrorCode::NON_EMPTY_GROUP), Vec::new())
             }
-            Some(group) => {
-                let known = self.offsets.keys_of_group(&request.group_id);
-                choose(request, group, known)
-            }
+            Some(group) => choose(request, group, &self.offsets),
         };
         if to_delete.is_empty() {
             return self.fx.reply(token, GroupResponse::OffsetDelete(response));
@@ -73,15 +70,18 @@ impl GroupShard {
 
     /// Deletes the offsets of deleted partitions.
     pub(crate) fn forget_partitions(&mut self, topics: &TopicPartitions, now: Now) {
-        let groups: Vec<Arc<str>> = self.offsets.groups().into_iter().cloned().collect();
-        for group in groups {
-            let is_gone =
-                |key: &OffsetKey| topics.get(&*key.topic).is_some_and(|gone| gone.contains(&key.partition));
-            let to_delete = self.offsets.keys_of_group(&group);
-            let to_delete: Vec<_> = to_delete.into_iter().filter(is_gone).collect();
-            if !to_delete.is_empty() {
-                self.delete_offsets(to_delete, Completion::Nothing, now);
+        let mut by_group = BTreeMap::<Arc<str>, Vec<OffsetKey>>::new();
+        for (topic, partitions) in topics {
+            for group in self.offsets.groups_of_topic(topic) {
+                let keys = self.offsets.keys_of_topic(group, topic).into_iter();
+                for key in keys.filter(|key| partitions.contains(&key.partition)) {
+                    by_group.entry(Arc::clone(group)).or_default().push(key);
+                }
             }
+        }
+
+        for to_delete in by_group.into_values() {
+            self.delete_offsets(to_delete, Completion::Nothing, now);
         }
     }
 
@@ -119,19 +119,20 @@ fn refused(error: ErrorCode) -> OffsetDeleteResponse {
     OffsetDeleteResponse::default().with_error_code(error.0)
 }
 
-/// Returns the response, and the offsets among `known` that are deleted.
+/// Returns the response, and the offsets that are deleted.
 fn choose(
     request: &OffsetDeleteRequest,
     group: &Group,
-    known: Vec<OffsetKey>,
+    offsets: &Offsets,
 ) -> (OffsetDeleteResponse, Vec<OffsetKey>) {
-    let mut named = BTreeSet::new();
-    for topic in &request.topics {
-        named.extend(topic.partitions.iter().map(|p| (topic.name.as_str(), p.partition_index)));
+    let mut to_delete = BTreeSet::new();
+    for topic in request.topics.iter().filter(|topic| !group.is_subscribed_to(&topic.name)) {
+        let named: BTreeSet<i32> =
+            topic.partitions.iter().map(|partition| partition.partition_index).collect();
+        let known = offsets.keys_of_topic(&request.group_id, &topic.name);
+        to_delete.extend(known.into_iter().filter(|key| named.contains(&key.partition.0)));
     }
-    let mut to_delete = known;
-    to_delete
-        .retain(|key| named.contains(&(&*key.topic, key.partition.0)) && !group.is_subscribed_to(&key.topic));
+
     let topics = request.topics.iter().map(|topic| {
         let error = match group.is_subscribed_to(&topic.name) {
             true => ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC,
@@ -146,5 +147,5 @@ fn choose(
             .with_name(topic.name.clone())
             .with_partitions(partitions.collect())
     });
-    (OffsetDeleteResponse::default().with_topics(topics.collect()), to_delete)
+    (OffsetDeleteResponse::default().with_topics(topics.collect()), to_delete.into_iter().collect())
 }
