@@ -15,10 +15,9 @@ mod share;
 mod timers;
 mod txn;
 
-pub use group::cluster_metadata::{ClusterMetadata, TopicMetadata};
+pub use group::cluster_metadata::ClusterMetadata;
 pub use group::config::{
-    Assignor, ConsumerConfig, GroupConfig, GroupOverrides, GroupSettings, GroupTimeOverrides, GroupTimes,
-    MigrationPolicy, ShareGroupConfig, StreamsConfig, StreamsOverrides,
+    Assignor, ConsumerConfig, GroupConfig, GroupTimes, MigrationPolicy, ShareGroupConfig, StreamsConfig,
 };
 pub use group::effects::Output;
 pub use group::offsets::{join_offset_fetch, split_offset_fetch};

@@ -27,8 +27,6 @@ use self::window::Window;
 use crate::fault_rules::FaultRules;
 use crate::seed::Seed;
 
-pub(crate) use groups::list_entries;
-
 /// Roles of a node (`process.roles`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Roles {

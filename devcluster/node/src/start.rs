@@ -226,7 +226,7 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
     let broker = if config.roles.is_broker() {
         let mut found = Found::new(clean, quorum.log.end_offset());
         found.scan(&*disk, &mut log_dirs, &mut unreadable_checkpoints)?;
-        Some(Broker::new(found, &settings, &mut rng, now))
+        Some(Broker::new(config.node_id, found, &settings, &mut rng, now))
     } else {
         None
     };

@@ -4,6 +4,7 @@
 //! belong to another partition.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
@@ -36,7 +37,7 @@ use crate::txn::Producer;
 pub(crate) const CONSUMER: &str = "consumer";
 
 /// Sender of a request.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct Caller {
     /// Client id from the request header. Empty if there was none.
     pub client_id: String,
@@ -48,8 +49,27 @@ pub struct Caller {
     pub hidden_topics: Option<HiddenTopics>,
 }
 
-/// Names of the topics that a client may not describe.
-pub type HiddenTopics = Arc<BTreeSet<Arc<str>>>;
+impl Caller {
+    /// Returns true if the sender may describe a topic.
+    pub(crate) fn may_describe(&self, topic: &str) -> bool {
+        self.hidden_topics.as_ref().is_none_or(|hidden| !(hidden.contains)(topic))
+    }
+}
+
+/// Topics that a client may not describe.
+#[derive(Clone)]
+pub struct HiddenTopics {
+    /// Version of the cluster metadata with the ACLs that hide the topics.
+    pub version: i64,
+    /// Returns true for the name of a hidden topic.
+    pub contains: Arc<dyn Fn(&str) -> bool + Send + Sync>,
+}
+
+impl fmt::Debug for HiddenTopics {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("HiddenTopics").field("version", &self.version).finish_non_exhaustive()
+    }
+}
 
 /// Request for one group, or for all groups of a partition (`List`).
 #[derive(Clone, Debug, PartialEq)]

@@ -15,6 +15,7 @@ pub(crate) mod txn;
 use std::collections::VecDeque;
 
 use bytes::Bytes;
+use kr_wire::ids::NodeId;
 use kr_wire::time::{Mono, Now};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::Rng;
@@ -54,14 +55,14 @@ pub(crate) struct Broker {
 }
 
 impl Broker {
-    pub(crate) fn new(found: Found, settings: &Settings, rng: &mut ChaCha8Rng, now: Now) -> Self {
+    pub(crate) fn new(id: NodeId, found: Found, settings: &Settings, rng: &mut ChaCha8Rng, now: Now) -> Self {
         let mut incarnation = [0; 16];
         rng.fill_bytes(&mut incarnation);
         let incarnation = uuid::Builder::from_random_bytes(incarnation).into_uuid();
         let previous_epoch = found.clean.as_ref().and_then(|clean| clean.broker_epoch);
         Self {
             lifecycle: Lifecycle::new(incarnation, previous_epoch, now),
-            groups: Groups::new(settings, rng.next_u64()),
+            groups: Groups::new(settings, id, rng.next_u64()),
             replicas: Replicas::new(found, settings, rng.next_u64(), now),
             transactions: Transactions::new(settings),
             shares: Shares::new(settings),

@@ -112,7 +112,7 @@ fn assignor(name: &str) -> Option<Assignor> {
 }
 
 /// Returns the entries of a list property.
-pub(crate) fn list_entries(value: &str) -> Vec<String> {
+fn list_entries(value: &str) -> Vec<String> {
     value.split(',').map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect()
 }
 

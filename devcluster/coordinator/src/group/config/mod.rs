@@ -3,13 +3,14 @@
 mod assignor;
 mod streams;
 
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 pub use assignor::Assignor;
+pub use streams::StreamsConfig;
 pub(crate) use streams::StreamsSettings;
-pub use streams::{StreamsConfig, StreamsOverrides};
+
+use crate::group::cluster_metadata::ClusterMetadata;
 
 /// Group configs of a broker. The defaults are those of Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,10 +137,9 @@ pub(crate) struct ConsumerSettings {
 impl ConsumerConfig {
     /// Returns the effective configs of a group: its own values within the broker's limits, otherwise the broker's
     /// values.
-    pub(crate) fn of_group(&self, group: &str, dynamic: &GroupSettings) -> ConsumerSettings {
-        let own = dynamic.groups.get(group).copied().unwrap_or_default().consumer;
+    pub(crate) fn of_group(&self, group: &str, cluster: &ClusterMetadata) -> ConsumerSettings {
         ConsumerSettings {
-            times: self.times.of_group(own, dynamic.assignment_interval),
+            times: self.times.of_group("consumer", group, cluster),
             default_assignor: self.assignors.first().copied().unwrap_or(Assignor::Uniform),
         }
     }
@@ -169,34 +169,9 @@ impl Default for ShareGroupConfig {
 
 impl ShareGroupConfig {
     /// Returns the timeouts and intervals of a group.
-    pub(crate) fn of_group(&self, group: &str, dynamic: &GroupSettings) -> EffectiveTimes {
-        let own = dynamic.groups.get(group).copied().unwrap_or_default().share;
-        self.times.of_group(own, dynamic.share_assignment_interval)
+    pub(crate) fn of_group(&self, group: &str, cluster: &ClusterMetadata) -> EffectiveTimes {
+        self.times.of_group("share", group, cluster)
     }
-}
-
-/// Configs of a group. With `None`, the broker's value applies (Kafka: `GroupConfig`).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct GroupOverrides {
-    /// `consumer.*`
-    pub consumer: GroupTimeOverrides,
-    /// `share.*`
-    pub share: GroupTimeOverrides,
-}
-
-/// Dynamic configs from the metadata log.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct GroupSettings {
-    /// Group configs by group id.
-    pub groups: BTreeMap<String, GroupOverrides>,
-    /// `streams.*` configs by group id.
-    pub streams: BTreeMap<String, StreamsOverrides>,
-    /// `group.consumer.assignment.interval.ms`, if it was changed dynamically.
-    pub assignment_interval: Option<Duration>,
-    /// `group.share.assignment.interval.ms`, if it was changed while the broker runs.
-    pub share_assignment_interval: Option<Duration>,
-    /// `group.streams.assignment.interval.ms`, if it was changed dynamically.
-    pub streams_assignment_interval: Option<Duration>,
 }
 
 /// Timeouts and intervals of the consumer, share or streams protocol. `PROTOCOL` is its name. The defaults are those of
@@ -232,17 +207,6 @@ impl Default for GroupTimes {
     }
 }
 
-/// Timeouts and intervals in a group's own config. With `None`, the broker's value applies.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct GroupTimeOverrides {
-    /// `PROTOCOL.session.timeout.ms`
-    pub session_timeout: Option<Duration>,
-    /// `PROTOCOL.heartbeat.interval.ms`
-    pub heartbeat_interval: Option<Duration>,
-    /// `PROTOCOL.assignment.interval.ms`
-    pub assignment_interval: Option<Duration>,
-}
-
 /// Timeouts and intervals that apply to one group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct EffectiveTimes {
@@ -253,27 +217,57 @@ pub(crate) struct EffectiveTimes {
 
 impl GroupTimes {
     /// Returns the times of a group: its own values within the broker's limits, otherwise the broker's values.
-    /// `assignment_interval` is the broker's interval if it was changed dynamically.
-    pub(crate) fn of_group(
-        &self,
-        own: GroupTimeOverrides,
-        assignment_interval: Option<Duration>,
-    ) -> EffectiveTimes {
-        let within = |own: Option<Duration>, broker: Duration, bounds: &RangeInclusive<Duration>| {
-            own.map_or(broker, |own| own.min(*bounds.end()).max(*bounds.start()))
+    fn of_group(&self, protocol: &str, group: &str, cluster: &ClusterMetadata) -> EffectiveTimes {
+        let own = |key: &str, bounds: &RangeInclusive<Duration>| {
+            let own = millis(cluster.group_config(group, &format!("{protocol}.{key}"))?)?;
+            Some(own.min(*bounds.end()).max(*bounds.start()))
         };
+        let dynamic_interval =
+            cluster.broker_config(&format!("group.{protocol}.assignment.interval.ms")).and_then(millis);
+
         EffectiveTimes {
-            session_timeout: within(own.session_timeout, self.session_timeout, &self.session_timeout_bounds),
-            heartbeat_interval: within(
-                own.heartbeat_interval,
-                self.heartbeat_interval,
-                &self.heartbeat_interval_bounds,
-            ),
-            assignment_interval: within(
-                own.assignment_interval,
-                assignment_interval.unwrap_or(self.assignment_interval),
-                &self.assignment_interval_bounds,
-            ),
+            session_timeout: own("session.timeout.ms", &self.session_timeout_bounds)
+                .unwrap_or(self.session_timeout),
+            heartbeat_interval: own("heartbeat.interval.ms", &self.heartbeat_interval_bounds)
+                .unwrap_or(self.heartbeat_interval),
+            assignment_interval: own("assignment.interval.ms", &self.assignment_interval_bounds)
+                .or(dynamic_interval)
+                .unwrap_or(self.assignment_interval),
+        }
+    }
+}
+
+/// Parses a config in milliseconds.
+fn millis(text: &str) -> Option<Duration> {
+    text.trim().parse().ok().map(Duration::from_millis)
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_metadata::image::ResourceType;
+    use kr_wire::ids::NodeId;
+
+    use super::*;
+
+    #[test]
+    fn group_config_precedes_broker_config_which_precedes_cluster_default() {
+        let seconds = |cluster: &ClusterMetadata| {
+            GroupTimes::default().of_group("share", "g", cluster).assignment_interval.as_secs()
+        };
+        let key = "group.share.assignment.interval.ms";
+        let steps = [
+            (ResourceType::Broker, "2", key, "9000", 1),
+            (ResourceType::Broker, "", key, "2000", 2),
+            (ResourceType::Broker, "1", key, "3000", 3),
+            (ResourceType::Group, "other", "share.assignment.interval.ms", "9000", 3),
+            (ResourceType::Group, "g", "consumer.assignment.interval.ms", "9000", 3),
+            (ResourceType::Group, "g", "share.assignment.interval.ms", "4000", 4),
+        ];
+
+        let mut cluster = ClusterMetadata::new(NodeId(1));
+        for (kind, name, key, value, expected) in steps {
+            cluster = cluster.with_configs(kind, name, &[(key, value)]);
+            assert_eq!(seconds(&cluster), expected, "{key} of {name:?}");
         }
     }
 }

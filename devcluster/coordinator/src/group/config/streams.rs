@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::{EffectiveTimes, GroupSettings, GroupTimeOverrides, GroupTimes};
+use kr_kafka::configs::list;
+
+use super::{EffectiveTimes, GroupTimes, millis};
+use crate::group::cluster_metadata::ClusterMetadata;
 
 /// `group.streams.*`: configs of a broker for the streams protocol (KIP-1071). The defaults are those of Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,19 +39,6 @@ impl Default for StreamsConfig {
     }
 }
 
-/// `streams.*` configs of a group. `None` means that the config of the broker applies.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StreamsOverrides {
-    /// Timeouts and intervals.
-    pub times: GroupTimeOverrides,
-    /// `streams.initial.rebalance.delay.ms`
-    pub initial_rebalance_delay: Option<Duration>,
-    /// `streams.num.standby.replicas`
-    pub standby_replicas: Option<usize>,
-    /// `streams.rack.aware.assignment.tags`
-    pub rack_aware_tags: Option<Vec<String>>,
-}
-
 /// Configs that apply to one streams group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct StreamsSettings {
@@ -60,16 +50,21 @@ pub(crate) struct StreamsSettings {
 
 impl StreamsConfig {
     /// Returns the configs of a group: its own within the limits of the broker, or else those of the broker.
-    pub(crate) fn of_group(&self, group: &str, dynamic: &GroupSettings) -> StreamsSettings {
-        let own = dynamic.streams.get(group).cloned().unwrap_or_default();
+    pub(crate) fn of_group(&self, group: &str, cluster: &ClusterMetadata) -> StreamsSettings {
+        let own = |key: &str| cluster.group_config(group, key);
+        let delay = own("streams.initial.rebalance.delay.ms").and_then(millis);
+        let standbys =
+            own("streams.num.standby.replicas").and_then(|value| value.trim().parse::<usize>().ok());
+
         StreamsSettings {
-            times: self.times.of_group(own.times, dynamic.streams_assignment_interval),
-            initial_rebalance_delay: own.initial_rebalance_delay.unwrap_or(self.initial_rebalance_delay),
-            standby_replicas: match own.standby_replicas {
-                Some(own) => own.min(self.max_standby_replicas),
-                None => self.standby_replicas,
+            times: self.times.of_group("streams", group, cluster),
+            initial_rebalance_delay: delay.unwrap_or(self.initial_rebalance_delay),
+            standby_replicas: standbys
+                .map_or(self.standby_replicas, |own| own.min(self.max_standby_replicas)),
+            rack_aware_tags: match own("streams.rack.aware.assignment.tags") {
+                Some(tags) => list(tags).map(str::to_owned).collect(),
+                None => self.rack_aware_tags.clone(),
             },
-            rack_aware_tags: own.rack_aware_tags.unwrap_or_else(|| self.rack_aware_tags.clone()),
         }
     }
 }

@@ -13,7 +13,7 @@ use super::member::Partitions;
 use super::metadata_hash::metadata_hash;
 use super::reconcile::Reconciliation;
 use super::replay::regex_key;
-use super::{Consumer, ConsumerGroup, ConsumerMember, regex};
+use super::{Consumer, ConsumerGroup, ConsumerMember};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::config::{Assignor, ConsumerSettings};
 use crate::group::modern::{self, Refusal, STATIC_MEMBER_LEFT, group_key};
@@ -73,7 +73,11 @@ impl Draft {
         if self.group.protocol_state.has_partition_metadata {
             self.write(GroupRecord::ConsumerGroupPartitionMetadata(group_key(&self.id), None));
         }
-        Arc::make_mut(&mut self.group).protocol_state.compared_metadata = Some(context.cluster.version());
+
+        // ACLs may have changed while the request was deferred. Then the next heartbeat must compare again.
+        let compared =
+            caller.hidden_topics.as_ref().map_or(context.cluster.version(), |hidden| hidden.version);
+        Arc::make_mut(&mut self.group).protocol_state.compared_metadata = Some(compared);
     }
 
     /// Starts a new group epoch although nothing has changed.
@@ -106,16 +110,17 @@ impl Draft {
         let group = Arc::clone(&self.group);
         let mut changed = false;
         for pattern in group.subscribed_regexes() {
-            let mut topics = regex::matching_topics(pattern, &context.cluster);
-            if let Some(hidden) = &caller.hidden_topics {
-                topics.retain(|topic| !hidden.contains(topic.as_str()));
-            }
-            if group.protocol_state.regexes.get(pattern).is_some_and(|resolved| resolved.topics == topics) {
+            let state = &mut Arc::make_mut(&mut self.group).protocol_state;
+            let matching = state.matching_topics.entry(pattern.to_owned()).or_default();
+            matching.update(pattern, &context.cluster);
+
+            let topics: Vec<&str> = matching.names().filter(|topic| caller.may_describe(topic)).collect();
+            if state.regexes.get(pattern).is_some_and(|resolved| resolved.topics == topics) {
                 continue;
             }
             changed = true;
             let value = ConsumerGroupRegularExpressionValue {
-                topics,
+                topics: topics.into_iter().map(str::to_owned).collect(),
                 version: context.cluster.version(),
                 timestamp: context.now.wall_ms,
             };

@@ -5,34 +5,44 @@
 
 use std::collections::BTreeSet;
 
+use kr_metadata::image::Topic;
 use twox_hash::XxHash3_64;
 
-use crate::group::cluster_metadata::{ClusterMetadata, TopicMetadata};
+use crate::group::cluster_metadata::ClusterMetadata;
 
 /// Version of the hash input, which is its first byte.
 const TOPIC_FORM: u8 = 0;
 
+/// Size that the hash input of most topics does not exceed.
+const USUAL_TOPIC_BYTES: usize = 256;
+
 /// Computes the hash of the subscribed topics that exist. Returns 0 if there are none.
 pub(crate) fn metadata_hash(subscribed: &BTreeSet<&str>, cluster: &ClusterMetadata) -> i64 {
     let topics = subscribed.iter().filter_map(|name| cluster.topic(name));
-    let bytes: Vec<u8> = topics.flat_map(|topic| topic_hash(topic).to_le_bytes()).collect();
+    group_hash(topics.map(|topic| topic_hash(topic, cluster)))
+}
+
+/// Combines the hashes of topics, which are ordered by name.
+fn group_hash(topic_hashes: impl Iterator<Item = i64>) -> i64 {
+    let bytes: Vec<u8> = topic_hashes.flat_map(i64::to_le_bytes).collect();
     match bytes.is_empty() {
         true => 0,
         false => xxh3(&bytes),
     }
 }
 
-fn topic_hash(topic: &TopicMetadata) -> i64 {
-    let mut bytes = vec![TOPIC_FORM];
+fn topic_hash(topic: &Topic, cluster: &ClusterMetadata) -> i64 {
+    let mut bytes = Vec::with_capacity(USUAL_TOPIC_BYTES);
+    bytes.push(TOPIC_FORM);
     let (high, low) = topic.id.0.as_u64_pair();
     bytes.extend(high.to_le_bytes());
     bytes.extend(low.to_le_bytes());
     put_string(&mut bytes, &topic.name);
-    put_length(&mut bytes, topic.racks.len());
-    for (index, racks) in topic.racks.iter().enumerate() {
+    put_length(&mut bytes, topic.partitions.len());
+    for (index, partition) in topic.partitions.values().enumerate() {
         put_length(&mut bytes, index);
-        let mut racks: Vec<&String> = racks.iter().collect();
-        racks.sort();
+        let mut racks: Vec<&str> = cluster.racks(partition).collect();
+        racks.sort_unstable();
         for rack in racks {
             put_length(&mut bytes, rack.encode_utf16().count());
             put_string(&mut bytes, rack);
@@ -57,33 +67,52 @@ fn xxh3(bytes: &[u8]) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    use kr_wire::ids::{TopicId, Uuid};
+    use kr_wire::ids::{NodeId, PartitionId, TopicId, Uuid};
+    use kr_wire::metadata_records::{MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord};
 
     use super::*;
 
-    fn topic(name: &str, racks: &[&[&str]]) -> TopicMetadata {
-        let id = TopicId(Uuid::from_u64_pair(0x0123_4567_89ab_cdef, 0x8edc_ba98_7654_3210));
-        let racks = racks.iter().map(|racks| racks.iter().map(|&rack| rack.to_owned()).collect());
-        TopicMetadata { name: name.into(), id, racks: racks.collect() }
+    /// Racks of the brokers 0, 1, ...
+    const RACKS: [Option<&str>; 5] = [None, Some("a"), Some("b"), Some("c"), Some("rack-1")];
+
+    /// Creates a cluster with one topic, whose partitions have these replicas.
+    fn cluster(name: &str, partitions: &[&[i32]]) -> ClusterMetadata {
+        let topic_id = TopicId(Uuid::from_u64_pair(0x0123_4567_89ab_cdef, 0x8edc_ba98_7654_3210));
+        let mut records = vec![MetadataRecord::Topic(TopicRecord { name: name.to_owned(), topic_id })];
+        for (broker_id, rack) in (0..).map(NodeId).zip(RACKS) {
+            let broker =
+                RegisterBrokerRecord { broker_id, rack: rack.map(str::to_owned), ..Default::default() };
+            records.push(MetadataRecord::RegisterBroker(broker));
+        }
+        for (partition_id, replicas) in (0..).map(PartitionId).zip(partitions) {
+            let replicas = replicas.iter().copied().map(NodeId).collect();
+            let partition = PartitionRecord { topic_id, partition_id, replicas, ..Default::default() };
+            records.push(MetadataRecord::Partition(partition));
+        }
+        ClusterMetadata::default().with_records(records)
+    }
+
+    fn hash_of(name: &str, partitions: &[&[i32]]) -> i64 {
+        let cluster = cluster(name, partitions);
+        topic_hash(cluster.topic(name).unwrap(), &cluster)
     }
 
     /// The expected values were computed by Apache Kafka 4.4.0.
     #[test]
     fn topic_hash_is_that_of_kafka() {
-        assert_eq!(topic_hash(&topic("orders", &[&[], &[], &[]])), -4_737_687_771_124_103_619);
-        let payments = topic("payments", &[&["b", "a"], &["a", "c"]]);
-        assert_eq!(topic_hash(&payments), 7_205_240_229_003_798_875);
-        assert_eq!(topic_hash(&topic("many", &[&["rack-1"][..]; 100])), 611_279_195_051_459_883);
+        assert_eq!(hash_of("orders", &[&[0], &[0], &[0]]), -4_737_687_771_124_103_619);
+        assert_eq!(hash_of("payments", &[&[2, 1], &[1, 3]]), 7_205_240_229_003_798_875);
+        assert_eq!(hash_of("many", &[&[4][..]; 100]), 611_279_195_051_459_883);
     }
 
     #[test]
     fn group_hash_is_that_of_kafka() {
-        let payments = topic("payments", &[&["b", "a"], &["a", "c"]]);
-        let payments = TopicMetadata { id: payments.id, ..payments };
-        let topics = [topic("orders", &[&[], &[], &[]]), payments];
-        let cluster = ClusterMetadata::new(1, topics, Default::default());
+        let orders = hash_of("orders", &[&[0], &[0], &[0]]);
+        let payments = hash_of("payments", &[&[2, 1], &[1, 3]]);
+        assert_eq!(group_hash([orders, payments].into_iter()), -5_623_324_816_632_379_601);
+
+        let cluster = cluster("orders", &[&[0], &[0], &[0]]);
         let hash = |names: &[&str]| metadata_hash(&names.iter().copied().collect(), &cluster);
-        assert_eq!(hash(&["payments", "orders"]), -5_623_324_816_632_379_601);
         assert_eq!(hash(&["orders", "missing"]), 3_018_461_958_747_099_240);
         assert_eq!(hash(&["missing"]), 0);
     }

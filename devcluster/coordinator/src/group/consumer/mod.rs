@@ -30,6 +30,7 @@ use kr_wire::group_records::ConsumerGroupRegularExpressionValue;
 use kr_wire::ids::TopicId;
 
 use self::index::{MemberIndex, Subscription};
+use self::regex::MatchingTopics;
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::modern::{ModernGroup, ModernMember};
 
@@ -48,6 +49,8 @@ pub(crate) struct Consumer {
     pub(crate) metadata_hash: i64,
     /// Topics that match the regular expressions of the members.
     regexes: BTreeMap<String, ConsumerGroupRegularExpressionValue>,
+    /// Like `regexes`, but before ACLs hide topics. They are not recorded.
+    matching_topics: BTreeMap<String, MatchingTopics>,
     /// `true` if the log contains a partition metadata record, which Kafka wrote before 4.1.
     has_partition_metadata: bool,
     /// Version of the cluster metadata that the subscriptions were last checked against. It is not recorded.

@@ -71,6 +71,7 @@ impl ModernProtocol for Consumer {
             }
             GroupRecord::ConsumerGroupRegularExpression(key, None) => {
                 group.protocol_state.regexes.remove(&key.regular_expression);
+                group.protocol_state.matching_topics.remove(&key.regular_expression);
             }
             _ => {}
         }

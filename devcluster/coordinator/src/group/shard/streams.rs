@@ -100,7 +100,7 @@ impl GroupShard {
 
     /// Configs that apply to a group.
     pub(crate) fn streams_settings(&self, id: &str) -> StreamsSettings {
-        self.fx.config.streams.of_group(id, self.cluster.settings())
+        self.fx.config.streams.of_group(id, &self.cluster)
     }
 
     /// Removes a member whose session or rebalance timeout expired.

@@ -21,9 +21,10 @@ mod state_partitions;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_maps::CollectMap;
+use kr_metadata::image::Topic;
 use kr_wire::ids::{PartitionId, TopicId};
 
-use crate::group::cluster_metadata::{ClusterMetadata, TopicMetadata};
+use crate::group::cluster_metadata::{ClusterMetadata, partition_count};
 use crate::group::consumer::Partitions;
 use crate::group::modern::{ModernGroup, ModernMember};
 use state_partitions::StatePartitions;
@@ -76,7 +77,7 @@ impl ShareGroup {
     }
 
     /// Returns the partitions of a topic that have state, or whose state could not be deleted earlier.
-    pub(crate) fn state_of(&self, topic: &TopicMetadata) -> Option<BTreeSet<PartitionId>> {
+    pub(crate) fn state_of(&self, topic: &Topic) -> Option<BTreeSet<PartitionId>> {
         let mut partitions: BTreeSet<PartitionId> = self
             .protocol_state
             .state
@@ -87,7 +88,7 @@ impl ShareGroup {
             .copied()
             .collect();
         if partitions.is_empty() && self.protocol_state.state.deleting.contains_key(&topic.id) {
-            partitions = (0..topic.partition_count()).map(PartitionId).collect();
+            partitions = (0..partition_count(topic)).map(PartitionId).collect();
         }
         (!partitions.is_empty()).then_some(partitions)
     }
@@ -98,6 +99,6 @@ impl ShareGroup {
         let topics: BTreeSet<&TopicId> =
             state.initializing.keys().chain(state.initialized.keys()).chain(state.deleting.keys()).collect();
         let known = topics.into_iter().filter_map(|id| cluster.topic_by_id(*id));
-        known.map(|topic| (topic.id, (0..topic.partition_count()).map(PartitionId).collect())).collect_map()
+        known.map(|topic| (topic.id, (0..partition_count(topic)).map(PartitionId).collect())).collect_map()
     }
 }

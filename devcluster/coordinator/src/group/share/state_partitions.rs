@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_maps::CollectMap;
+use kr_metadata::image::Topic;
 use kr_wire::group_records::{ShareGroupStatePartitionMetadataValue, SharePartitions, ShareTopic};
 use kr_wire::ids::{PartitionId, TopicId};
 
-use crate::group::cluster_metadata::{ClusterMetadata, TopicMetadata};
+use crate::group::cluster_metadata::{ClusterMetadata, partition_count};
 
 /// Partitions and name of a topic.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -28,12 +29,18 @@ pub(crate) struct StatePartitions {
 }
 
 impl StatePartitions {
+    /// Returns the names of all topics. They may repeat.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        let with_state = self.initializing.values().chain(self.initialized.values()).map(|topic| &topic.name);
+        with_state.chain(self.deleting.values()).map(String::as_str)
+    }
+
     /// Returns the partitions of a topic that have no state and for which none is being created.
-    pub(super) fn missing(&self, topic: &TopicMetadata) -> BTreeSet<PartitionId> {
+    pub(super) fn missing(&self, topic: &Topic) -> BTreeSet<PartitionId> {
         let knows = |topics: &Topics, at: &PartitionId| {
             topics.get(&topic.id).is_some_and(|known| known.partitions.contains(at))
         };
-        let all = (0..topic.partition_count()).map(PartitionId);
+        let all = (0..partition_count(topic)).map(PartitionId);
         all.filter(|at| !knows(&self.initializing, at) && !knows(&self.initialized, at)).collect()
     }
 

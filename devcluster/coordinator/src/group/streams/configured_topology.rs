@@ -11,7 +11,7 @@ use kr_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicCon
 use super::partition_counts::PartitionCounts;
 use super::status;
 use super::topology::{inputs, internal_topics};
-use crate::group::cluster_metadata::ClusterMetadata;
+use crate::group::cluster_metadata::{ClusterMetadata, partition_count};
 use crate::group::modern::Refusal;
 
 /// Maximum number of topic names in a status.
@@ -128,7 +128,7 @@ impl ConfiguredTopology {
         partitions: i32,
         cluster: &ClusterMetadata,
     ) -> Result<(), TopicProblem> {
-        let existing = cluster.topic(&topic.name).map(|existing| existing.partition_count());
+        let existing = cluster.topic(&topic.name).map(partition_count);
         if let Some(found) = existing.filter(|found| *found != partitions) {
             let detail =
                 format!("Topic {} has {found} partitions, but the topology needs {partitions}.", topic.name);

@@ -8,7 +8,7 @@ use kr_wire::messages::streams_group_heartbeat_response::{Endpoint, EndpointToPa
 
 use super::StreamsGroup;
 use super::tasks::{TaskId, by_subtopology};
-use crate::group::cluster_metadata::ClusterMetadata;
+use crate::group::cluster_metadata::{ClusterMetadata, partition_count};
 
 impl StreamsGroup {
     /// Input partitions of the tasks of each member that has an endpoint.
@@ -40,7 +40,7 @@ impl StreamsGroup {
             let Some(subtopology) = configured.subtopologies.get(id) else { continue };
             for topic in subtopology.inputs.iter().filter_map(|name| cluster.topic(name)) {
                 // A topic may have fewer partitions than its subtopology has tasks. The tasks are sorted by partition.
-                let existing = |at: &&PartitionId| at.0 < topic.partition_count();
+                let existing = |at: &&PartitionId| at.0 < partition_count(topic);
                 let partitions: Vec<i32> = tasks.iter().take_while(existing).map(|at| at.0).collect();
                 if !partitions.is_empty() {
                     let name = TopicName(StrBytes::from_string(topic.name.to_string()));

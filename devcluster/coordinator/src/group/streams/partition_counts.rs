@@ -13,7 +13,7 @@ use kr_wire::group_records::{StreamsGroupTopologyValue, Subtopology, TopicInfo};
 
 use super::configured_topology::{Problem, TopicProblem};
 use super::topology::inputs;
-use crate::group::cluster_metadata::ClusterMetadata;
+use crate::group::cluster_metadata::{ClusterMetadata, partition_count};
 use crate::group::modern::Refusal;
 
 /// Numbers of partitions that are decided so far, for topics of one topology.
@@ -58,7 +58,7 @@ impl<'a> PartitionCounts<'a> {
 
     /// Number of partitions that a topic has or will have.
     pub(super) fn of(&self, topic: &str) -> Option<i32> {
-        let existing = self.cluster.topic(topic).map(|topic| topic.partition_count());
+        let existing = self.cluster.topic(topic).map(partition_count);
         existing.or_else(|| self.decided.get(topic).copied())
     }
 

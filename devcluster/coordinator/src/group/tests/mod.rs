@@ -32,8 +32,8 @@ use kr_wire::messages::{
 use kr_wire::time::{Mono, Now};
 
 use crate::{
-    AppendId, Caller, GroupAction, GroupConfig, GroupRequest, GroupResponse, GroupShard, Output, Replayed,
-    ShareCallId, ShareStateRequest, Token,
+    AppendId, Caller, GroupAction, GroupConfig, GroupRequest, GroupResponse, GroupShard, HiddenTopics,
+    Output, Replayed, ShareCallId, ShareStateRequest, Token,
 };
 
 const SESSION_MS: i32 = 10_000;
@@ -50,6 +50,8 @@ struct Rig {
     log: Vec<KeyValue>,
     /// Pending requests to the share coordinators.
     share_calls: VecDeque<(ShareCallId, Vec<ShareStateRequest>)>,
+    /// Topics that the sender of requests may not describe.
+    hidden_topics: Option<HiddenTopics>,
 }
 
 impl Rig {
@@ -66,6 +68,7 @@ impl Rig {
             appends: VecDeque::new(),
             log: Vec::new(),
             share_calls: VecDeque::new(),
+            hidden_topics: None,
         };
         rig.shard.loaded(rig.now);
         rig
@@ -90,7 +93,7 @@ impl Rig {
             client_id: "client".into(),
             client_host: "/127.0.0.1".into(),
             api_version,
-            hidden_topics: None,
+            hidden_topics: self.hidden_topics.clone(),
         };
         self.shard.handle(request, caller, token, self.now);
         self.drain();

@@ -4,18 +4,19 @@
 use std::sync::Arc;
 
 use kr_coordinator::{
-    AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupAction, GroupRequest, GroupShard, Output,
-    Replayed, ShareStateResult,
+    AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupAction, GroupConfig, GroupRequest, GroupShard,
+    Output, Replayed, ShareStateResult,
 };
 use kr_kafka::topic_name;
 use kr_maps::CollectMap;
 use kr_metadata::Delta;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{Offset, PartitionId, ProducerId};
+use kr_wire::ids::{NodeId, Offset, PartitionId, ProducerId};
 use kr_wire::primitives::DecodeError;
 use kr_wire::time::Now;
+use rand_chacha::ChaCha8Rng;
+use rand_chacha::rand_core::{Rng, SeedableRng};
 
-use self::cluster_metadata::GroupSetup;
 use self::responses::GroupWaits;
 use super::auto_create::AutoCreate;
 use super::coordinators::{CoordinatorDriver, Coordinators, Leadership, Shard, call_own_methods};
@@ -29,7 +30,6 @@ use crate::quorum::Quorum;
 use crate::request::Token;
 use crate::view::ClusterView;
 
-pub(crate) mod cluster_metadata;
 pub(crate) mod offsets;
 pub(crate) mod requests;
 pub(crate) mod responses;
@@ -40,9 +40,22 @@ pub(crate) struct Groups {
     waits: GroupWaits,
 }
 
+/// Data for the group coordinators of a broker.
+pub(crate) struct GroupSetup {
+    config: GroupConfig,
+    /// Source of the seeds of new shards.
+    rng: ChaCha8Rng,
+    /// Metadata that all shards share.
+    cluster: Arc<ClusterMetadata>,
+}
+
 impl Groups {
-    pub(crate) fn new(settings: &Settings, seed: u64) -> Self {
-        let setup = GroupSetup::new(settings.groups.clone(), seed);
+    pub(crate) fn new(settings: &Settings, broker: NodeId, seed: u64) -> Self {
+        let setup = GroupSetup {
+            config: settings.groups.clone(),
+            rng: ChaCha8Rng::seed_from_u64(seed),
+            cluster: Arc::new(ClusterMetadata::new(broker)),
+        };
         Self { coordinators: Coordinators::new(setup), waits: GroupWaits::new() }
     }
 }
@@ -64,7 +77,9 @@ impl Shard for GroupShard {
     type Output = Output;
 
     fn create(setup: &mut GroupSetup) -> Self {
-        setup.create_shard()
+        let mut shard = GroupShard::new(setup.config.clone(), setup.rng.next_u64());
+        shard.set_cluster_metadata(Arc::clone(&setup.cluster));
+        shard
     }
 
     fn replay(&mut self, record: Replayed<'_>, _at: Offset) -> Result<(), DecodeError> {
@@ -91,7 +106,6 @@ impl CoordinatorDriver for GroupDriver<'_> {
     }
 
     fn activate(&mut self, shard: &mut GroupShard) {
-        shard.set_cluster_metadata(self.metadata_for_groups());
         shard.loaded(self.env.now);
 
         let image = self.quorum.image();
@@ -135,14 +149,10 @@ impl GroupDriver<'_> {
         to: (Token, usize),
     ) {
         let now = self.env.now;
-        let cluster = cluster_metadata::is_needed_for(&request).then(|| self.metadata_for_groups());
         let Some((shard, token)) = self.groups.coordinators.accept(partition, to) else {
             let response = request.refuse(ErrorCode::NOT_COORDINATOR, caller.api_version);
             return self.group_replied(to.0, to.1, response);
         };
-        if let Some(cluster) = cluster {
-            shard.set_cluster_metadata(cluster);
-        }
         shard.handle(request, caller, token, now);
         self.drain_shard(partition);
     }
@@ -167,14 +177,6 @@ impl GroupDriver<'_> {
                 Some(partitions.filter_map(|partition| force(self, partition)).flatten().collect())
             }
         }
-    }
-
-    /// Returns the current topics and group configs for the shards.
-    fn metadata_for_groups(&mut self) -> Arc<ClusterMetadata> {
-        let quorum = self.quorum;
-        let node = self.env.config.node_id;
-        let read = || cluster_metadata::read(quorum.image(), quorum.applied(), node);
-        self.groups.coordinators.setup.cluster_metadata(read)
     }
 
     /// Passes the results of share coordinators to the shards that asked for them. Returns `true` if there were any.
@@ -205,8 +207,8 @@ impl GroupDriver<'_> {
     /// Updates the group coordinators for committed metadata. They move with the leaders of their partitions, and
     /// offsets of deleted topics are removed.
     pub(crate) fn publish_to_groups(&mut self, delta: &Delta) {
-        if cluster_metadata::has_changed(delta) {
-            self.groups.coordinators.setup.forget_cluster_metadata();
+        if ClusterMetadata::is_affected_by(delta) {
+            self.share_image(delta);
         }
         self.move_coordinators(delta);
         self.retry_offset_deletions(delta);
@@ -220,6 +222,15 @@ impl GroupDriver<'_> {
             .collect_map();
         let now = self.env.now;
         self.change_shards(|_: &GroupShard| true, |shard| shard.partitions_deleted(&deleted, now));
+    }
+
+    /// Passes the current metadata image to all shards.
+    fn share_image(&mut self, delta: &Delta) {
+        let coordinators = &mut self.groups.coordinators;
+        let last_offset = self.quorum.applied().0 - 1;
+        let cluster = Arc::new(coordinators.setup.cluster.updated(last_offset, self.quorum.image(), delta));
+        coordinators.all_mut().for_each(|shard| shard.set_cluster_metadata(Arc::clone(&cluster)));
+        coordinators.setup.cluster = cluster;
     }
 
     /// Deletes the offsets of deleted topics in the shards whose partitions have changed. An earlier attempt has failed

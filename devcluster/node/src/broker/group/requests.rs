@@ -1,7 +1,8 @@
 //! Passes the parts of a request to the group coordinators, and answers it when all of them have responded.
 
+use std::sync::Arc;
+
 use kr_coordinator::{Caller, GroupRequest, GroupResponse, HiddenTopics, MISSING_INTERNAL_TOPICS};
-use kr_kafka::acl::ResourceType;
 use kr_wire::ids::PartitionId;
 use kr_wire::message::StrBytes;
 use kr_wire::time::Mono;
@@ -69,14 +70,12 @@ impl GroupDriver<'_> {
     }
 
     /// Returns the topics that regular expressions must not match, because the sender may not describe them.
-    fn hidden_topics(&mut self, ctx: &Context, requests: &[GroupRequest]) -> Option<HiddenTopics> {
-        let access = self.env.authorizer.access(&ctx.principal, ctx.client);
-        let resolves = matches!(requests, [GroupRequest::ConsumerHeartbeat(_) | GroupRequest::Join(_)]);
-        (resolves && access.is_restricted()).then(|| {
-            let names = self.quorum.image().topics().map(|topic| &topic.name);
-            let find = || names.filter(|name| !access.lists(ResourceType::Topic, name)).cloned().collect();
-            self.groups.coordinators.setup.hidden_topics(ctx.principal.as_str(), ctx.client, find)
-        })
+    fn hidden_topics(&self, ctx: &Context, requests: &[GroupRequest]) -> Option<HiddenTopics> {
+        if !matches!(requests, [GroupRequest::ConsumerHeartbeat(_) | GroupRequest::Join(_)]) {
+            return None;
+        }
+        let contains = Arc::new(self.env.authorizer.access(&ctx.principal, ctx.client).hidden_topics()?);
+        Some(HiddenTopics { version: self.groups.coordinators.setup.cluster.version(), contains })
     }
 
     /// Handles the response of one coordinator.

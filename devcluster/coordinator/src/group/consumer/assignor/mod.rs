@@ -13,7 +13,7 @@ use kr_wire::ids::TopicId;
 
 use super::ConsumerGroup;
 use super::member::Partitions;
-use crate::group::cluster_metadata::ClusterMetadata;
+use crate::group::cluster_metadata::{ClusterMetadata, partition_count};
 use crate::group::config::Assignor;
 
 /// Member of a group, as input for an assignor. Members with the same subscription share its sets.
@@ -66,7 +66,7 @@ pub(super) fn assign(assignor: Assignor, members: &[Subscriber], cluster: &Clust
     let topics: BTreeMap<TopicId, i32> = subscriptions
         .iter()
         .flat_map(|(topics, _)| topics.iter())
-        .filter_map(|id| Some((*id, cluster.topic_by_id(*id)?.partition_count())))
+        .filter_map(|id| Some((*id, partition_count(cluster.topic_by_id(*id)?))))
         .collect_map();
     match assignor {
         Assignor::Range => range::assign(members, &topics),

@@ -3,7 +3,6 @@
 use kr_wire::ids::{PartitionId, Uuid};
 
 use super::*;
-use crate::group::cluster_metadata::TopicMetadata;
 
 fn id(topic: u128) -> TopicId {
     TopicId(Uuid::from_u128(topic))
@@ -11,12 +10,8 @@ fn id(topic: u128) -> TopicId {
 
 /// Creates cluster metadata with topics 1, 2, ... that have these numbers of partitions.
 fn cluster(partitions: &[usize]) -> ClusterMetadata {
-    let topics = (1..).zip(partitions).map(|(topic, count)| TopicMetadata {
-        name: format!("topic-{topic}").into(),
-        id: id(topic),
-        racks: vec![Vec::new(); *count],
-    });
-    ClusterMetadata::new(1, topics, Default::default())
+    let topics = (1..).zip(partitions).map(|(topic, count)| (format!("topic-{topic}"), id(topic), *count));
+    ClusterMetadata::default().with_topics(1, topics)
 }
 
 fn member(name: &str, topics: &[u128]) -> Subscriber {

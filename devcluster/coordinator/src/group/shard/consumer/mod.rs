@@ -99,7 +99,7 @@ impl GroupShard {
 
     /// Returns the effective configs of a group.
     pub(crate) fn consumer_settings(&self, id: &str) -> ConsumerSettings {
-        self.fx.config.consumer.of_group(id, self.cluster.settings())
+        self.fx.config.consumer.of_group(id, &self.cluster)
     }
 
     /// Removes a member whose timeout expired.

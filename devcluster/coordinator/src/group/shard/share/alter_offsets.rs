@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use kr_metadata::image::Topic;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{Offset, PartitionId, TopicId};
 use kr_wire::message::StrBytes;
@@ -16,7 +17,7 @@ use kr_wire::messages::{AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRes
 use kr_wire::time::Now;
 
 use crate::group::appends::Completion;
-use crate::group::cluster_metadata::TopicMetadata;
+use crate::group::cluster_metadata::partition_count;
 use crate::group::modern::Refusal;
 use crate::group::request::GroupResponse;
 use crate::group::shard::GroupShard;
@@ -126,7 +127,7 @@ impl GroupShard {
 /// Creates the requests that reset the existing partitions of a topic.
 fn initialize<'a>(
     topic: &'a AlterShareGroupOffsetsRequestTopic,
-    known: &'a TopicMetadata,
+    known: &'a Topic,
     group: &'a str,
     state_epoch: i32,
 ) -> impl Iterator<Item = ShareStateRequest> + 'a {
@@ -137,14 +138,14 @@ fn initialize<'a>(
     })
 }
 
-fn exists(partition: &AlterShareGroupOffsetsRequestPartition, topic: &TopicMetadata) -> bool {
-    (0..topic.partition_count()).contains(&partition.partition_index)
+fn exists(partition: &AlterShareGroupOffsetsRequestPartition, topic: &Topic) -> bool {
+    (0..partition_count(topic)).contains(&partition.partition_index)
 }
 
 /// Builds the response for a topic, assuming that the share coordinators succeed.
 fn response(
     topic: &AlterShareGroupOffsetsRequestTopic,
-    known: Option<&TopicMetadata>,
+    known: Option<&Topic>,
 ) -> AlterShareGroupOffsetsResponseTopic {
     let partitions = topic.partitions.iter().map(|at| {
         let mut partition =

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use kr_metadata::image::Topic;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic;
@@ -11,7 +12,6 @@ use kr_wire::messages::{DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsR
 use kr_wire::time::Now;
 
 use crate::group::appends::Completion;
-use crate::group::cluster_metadata::TopicMetadata;
 use crate::group::consumer::Partitions;
 use crate::group::request::GroupResponse;
 use crate::group::shard::GroupShard;
@@ -119,7 +119,7 @@ fn delete_requests(id: &str, to_delete: &Partitions) -> Vec<ShareStateRequest> {
 /// Builds the response for a topic, assuming that the share coordinators succeed.
 fn response(
     name: &TopicName,
-    known: Option<&TopicMetadata>,
+    known: Option<&Topic>,
     has_state: bool,
 ) -> DeleteShareGroupOffsetsResponseTopic {
     let mut topic = DeleteShareGroupOffsetsResponseTopic::default().with_topic_name(name.clone());

@@ -66,7 +66,7 @@ impl GroupShard {
 
     /// Returns the timeouts and intervals of a group.
     pub(crate) fn share_settings(&self, id: &str) -> EffectiveTimes {
-        self.fx.config.share.of_group(id, self.cluster.settings())
+        self.fx.config.share.of_group(id, &self.cluster)
     }
 
     /// Removes a member whose session has expired.
@@ -78,18 +78,22 @@ impl GroupShard {
 
     /// Removes deleted topics from all share groups.
     pub(crate) fn forget_share_topics(&mut self, topics: &TopicPartitions, now: Now) {
-        let ids: Vec<Arc<str>> = self.groups.keys().cloned().collect();
+        let is_affected = |group: &Group| match group {
+            Group::Share(group) => group.protocol_state.state.names().any(|name| topics.contains_key(name)),
+            _ => false,
+        };
+        let affected = self.groups.iter().filter(|(_, group)| is_affected(group)).map(|(id, _)| id);
         // The next heartbeat removes them from groups with a pending change.
-        for id in ids.iter().filter(|id| !self.changes.contains_key(*id)).collect::<Vec<_>>() {
+        let ids: Vec<Arc<str>> = affected.filter(|id| !self.changes.contains_key(*id)).cloned().collect();
+
+        for id in &ids {
             let Some(mut draft) = self.draft::<Share>(id) else { continue };
             draft.change_state(|state| {
                 state.initializing.retain(|_, topic| !topics.contains_key(&topic.name));
                 state.initialized.retain(|_, topic| !topics.contains_key(&topic.name));
                 state.deleting.retain(|_, name| !topics.contains_key(name));
             });
-            if !draft.records.is_empty() {
-                self.write_draft(draft, Completion::Nothing, now);
-            }
+            self.write_draft(draft, Completion::Nothing, now);
         }
     }
 

@@ -22,7 +22,7 @@ use kr_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatRes
 use super::{Rig, group_id};
 use crate::group::consumer::ConsumerGroup;
 use crate::group::modern::Draft;
-use crate::{ClusterMetadata, GroupRequest, GroupResponse, Token, TopicMetadata};
+use crate::{GroupRequest, GroupResponse, Token};
 
 /// Partitions by topic name.
 pub(super) type Owned = BTreeMap<String, Vec<i32>>;
@@ -119,12 +119,8 @@ impl Rig {
     }
 
     pub(super) fn set_topics(&mut self, version: i64, topics: &[(&str, usize)]) {
-        let topics = topics.iter().map(|(name, partitions)| TopicMetadata {
-            name: (*name).into(),
-            id: TopicId(topic_id(name)),
-            racks: vec![Vec::new(); *partitions],
-        });
-        let metadata = ClusterMetadata::new(version, topics, Default::default());
+        let topics = topics.iter().map(|(name, partitions)| (*name, TopicId(topic_id(name)), *partitions));
+        let metadata = self.shard.cluster.with_topics(version, topics);
         self.shard.set_cluster_metadata(Arc::new(metadata));
     }
 

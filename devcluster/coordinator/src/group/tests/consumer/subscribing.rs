@@ -1,13 +1,13 @@
 //! Tests of subscriptions by name and regular expression, and of topics that are created, extended or deleted.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::{Arc, mpsc};
 
+use kr_metadata::image::ResourceType;
 use kr_wire::error_code::ErrorCode;
 
 use super::{Heartbeat, owned};
+use crate::HiddenTopics;
 use crate::group::tests::Rig;
-use crate::{ClusterMetadata, GroupOverrides, GroupSettings, GroupTimeOverrides};
 
 #[test]
 fn new_partitions_are_assigned_with_the_next_heartbeat() {
@@ -66,17 +66,39 @@ fn regular_expression_matches_whole_names_and_new_topics() {
 }
 
 #[test]
+fn acls_are_checked_only_for_matching_topics_and_a_grant_reveals_the_topic() {
+    let mut rig = Rig::with_topics();
+    let topics = [("t", 4), ("u", 1), ("v", 1)];
+    rig.set_topics(2, &topics);
+    let (sender, checked) = mpsc::channel();
+    rig.hidden_topics = Some(HiddenTopics {
+        version: 2,
+        contains: Arc::new(move |topic| {
+            sender.send(topic.to_owned()).unwrap();
+            topic == "v"
+        }),
+    });
+
+    rig.call_heartbeat(Heartbeat::join("by-name").topics(&["t"]));
+    assert_eq!(checked.try_iter().count(), 0);
+    rig.advance(1000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::join("a").regex("[uv]")), (3, Some(owned(&["u-0"]))));
+    assert_eq!(checked.try_iter().collect::<Vec<_>>(), ["u", "v"]);
+
+    // A change of ACLs is a new version with the same topics.
+    rig.set_topics(3, &topics);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3)), (3, None), "a deferred request has the old ACLs");
+    rig.hidden_topics = Some(HiddenTopics { version: 3, contains: Arc::new(|_| false) });
+    rig.advance(1000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3)).1, Some(owned(&["u-0", "v-0"])));
+}
+
+#[test]
 fn group_config_overrides_the_broker_config_within_its_limits() {
     let mut rig = Rig::with_topics();
-    let seconds = |seconds| Some(Duration::from_secs(seconds));
-    let consumer = GroupTimeOverrides {
-        session_timeout: seconds(3600),
-        heartbeat_interval: seconds(7),
-        assignment_interval: None,
-    };
-    let own = GroupOverrides { consumer, ..GroupOverrides::default() };
-    let settings = GroupSettings { groups: [("g".to_owned(), own)].into(), ..Default::default() };
-    rig.shard.set_cluster_metadata(Arc::new(ClusterMetadata::new(1, [], settings)));
+    let configs = [("consumer.session.timeout.ms", "3600000"), ("consumer.heartbeat.interval.ms", "7000")];
+    let cluster = rig.shard.cluster.with_configs(ResourceType::Group, "g", &configs);
+    rig.shard.set_cluster_metadata(Arc::new(cluster));
     assert_eq!(rig.call_heartbeat(Heartbeat::join("a")).heartbeat_interval_ms, 7000);
     rig.advance(59_000);
     assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)).0, 2);

@@ -6,7 +6,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use kr_wire::messages::{OffsetCommitRequest, StreamsGroupHeartbeatRequest};
 
-use super::{Heartbeat, StreamsOverrides, TOPICS, immediately, name, tasks};
+use super::{Heartbeat, TOPICS, immediately_with, name, tasks};
 use crate::group::tests::Rig;
 use crate::{GroupRequest, GroupResponse};
 
@@ -31,7 +31,7 @@ fn task_moves_after_its_owner_has_revoked_it() {
 
 #[test]
 fn standby_tasks_run_in_other_processes() {
-    let configs = StreamsOverrides { standby_replicas: Some(1), ..immediately() };
+    let configs = immediately_with("streams.num.standby.replicas", "1");
     let mut rig = Rig::for_streams(&TOPICS.map(|topic| (topic, 2)), configs);
     let (active, standby) = rig.streams_heartbeat_ok(Heartbeat::join("a").process("one")).tasks.unwrap();
     assert_eq!((active.len(), standby.len()), (4, 0), "there is no second process");
@@ -66,10 +66,7 @@ fn restarted_member_gets_the_tasks_whose_state_it_has_on_disk() {
             .with_offset(100)
     };
     // Both members join in the same assignment.
-    let delay = StreamsOverrides {
-        initial_rebalance_delay: Some(std::time::Duration::from_secs(1)),
-        ..immediately()
-    };
+    let delay = immediately_with("streams.initial.rebalance.delay.ms", "1000");
     rig.set_streams_topics(2, &TOPICS.map(|topic| (topic, 4)), delay);
     for (member, partitions) in [("a", [1, 2]), ("b", [0, 3])] {
         let mut heartbeat = Heartbeat::join(member);

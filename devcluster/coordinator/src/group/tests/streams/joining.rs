@@ -1,11 +1,9 @@
 //! Members that join, and heartbeats that are rejected.
 
-use std::time::Duration;
-
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::OffsetCommitRequest;
 
-use super::{Heartbeat, StreamsOverrides, TOPICS, immediately, tasks, word_count};
+use super::{Heartbeat, TOPICS, immediately_with, tasks, word_count};
 use crate::group::tests::Rig;
 use crate::{GroupRequest, GroupResponse};
 
@@ -23,7 +21,7 @@ fn first_member_gets_all_tasks() {
 
 #[test]
 fn group_waits_for_more_members_before_its_first_assignment() {
-    let delay = StreamsOverrides { initial_rebalance_delay: Some(Duration::from_secs(3)), ..immediately() };
+    let delay = immediately_with("streams.initial.rebalance.delay.ms", "3000");
     let mut rig = Rig::for_streams(&TOPICS.map(|topic| (topic, 2)), delay);
     let nothing = Some((Vec::new(), Vec::new()));
     for member in ["a", "b"] {

@@ -8,6 +8,7 @@ mod topics;
 
 use std::sync::Arc;
 
+use kr_metadata::image::ResourceType;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{TopicId, Uuid};
 use kr_wire::messages::create_topics_request::CreatableTopic;
@@ -19,10 +20,10 @@ use kr_wire::messages::streams_group_heartbeat_response::TaskIds as SentTaskIds;
 use kr_wire::messages::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse, TopicName};
 
 use super::{Rig, group_id};
-use crate::{
-    ClusterMetadata, GroupRequest, GroupResponse, GroupSettings, GroupTimeOverrides, StreamsOverrides, Token,
-    TopicMetadata,
-};
+use crate::{GroupRequest, GroupResponse, Token};
+
+/// Keys and values of group configs.
+type GroupConfigs = Vec<(&'static str, &'static str)>;
 
 /// Topics of the word count: its input, and the internal topics that the broker creates.
 const TOPICS: [&str; 3] = ["lines", "wc-words-repartition", "wc-counts-changelog"];
@@ -138,7 +139,7 @@ struct HeartbeatOutcome {
 
 impl Rig {
     /// Creates a shard whose cluster has the given topics and configs of group `wc`.
-    fn for_streams(topics: &[(&str, usize)], configs: StreamsOverrides) -> Self {
+    fn for_streams(topics: &[(&str, usize)], configs: GroupConfigs) -> Self {
         let mut rig = Self::new();
         rig.set_streams_topics(1, topics, configs);
         rig
@@ -149,15 +150,13 @@ impl Rig {
         Self::for_streams(&TOPICS.map(|topic| (topic, 4)), immediately())
     }
 
-    fn set_streams_topics(&mut self, version: i64, topics: &[(&str, usize)], configs: StreamsOverrides) {
-        let topics = topics.iter().map(|(name, partitions)| TopicMetadata {
-            name: (*name).into(),
-            id: TopicId(Uuid::from_u128(name.bytes().fold(1, |id, byte| id << 8 | u128::from(byte)))),
-            racks: vec![Vec::new(); *partitions],
-        });
-        let streams = [("wc".to_owned(), configs)].into();
-        let settings = GroupSettings { streams, ..Default::default() };
-        self.shard.set_cluster_metadata(Arc::new(ClusterMetadata::new(version, topics, settings)));
+    fn set_streams_topics(&mut self, version: i64, topics: &[(&str, usize)], configs: GroupConfigs) {
+        let id = |name: &str| {
+            TopicId(Uuid::from_u128(name.bytes().fold(1, |id, byte| id << 8 | u128::from(byte))))
+        };
+        let topics = topics.iter().map(|(name, partitions)| (*name, id(name), *partitions));
+        let cluster = self.shard.cluster.with_topics(version, topics);
+        self.shard.set_cluster_metadata(Arc::new(cluster.with_configs(ResourceType::Group, "wc", &configs)));
     }
 
     fn send_streams_heartbeat(&mut self, heartbeat: Heartbeat) -> Token {
@@ -212,12 +211,13 @@ fn outcome_of(response: &StreamsGroupHeartbeatResponse) -> HeartbeatOutcome {
 }
 
 /// Configs of a group whose tasks are assigned without delay.
-fn immediately() -> StreamsOverrides {
-    StreamsOverrides {
-        initial_rebalance_delay: Some(Default::default()),
-        times: GroupTimeOverrides { assignment_interval: Some(Default::default()), ..Default::default() },
-        ..Default::default()
-    }
+fn immediately() -> GroupConfigs {
+    vec![("streams.initial.rebalance.delay.ms", "0"), ("streams.assignment.interval.ms", "0")]
+}
+
+/// Like [`immediately`], with a further or changed config.
+fn immediately_with(key: &'static str, value: &'static str) -> GroupConfigs {
+    [immediately(), vec![(key, value)]].concat()
 }
 
 fn tasks(tasks: &[&str]) -> Vec<String> {

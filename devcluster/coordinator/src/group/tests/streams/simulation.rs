@@ -11,7 +11,7 @@ use kr_wire::messages::StreamsGroupHeartbeatResponse;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
-use super::{Heartbeat, StreamsOverrides, TOPICS, outcome_of};
+use super::{Heartbeat, TOPICS, outcome_of};
 use crate::group::any_group::Group;
 use crate::group::tests::Rig;
 use crate::{GroupConfig, GroupResponse, GroupShard, Replayed, Token};
@@ -74,7 +74,7 @@ impl Simulation {
 
     fn publish_topics(&mut self) {
         self.version += 1;
-        let configs = StreamsOverrides { standby_replicas: Some(1), ..Default::default() };
+        let configs = vec![("streams.num.standby.replicas", "1")];
         let topics = TOPICS.map(|topic| (topic, self.partitions));
         self.rig.set_streams_topics(self.version, &topics, configs);
     }
