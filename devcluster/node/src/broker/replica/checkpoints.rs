@@ -102,6 +102,23 @@ impl Checkpoints {
         }
     }
 
+    /// Sets or removes the entry of the log in `partition_dir` in one file.
+    pub(super) fn set(
+        &mut self,
+        partition_dir: &Path,
+        file_name: &'static str,
+        name: LogName,
+        offset: Option<Offset>,
+    ) {
+        let Some(log_dir) = partition_dir.parent() else { return };
+        let file = self.dirs.entry(log_dir.to_owned()).or_default().entry(file_name).or_default();
+        let previous = match offset {
+            Some(offset) => file.offsets.insert(name, offset),
+            None => file.offsets.remove(&name),
+        };
+        file.is_changed |= previous != offset;
+    }
+
     /// Replaces all entries of a file.
     pub(super) fn replace(&mut self, log_dir: &Path, file_name: &'static str, offsets: Offsets) {
         let file = self.dirs.entry(log_dir.to_owned()).or_default().entry(file_name).or_default();
@@ -117,5 +134,29 @@ impl Checkpoints {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn setting_an_entry_keeps_the_others_and_rewrites_the_file_only_for_a_change() {
+        let dir = Path::new("/data/t-0");
+        let name = |index| ("t".to_owned(), PartitionId(index));
+        let mut checkpoints = Checkpoints::default();
+        checkpoints.set(dir, layout::LOG_START_CHECKPOINT, name(1), Some(Offset(9)));
+
+        for (start, is_rewritten) in [(Some(5), true), (Some(5), false), (None, true), (None, false)] {
+            let start = start.map(Offset);
+            checkpoints.dirs.values_mut().flatten().for_each(|(_, file)| file.is_changed = false);
+            checkpoints.set(dir, layout::LOG_START_CHECKPOINT, name(0), start);
+
+            let file = &checkpoints.dirs[Path::new("/data")][layout::LOG_START_CHECKPOINT];
+            assert_eq!(file.is_changed, is_rewritten);
+            assert_eq!(checkpoints.entries(dir, &name(0)).log_start, start);
+            assert_eq!(checkpoints.entries(dir, &name(1)).log_start, Some(Offset(9)));
+        }
     }
 }

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use kr_log::ChoreMark;
+use kr_log::{ChoreMark, layout};
 use kr_wire::ids::Offset;
 
-use super::ReplicaDriver;
 use super::partition::Partition;
+use super::{ReplicaDriver, Replicas, start_to_checkpoint};
 use crate::partition_key::PartitionKey;
 
 /// Log start offsets that are not on disk yet.
@@ -50,12 +50,22 @@ impl ReplicaDriver<'_> {
             }
             None if !starts.waiting.is_empty() => {
                 starts.writing = std::mem::take(&mut starts.waiting);
-                self.checkpoint_log_starts();
+                self.checkpoint_changed_starts();
                 self.replicas.unsaved_starts.written_at = Some(self.env.housekeeping.mark());
                 true
             }
             Some(_) | None => false,
         }
+    }
+
+    /// Updates the entries of the partitions that are being written, and leaves all others as they are.
+    fn checkpoint_changed_starts(&mut self) {
+        let Replicas { unsaved_starts, partitions, checkpoints, .. } = self.replicas;
+        for partition in unsaved_starts.writing.keys().filter_map(|key| partitions.get(key)) {
+            let start = start_to_checkpoint(&partition.log);
+            checkpoints.set(partition.log.dir(), layout::LOG_START_CHECKPOINT, partition.log_name(), start);
+        }
+        self.save_checkpoints();
     }
 
     fn log_start_saved(&mut self, key: PartitionKey, start: Offset) {

@@ -111,7 +111,7 @@ impl ReplicaDriver<'_> {
         }
     }
 
-    pub(super) fn checkpoint_log_starts(&mut self) {
+    fn checkpoint_log_starts(&mut self) {
         self.write_checkpoints(layout::LOG_START_CHECKPOINT, |p| start_to_checkpoint(&p.log));
     }
 
