@@ -15,7 +15,7 @@ use crate::group::modern::{ModernGroup, ModernRecord};
 use crate::group::offsets::{OffsetKey, Offsets};
 use crate::group::shard::GroupShard;
 use crate::group::shard::settle::answer;
-use crate::group::share::Share;
+use crate::group::share::{Share, ShareTopicIndex};
 use crate::group::streams::Streams;
 use crate::mutants::mutant;
 use crate::shard::{Lifecycle, Replayed};
@@ -103,6 +103,7 @@ impl GroupShard {
             self.fx.reply(token, response);
         }
         self.groups.clear();
+        self.share_topics = ShareTopicIndex::default();
         self.offsets = Offsets::default();
         self.fx.timers.clear();
     }
@@ -132,9 +133,18 @@ impl GroupShard {
 
     /// Applies a record of a consumer, streams or share group. Returns false for other records.
     fn replay_modern(&mut self, record: &GroupRecord) -> bool {
-        self.replay_in::<Consumer>(record)
-            || self.replay_in::<Streams>(record)
-            || self.replay_in::<Share>(record)
+        self.replay_in::<Consumer>(record) || self.replay_in::<Streams>(record) || self.replay_share(record)
+    }
+
+    fn replay_share(&mut self, record: &GroupRecord) -> bool {
+        let GroupRecord::ShareGroupStatePartitionMetadata(key, _) = record else {
+            return self.replay_in::<Share>(record);
+        };
+        let id = key.group_id.as_str();
+        self.share_topics.remove(id, self.groups.get(id));
+        self.replay_in::<Share>(record);
+        self.share_topics.add(id, self.groups.get(id));
+        true
     }
 
     fn replay_in<P: GroupProtocol>(&mut self, record: &GroupRecord) -> bool {

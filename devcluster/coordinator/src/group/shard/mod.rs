@@ -34,7 +34,7 @@ use crate::group::offsets::Offsets;
 use crate::group::request::{Caller, GroupRequest, GroupResponse};
 use crate::group::shard::changes::Changes;
 use crate::group::shard::eviction::Eviction;
-use crate::group::share::ShareCalls;
+use crate::group::share::{ShareCalls, ShareTopicIndex};
 use crate::group::timer::Timer;
 use crate::shard::{AppendId, Lifecycle, Token};
 
@@ -66,6 +66,7 @@ pub struct GroupShard {
     pub(crate) cluster: Arc<ClusterMetadata>,
     pub(crate) offsets: Offsets,
     pub(crate) share_calls: ShareCalls,
+    pub(crate) share_topics: ShareTopicIndex,
     evictions: BTreeMap<Arc<str>, Eviction>,
     pub(crate) fx: Effects,
 }
@@ -81,6 +82,7 @@ impl GroupShard {
             cluster: Arc::default(),
             offsets: Offsets::default(),
             share_calls: ShareCalls::default(),
+            share_topics: ShareTopicIndex::default(),
             evictions: BTreeMap::new(),
             fx: Effects::new(config, seed),
         }

@@ -63,7 +63,8 @@ impl GroupShard {
                 if let Err(error) = result {
                     response.error_code = append_error(error).0;
                     // The group is restored, unless a new one has taken its id in the meantime.
-                    self.groups.entry(id.as_str().into()).or_insert(*group);
+                    let restored = self.groups.entry(id.as_str().into()).or_insert(*group);
+                    self.share_topics.add(&id, Some(restored));
                 }
                 self.fx.reply(token, GroupResponse::Delete(response));
             }

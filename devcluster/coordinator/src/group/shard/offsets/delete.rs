@@ -60,6 +60,8 @@ impl GroupShard {
             let response = DeletableGroupResult::default().with_group_id(id.clone()).with_error_code(error.0);
             return self.fx.reply(token, GroupResponse::Delete(response));
         };
+        self.share_topics.remove(&key, Some(&group));
+
         let to_delete = self.offsets.keys_of_group(&key);
         let mut records: Vec<_> = to_delete.iter().map(|key| key.record(None)).collect();
         records.extend(group.tombstones(&key));

@@ -4,6 +4,7 @@ mod alter_offsets;
 mod calls;
 mod delete_state;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_wire::messages::share_group_describe_response::DescribedGroup;
@@ -78,13 +79,10 @@ impl GroupShard {
 
     /// Removes deleted topics from all share groups.
     pub(crate) fn forget_share_topics(&mut self, topics: &TopicPartitions, now: Now) {
-        let is_affected = |group: &Group| match group {
-            Group::Share(group) => group.protocol_state.state.names().any(|name| topics.contains_key(name)),
-            _ => false,
-        };
-        let affected = self.groups.iter().filter(|(_, group)| is_affected(group)).map(|(id, _)| id);
+        let affected = topics.keys().flat_map(|topic| self.share_topics.groups_of_topic(topic));
         // The next heartbeat removes them from groups with a pending change.
-        let ids: Vec<Arc<str>> = affected.filter(|id| !self.changes.contains_key(*id)).cloned().collect();
+        let ids: BTreeSet<Arc<str>> =
+            affected.filter(|id| !self.changes.contains_key(*id)).cloned().collect();
 
         for id in &ids {
             let Some(mut draft) = self.draft::<Share>(id) else { continue };

@@ -42,6 +42,21 @@ fn group_is_deleted_after_its_state() {
 }
 
 #[test]
+fn group_is_found_by_its_topics_until_it_is_deleted() {
+    let groups_of = |rig: &Rig, topic| rig.shard.share_topics.groups_of_topic(topic).count();
+    let mut rig = Rig::with_topics();
+    rig.share_member("a");
+    assert_eq!([groups_of(&rig, "t"), groups_of(&rig.reloaded(), "t")], [1, 1]);
+    assert_eq!([groups_of(&rig, "s"), groups_of(&rig, "u")], [0, 0]);
+
+    rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
+    rig.delete_share_group();
+    rig.share_coordinators_answer(ErrorCode::NONE);
+
+    assert_eq!([groups_of(&rig, "t"), groups_of(&rig.reloaded(), "t")], [0, 0]);
+}
+
+#[test]
 fn group_stays_if_its_state_cannot_be_deleted() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
