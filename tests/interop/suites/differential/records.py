@@ -254,15 +254,17 @@ def rare_transactions(s):
     found = s.need(s.send("InitProducerId", named | {"TransactionTimeoutMs": 900_000}))
     producer = named | {field: found[field] for field in ("ProducerId", "ProducerEpoch")}
 
-    def write(index, **fields):
+    def write(index, acks=-1, **fields):
         batch = log.batch(attributes=TRANSACTIONAL, producer=found["ProducerId"], epoch=0, sequence=0, **fields)
         topic = s.topic(log.name) | {"PartitionData": [{"Index": index, "Records": batch}]}
-        s.send("Produce", named | {"Acks": -1, "TimeoutMs": 30_000, "TopicData": [topic]}, versions=[11])
+        s.send("Produce", named | {"Acks": acks, "TimeoutMs": 30_000, "TopicData": [topic]}, versions=[11])
 
     write(0, values=())
+    write(0, acks=2)
     transaction = producer | {"Topics": [{"Name": log.name, "Partitions": [0, 1]}]}
     s.send("AddPartitionsToTxn", {f"V3AndBelow{field}": value for field, value in transaction.items()}, versions=[3])
     write(0, values=())
+    write(0, acks=2)
     write(0)
     write(1)
     s.send("EndTxn", producer | {"Committed": False}, versions=[4])

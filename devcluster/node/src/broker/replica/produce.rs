@@ -74,7 +74,10 @@ pub(crate) fn append(
             let produced = if let Some(failure) = injected(Timing::Before) {
                 Err(failure)
             } else if let Some(code) = topic_error {
-                Err(Failure::code(code))
+                // Kafka verifies the transaction before it looks at `acks`.
+                let key = replicas.find_partition(view.image, &topic.topic, partition.index).ok();
+                let refusal = key.and_then(|key| refused_writes.get(&key));
+                Err(refusal.map_or(Failure::code(code), |own| Failure::unconfirmed(*own, ctx.version)))
             } else {
                 produce(view, replicas, &writing, &topic.topic, partition)
             };
