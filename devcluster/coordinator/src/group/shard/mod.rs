@@ -13,6 +13,7 @@ mod modern;
 mod offsets;
 mod settle;
 mod share;
+mod share_topics;
 mod streams;
 
 use std::collections::BTreeMap;
@@ -34,7 +35,8 @@ use crate::group::offsets::Offsets;
 use crate::group::request::{Caller, GroupRequest, GroupResponse};
 use crate::group::shard::changes::Changes;
 use crate::group::shard::eviction::Eviction;
-use crate::group::share::{ShareCalls, ShareTopicIndex};
+use crate::group::shard::share_topics::ShareTopicIndex;
+use crate::group::share::ShareCalls;
 use crate::group::timer::Timer;
 use crate::shard::{AppendId, Lifecycle, Token};
 

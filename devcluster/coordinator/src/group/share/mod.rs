@@ -17,7 +17,6 @@ pub(crate) mod draft;
 pub(crate) mod heartbeat;
 mod replay;
 mod state_partitions;
-mod topic_index;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +32,6 @@ use state_partitions::StatePartitions;
 pub(crate) use calls::{ShareCall, ShareCalls};
 pub use calls::{ShareCallId, ShareStateResults};
 pub(crate) use draft::ShareDraft;
-pub(crate) use topic_index::ShareTopicIndex;
 
 /// Group with the share protocol.
 pub(crate) type ShareGroup = ModernGroup<Share>;
