@@ -1,6 +1,5 @@
 //! Finds the data that `upgrade.sh` has left behind when it moved a service into a named volume.
 
-use std::fs;
 use std::path::Path;
 
 use kr_kafka::finding::Severity;
@@ -27,7 +26,7 @@ fn task(path: &Path) -> Option<CleanupStep> {
     let (place, fix) = if path.is_dir() || path.extension()? == "tar" {
         (own, "delete it".to_owned())
     } else if path.extension()? == "old" {
-        let home = fs::read_to_string(path).ok()?.trim().to_owned();
+        let home = kr_text::file::read(path).ok()?.trim().to_owned();
         if home.len() == ANONYMOUS_LENGTH && home.chars().all(|digit| digit.is_ascii_hexdigit()) {
             (format!("volume {home}"), format!("run `docker volume rm {home} && rm {}`", operand(&own)))
         } else {
@@ -46,6 +45,8 @@ fn task(path: &Path) -> Option<CleanupStep> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
