@@ -99,7 +99,10 @@ pub fn up_error(error: UpError) -> CliError {
 pub fn state_hint(cluster_dir: &ClusterDir, error: &StateError) -> Option<String> {
     match error {
         StateError::Io(error) => ownership_hint(cluster_dir.dir(), error),
-        StateError::Damaged(_) | StateError::Newer(_) => None,
+        StateError::Damaged(_) => {
+            Some(format!("delete it with `kr dev down --name {} --delete`", cluster_dir.name()))
+        }
+        StateError::Newer(_) => None,
     }
 }
 

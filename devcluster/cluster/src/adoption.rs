@@ -17,6 +17,7 @@ use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete, discard_staging, vacate};
 use crate::error::UpError;
 use crate::handover::copy_security;
+use crate::names::STAGING;
 use crate::nodes::host::{Host, random_id};
 use crate::nodes::reservation::{ports_of_other_clusters, reserve_ports_with_retry};
 use crate::plan::error::PlanError;
@@ -135,6 +136,8 @@ impl Adoption {
     async fn reserve(&mut self, plan: Plan, others: &BTreeMap<u16, String>) -> Result<(), UpError> {
         self.hosts = reserve_ports_with_retry(&plan, others).await?;
         self.state = State { nodes: self.hosts.iter().map(|host| host.node.clone()).collect(), ..plan.state };
+        self.cluster_dir.check_names(&self.state)?;
+        self.cluster_dir.claim(&[STAGING])?;
         let staging = self.cluster_dir.staging();
         fs::create_dir(&staging).map_err(|source| UpError::disk("create", &staging, source))
     }
@@ -235,7 +238,8 @@ fn proof_for_existing(cluster_dir: &ClusterDir, naming: Option<&Naming>) -> Resu
 
 fn proof_for_new(cluster_dir: &ClusterDir, lock: &ClusterLock) -> Result<DeletionProof, UpError> {
     let dir = cluster_dir.dir();
-    let foreign = cluster_dir.holds_foreign_files().map_err(|source| UpError::disk("read", dir, source))?;
+    let foreign =
+        cluster_dir.obstacle_to_new_cluster().map_err(|source| UpError::disk("read", dir, source))?;
     DeletionProof::from_unused(cluster_dir, lock).ok_or_else(|| {
         let why = format!("it contains {}", foreign.as_deref().unwrap_or("other files"));
         UpError::Foreign { path: dir.to_owned(), why }

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! <root>/clusters/dev/  cluster.json   identity, nodes, ports
+//!                       kr-files.jsonl files that `kr` has created here
 //!                       lock           held while the cluster runs
 //!                       control.sock   answers `kr dev status` and the like
 //!                       logs/          node-1.log, process.log
@@ -16,15 +17,17 @@ use std::sync::Arc;
 
 use kr_os::file::FileId;
 use kr_os::local_socket;
-use kr_os::lock::{LockedFile, is_locked};
+use kr_os::lock::{LockedFile, UpdateLock, is_locked};
 use kr_os::private_file::create_private_dir;
 
 use crate::deletion;
 use crate::error::UpError;
-use crate::names::{CONTROL, COPIES, FIXTURE_STATE, LOCK, LOGS, PROCESS_LOG, STAGING};
-use crate::ownership::{Inventory, is_needed_by_cluster};
+use crate::names::{
+    self, CONTROL, COPIES, FIXTURE_STATE, LOCK, LOGS, PROCESS_LOG, SECURITY, STAGING, USERS, entries,
+};
+use crate::ownership::{Inventory, Manifest};
 use crate::spec::is_valid_name;
-use crate::state_file::{self, State, StateError};
+use crate::state_file::{self, State, StateError, is_log_dir_name};
 use crate::symlinks::{Symlinks, refuse_broken_link};
 
 /// Maximum number of attempts to create a directory that other processes delete meanwhile.
@@ -102,14 +105,85 @@ impl ClusterDir {
         self.dir.join(LOGS)
     }
 
-    /// Returns the directory with the progress of the archives that were loaded.
-    pub fn copies(&self) -> PathBuf {
-        self.dir.join(COPIES)
+    /// Returns the directory with the progress of an archive.
+    pub fn progress_dir(&self, archive: &Path) -> PathBuf {
+        self.dir.join(progress_name(archive))
     }
 
-    /// Returns the directory for the journal of the commands that the tests of a fixture run.
-    pub fn fixture_state(&self) -> PathBuf {
-        self.dir.join(FIXTURE_STATE)
+    /// Claims [`ClusterDir::progress_dir`] with all that is written to it until [`ClusterDir::end_progress`].
+    ///
+    /// # Errors
+    /// Fails if it has a file of others.
+    pub fn begin_progress(&self, archive: &Path) -> Result<(), UpError> {
+        self.with_manifest(|manifest| manifest.claim_content(&progress_name(archive)))?;
+        let dir = self.progress_dir(archive);
+        create_private_dir(&dir).map_err(|source| UpError::disk("create", &dir, source))
+    }
+
+    /// Records the files in [`ClusterDir::progress_dir`]. Later ones belong to others.
+    ///
+    /// # Errors
+    /// Fails if the manifest cannot be written.
+    pub fn end_progress(&self, archive: &Path) -> Result<(), UpError> {
+        // Without files, it would have no entry.
+        if fs::read_dir(self.progress_dir(archive)).is_ok_and(|mut files| files.next().is_none()) {
+            return Ok(());
+        }
+        self.with_manifest(|manifest| manifest.itemize(&progress_name(archive)))
+    }
+
+    /// Claims and returns the directory for the journal of the commands that the tests of a fixture run.
+    ///
+    /// # Errors
+    /// Fails if others have a file with its name.
+    pub fn fixture_state(&self) -> Result<PathBuf, UpError> {
+        self.claim(&[FIXTURE_STATE]).map(|()| self.dir.join(FIXTURE_STATE))
+    }
+
+    /// Records paths, relative to the directory, before they are written. Fails if others have a file there.
+    pub(crate) fn claim(&self, paths: &[impl AsRef<Path>]) -> Result<(), UpError> {
+        if self.is_exported() { Ok(()) } else { self.with_manifest(|manifest| manifest.claim(paths)) }
+    }
+
+    /// Fails if others have a file with a name that a cluster with this state needs.
+    pub(crate) fn check_names(&self, state: &State) -> Result<(), UpError> {
+        self.with_manifest(|manifest| {
+            manifest.check(&names::needed_by_start(state, &self.own_users(manifest)))
+        })
+    }
+
+    /// Returns the users that `kr` has created. Another directory among them may be a backup.
+    pub(crate) fn own_users(&self, manifest: &Manifest) -> Vec<String> {
+        if self.is_exported() {
+            return names::users(&self.dir);
+        }
+        let mut users = Vec::from_iter(entries(&self.dir.join(SECURITY).join(USERS)));
+        users.retain(|name| manifest.owns_part_of(&names::of_user(name)));
+        users
+    }
+
+    /// Returns true for an export, which `kr` does not delete, and for a staging directory, which is claimed as a whole.
+    fn is_exported(&self) -> bool {
+        self.root == self.dir
+    }
+
+    /// Reads the manifest, and applies a function to it.
+    pub(crate) fn with_manifest<T>(
+        &self,
+        action: impl FnOnce(&mut Manifest) -> io::Result<T>,
+    ) -> Result<T, UpError> {
+        let outcome = Manifest::read(&self.dir).and_then(|mut manifest| action(&mut manifest));
+        outcome.map_err(|source| UpError::disk("write", &self.dir, source))
+    }
+
+    /// Waits until no other process deletes the directory with its manifest. Whoever claims a file without holding the
+    /// [`ClusterLock`] needs this until the file exists.
+    pub(crate) fn guard(&self) -> io::Result<UpdateLock> {
+        UpdateLock::for_dir_blocking(&self.dir)
+    }
+
+    fn inventory(&self) -> io::Result<Inventory> {
+        Manifest::read(&self.dir)?.inventory()
     }
 
     /// Returns the path of the control socket. If the path in the cluster's directory is too long for a socket, it is a
@@ -120,7 +194,12 @@ impl ClusterDir {
 
     /// Deletes the control socket, if there is one.
     pub(crate) fn remove_control_socket(&self) {
-        local_socket::remove(&self.control_socket());
+        // A socket that stays does no harm.
+        let _ = self.with_manifest(|manifest| {
+            manifest.check(&[CONTROL])?;
+            local_socket::remove(&self.control_socket());
+            manifest.release(&[CONTROL])
+        });
     }
 
     /// Fails if the directory or that of its logs is a link whose target is missing, as on a disk that is not mounted.
@@ -129,9 +208,14 @@ impl ClusterDir {
         refuse_broken_link(&self.logs())
     }
 
-    /// Creates the directory with access for this user only.
+    /// Creates the directory with access for this user only. Fails if it has a state file or a lock of others.
     pub fn create(&self) -> Result<(), UpError> {
         self.check_links()?;
+        if self.dir.is_dir() {
+            let _guard = self.guard();
+            self.with_manifest(|manifest| manifest.check(&[state_file::FILE_NAME, LOCK]))?;
+        }
+
         let create = || create_private_dir(&self.logs());
         // Until this process holds the lock, another one may take the directory for a leftover and delete it.
         let is_deleted =
@@ -144,6 +228,8 @@ impl ClusterDir {
     /// Opens [`PROCESS_LOG`] for appending.
     pub fn process_log(&self) -> Result<File, UpError> {
         let path = self.logs().join(PROCESS_LOG);
+        let _guard = self.guard().map_err(|source| UpError::disk("lock", &self.dir, source))?;
+        self.claim(&[Path::new(LOGS).join(PROCESS_LOG)])?;
         let opened = OpenOptions::new().create(true).append(true).open(&path);
         opened.map_err(|source| UpError::disk("write", &path, source))
     }
@@ -154,6 +240,10 @@ impl ClusterDir {
     /// Fails with `NotFound` if the directory does not exist, or was just deleted by the previous holder of the lock.
     pub fn lock(&self) -> io::Result<Option<ClusterLock>> {
         let path = self.dir.join(LOCK);
+        let guard = self.guard()?;
+        let mut manifest = Manifest::read(&self.dir)?;
+        manifest.catch_up()?;
+        manifest.claim(&[LOCK])?;
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(&path)?;
         let Some(file) = LockedFile::try_lock(file)? else { return Ok(None) };
 
@@ -161,6 +251,10 @@ impl ClusterDir {
         if !lock.is_in_place() {
             return Err(io::ErrorKind::NotFound.into());
         }
+        // A cluster of an earlier release gets its manifest here. On a full disk, it can be deleted without one.
+        let _ = manifest.save();
+        drop(guard);
+
         deletion::finish_replacement(self)?;
         Ok(Some(lock))
     }
@@ -195,21 +289,27 @@ impl ClusterDir {
         State::read(&self.dir)
     }
 
-    /// Returns a file that `kr` has not written, relative to the directory, if it prevents a new cluster: it has the name of
-    /// one of the cluster's files, or is behind a link, which may lead to the wrong disk. Those in [`ClusterDir::logs`] never do.
-    pub fn holds_foreign_files(&self) -> io::Result<Option<String>> {
-        let foreign = Inventory::read(&self.dir)?.foreign;
-        let names = foreign.iter().filter_map(|path| path.strip_prefix(&self.dir).ok());
-        let is_linked = self.dir.is_symlink();
-        let is_obstacle =
-            |name: &&Path| is_needed_by_cluster(name) || is_linked && name.parent() != Some(Path::new(LOGS));
-        Ok(names.filter(is_obstacle).min().map(|name| name.display().to_string()))
+    /// Returns an entry, relative to the directory, that prevents any new cluster. A log directory may have the data of a
+    /// cluster that has lost its state file. A file of others behind a link, except in `logs`, may show a wrong disk.
+    pub(crate) fn obstacle_to_new_cluster(&self) -> io::Result<Option<String>> {
+        let manifest = Manifest::read(&self.dir)?;
+        let Inventory { mut own, foreign } = manifest.inventory()?;
+        if manifest.is_deleting(state_file::FILE_NAME) {
+            // These are the remains of a `--fresh` that was killed.
+            own.clear();
+        }
+
+        let is_log_dir = |name: &&Path| is_log_dir_name(&name.to_string_lossy());
+        let log_dirs = own.iter().chain(&foreign).filter_map(|path| path.strip_prefix(&self.dir).ok());
+
+        let others = foreign.iter().filter_map(|path| path.strip_prefix(&self.dir).ok());
+        let behind_link = others.filter(|name| self.dir.is_symlink() && !name.starts_with(LOGS));
+        Ok(log_dirs.filter(is_log_dir).chain(behind_link).min().map(|name| name.display().to_string()))
     }
 
     /// Returns a message for the user if the deletion of the cluster has left its directory with the files of others.
     pub fn remains_note(&self) -> Option<String> {
-        let example =
-            Inventory::read(&self.dir).ok().filter(|_| !self.holds_state())?.foreign.into_iter().min()?;
+        let example = self.inventory().ok().filter(|_| !self.holds_state())?.foreign.into_iter().min()?;
         Some(format!("kept the files that kr did not write, such as {}", example.display()))
     }
 
@@ -217,9 +317,13 @@ impl ClusterDir {
     pub fn symlinks(&self) -> Symlinks {
         let entries = fs::read_dir(&self.dir).into_iter().flatten().flatten().map(|entry| entry.path());
         let paths = entries.chain([self.dir.clone()]);
-        let foreign = Inventory::read(&self.dir).unwrap_or_default().foreign;
+        let foreign = self.inventory().unwrap_or_default().foreign;
         Symlinks::among(paths.filter(|path| !foreign.contains(path)))
     }
+}
+
+fn progress_name(archive: &Path) -> PathBuf {
+    Path::new(COPIES).join(archive.file_name().unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -296,15 +400,25 @@ mod tests {
             let cluster_dir = ClusterDir::of(root.path(), "dev");
             cluster_dir.create().expect("created");
             for (name, content) in files.iter().filter_map(|file| file.split_once('=')) {
+                cluster_dir.claim(&[name.split('/').next().expect("a name")]).expect("claimed");
                 let path = cluster_dir.dir().join(name);
                 fs::create_dir_all(path.parent().expect("a parent")).expect("created");
-                fs::write(path, content).expect("written");
+                let state = State::new(content.to_owned(), String::new(), kr_node::Profile::Fast, false);
+                let written = if path.ends_with(state_file::FILE_NAME) {
+                    state.write(path.parent().expect("a parent"))
+                } else {
+                    fs::write(path, content)
+                };
+                written.expect("written");
             }
+
             cluster_dir.lock().expect("lockable").expect("free");
+
             assert!(!cluster_dir.staging().exists());
+            assert_eq!(cluster_dir.state().expect("readable").expect("a state").name, expected);
             let read = |name| fs::read_to_string(cluster_dir.dir().join(name)).ok();
-            let found = ["cluster.json", "node-1/a", "node-2/a"].map(read);
-            assert_eq!(found.each_ref().map(Option::as_deref), [Some(expected), Some(expected), None]);
+            let found = ["node-1/a", "node-2/a"].map(read);
+            assert_eq!(found.each_ref().map(Option::as_deref), [Some(expected), None]);
         }
     }
 
@@ -324,10 +438,27 @@ mod tests {
         let cluster_dir = ClusterDir::of(root.path(), "dev");
         cluster_dir.create().expect("created");
         let _lock = cluster_dir.lock().expect("lockable").expect("free");
-        assert_eq!(cluster_dir.holds_foreign_files().expect("readable"), None);
+        assert_eq!(cluster_dir.obstacle_to_new_cluster().expect("readable"), None);
         fs::create_dir(cluster_dir.dir().join("node-1")).expect("created");
         fs::write(cluster_dir.logs().join("node-1.log"), "").expect("written");
-        assert_eq!(cluster_dir.holds_foreign_files().expect("readable"), Some("node-1".to_owned()));
+        assert_eq!(cluster_dir.obstacle_to_new_cluster().expect("readable"), Some("node-1".to_owned()));
+    }
+
+    #[test]
+    fn own_log_directory_without_a_state_file_is_an_obstacle_unless_its_deletion_has_begun() {
+        let root = tempfile::tempdir().unwrap();
+        let cluster_dir = ClusterDir::of(root.path(), "dev");
+        cluster_dir.create().unwrap();
+        cluster_dir.claim(&[state_file::FILE_NAME, "node-1"]).unwrap();
+        fs::create_dir(cluster_dir.dir().join("node-1")).unwrap();
+        let is_blocked = || cluster_dir.obstacle_to_new_cluster().unwrap().is_some();
+        assert!(is_blocked());
+
+        cluster_dir.with_manifest(|manifest| manifest.begin_deletion(state_file::FILE_NAME)).unwrap();
+        assert!(!is_blocked());
+
+        cluster_dir.with_manifest(|manifest| manifest.release(&[state_file::FILE_NAME])).unwrap();
+        assert!(is_blocked());
     }
 
     #[test]

@@ -13,8 +13,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::error::UpError;
-use crate::names::{COMPLETE, FORMATTED, LOCK, MOVING, PROCESS_LOG, SECURITY, TRASH};
-use crate::ownership::{Inventory, is_inside_security};
+use crate::formatted_dirs::marker_name;
+use crate::names::{
+    self, CLIENT_FILE, COMPLETE, FORMATTED, LOCK, LOGS, MANIFEST, MOVING, PROCESS_LOG, SECURITY, STAGING,
+    TRASH,
+};
+use crate::ownership::{Inventory, Manifest};
 use crate::spec::naming::Naming;
 use crate::state_file::{self, NodeState, State};
 
@@ -71,10 +75,20 @@ impl DeletionProof {
         state.ephemeral.then(|| Self { cluster_dir: cluster_dir.clone(), subject })
     }
 
-    /// Returns the proof for a directory that has neither a cluster nor foreign files. The caller keeps the lock.
+    /// Returns the proof for a directory that has neither a cluster nor an obstacle to one. The caller keeps the lock.
     pub(crate) fn from_unused(cluster_dir: &ClusterDir, _lock: &ClusterLock) -> Option<Self> {
-        let is_unused = !cluster_dir.holds_state() && matches!(cluster_dir.holds_foreign_files(), Ok(None));
+        let is_unused =
+            !cluster_dir.holds_state() && matches!(cluster_dir.obstacle_to_new_cluster(), Ok(None));
         is_unused.then(|| Self { cluster_dir: cluster_dir.clone(), subject: Subject::OwnFiles })
+    }
+
+    /// Returns the proof for a cluster that the caller has verified, and then stopped. Its last write repairs a damaged state.
+    #[must_use]
+    pub fn after_stop(mut self) -> Self {
+        if let Subject::Cluster(id @ None) = &mut self.subject {
+            *id = cluster_id(&self.cluster_dir);
+        }
+        self
     }
 
     /// Returns the directory of the cluster.
@@ -140,36 +154,46 @@ pub(crate) fn delete(
     let dir = cluster_dir.dir();
     let had_cluster = cluster_dir.holds_state();
     let links = cluster_dir.symlinks();
-    if let Deletion::Replacement = deletion {
-        refuse_collisions(cluster_dir)?;
-    }
 
     cluster_dir.remove_control_socket();
     match deletion {
         Deletion::Directory if !dir.exists() => {}
         Deletion::Directory => remove_directory(cluster_dir)?,
-        Deletion::Content => wipe(cluster_dir, &[])?,
-        Deletion::Replacement => refusals::rename(cluster_dir.staging(), dir.join(COMPLETE))
-            .and_then(|()| finish_replacement(cluster_dir))
-            .map_err(|source| UpError::disk("write", dir, source))?,
+        Deletion::Content => {
+            // The state file goes first, so that the start after a killed one creates a new cluster. If a full disk has no
+            // room for the entry, it goes last.
+            if had_cluster && read_manifest(dir)?.begin_deletion(state_file::FILE_NAME).is_ok() {
+                remove(&dir.join(state_file::FILE_NAME))?;
+            }
+            wipe(cluster_dir, &[])?;
+        }
+        Deletion::Replacement => {
+            replace(cluster_dir).map_err(|source| UpError::disk("write", dir, source))?
+        }
     }
     let deleted =
         DeletedCluster { name: cluster_dir.name(), dir: dir.to_owned(), links_note: links.removal_note() };
     Ok(had_cluster.then_some(deleted))
 }
 
-/// Fails if the new content of a cluster would take the place of a file that `kr` has not written.
-fn refuse_collisions(cluster_dir: &ClusterDir) -> Result<(), UpError> {
-    let dir = cluster_dir.dir();
-    let mut foreign = read_inventory(dir)?.foreign;
-    foreign.retain(|path| !is_inside_security(dir, path));
-    let mut names = foreign.iter().filter_map(|path| path.strip_prefix(dir).ok());
-    match names.find(|name| cluster_dir.staging().join(name).exists()) {
-        Some(name) => {
-            Err(UpError::Foreign { path: dir.to_owned(), why: format!("it contains {}", name.display()) })
-        }
-        None => Ok(()),
-    }
+/// Begins and completes a replacement, unless a file of others has a name that it needs.
+fn replace(cluster_dir: &ClusterDir) -> io::Result<()> {
+    let mut manifest = Manifest::read(cluster_dir.dir())?;
+    manifest.check(&staged_paths(&cluster_dir.staging(), &manifest)?)?;
+    manifest.check(&[MOVING])?;
+    manifest.claim(&[COMPLETE])?;
+    refusals::rename(cluster_dir.staging(), cluster_dir.dir().join(COMPLETE))?;
+    finish_replacement(cluster_dir)
+}
+
+/// Returns the files of the cluster in a staging directory. Copies of the user's files in `security` stay the user's.
+fn staged_paths(staging: &Path, manifest: &Manifest) -> io::Result<Vec<PathBuf>> {
+    let state = State::read(staging).map_err(io::Error::other)?.ok_or(io::ErrorKind::InvalidData)?;
+    let mut users = names::users(staging);
+    users.retain(|name| manifest.check(&[names::of_user(name).join(CLIENT_FILE)]).is_ok());
+    let mut paths = names::of_data(&state, &users);
+    paths.retain(|path| staging.join(path).exists());
+    Ok(paths)
 }
 
 /// Completes a replacement that [`delete`] has begun, possibly in a process that was killed. The caller holds the lock.
@@ -177,15 +201,19 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
     let dir = cluster_dir.dir();
     let complete = dir.join(COMPLETE);
     let moving = dir.join(MOVING);
-    if complete.exists() {
+    let mut manifest = Manifest::read(dir)?;
+    if manifest.owns(COMPLETE) && complete.exists() {
         wipe(cluster_dir, &[COMPLETE, state_file::FILE_NAME]).map_err(io::Error::other)?;
+        manifest = Manifest::read(dir)?;
+        manifest.claim(&staged_paths(&complete, &manifest)?)?;
+        manifest.claim(&[MOVING])?;
         refusals::rename(complete, &moving)?;
     }
 
-    if moving.exists() {
+    if manifest.owns(MOVING) && moving.exists() {
         let mut names: Vec<_> =
             fs::read_dir(&moving)?.map(|entry| Ok(entry?.file_name())).collect::<io::Result<_>>()?;
-        // Without the state file, the other entries would look like foreign files.
+        // Log directories without a state file would prevent a start.
         names.sort_by_key(|name| name != state_file::FILE_NAME);
         for name in names {
             let (from, to) = (moving.join(&name), dir.join(&name));
@@ -199,6 +227,8 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
         fs::remove_dir(moving)?;
     }
 
+    // A full disk must not prevent the deletion of the cluster. The next holder of the lock tries again.
+    let _ = manifest.release(&[COMPLETE, MOVING]);
     discard_staging(cluster_dir);
     Ok(())
 }
@@ -216,17 +246,9 @@ fn move_entries(from: &Path, to: &Path) -> io::Result<()> {
     refusals::remove_dir_all(from)
 }
 
-/// Deletes the certificates and users of a start that was killed before it wrote the state file. They belong to another cluster id.
-pub(crate) fn discard_unfinished_security(proof: &DeletionProof, _lock: &ClusterLock) -> Result<(), UpError> {
-    let dir = proof.cluster_dir.dir();
-    let mut own = read_inventory(dir)?.own;
-    own.retain(|path| path.starts_with(dir.join(SECURITY)) && !path.is_symlink());
-    remove_in_order(own)
-}
-
 /// Deletes content that has not become that of the cluster. Errors are ignored, because it only takes space.
 pub(crate) fn discard_staging(cluster_dir: &ClusterDir) {
-    let _ = fs::remove_dir_all(cluster_dir.staging());
+    let _ = discard(cluster_dir, &[STAGING]);
 }
 
 /// Cleans up after a start that has not created a cluster: deletes the files of [`ClusterDir::create`] and
@@ -235,28 +257,43 @@ pub(crate) fn vacate(cluster_dir: &ClusterDir, lock: &ClusterLock) {
     if let Some(proof) = DeletionProof::from_unused(cluster_dir, lock) {
         let _ = delete(&proof, lock, Deletion::Directory);
     } else if !cluster_dir.holds_state() {
-        let log = cluster_dir.logs().join(PROCESS_LOG);
-        if fs::metadata(&log).is_ok_and(|log| log.len() == 0) {
-            let _ = fs::remove_file(log);
-        }
+        let _guard = cluster_dir.guard();
+        let _ = discard(cluster_dir, &[Path::new(LOGS).join(PROCESS_LOG), LOCK.into()]);
         let _ = fs::remove_dir(cluster_dir.logs());
-        let _ = fs::remove_file(cluster_dir.dir().join(LOCK));
+        if Manifest::read(cluster_dir.dir()).is_ok_and(|manifest| manifest.paths().next().is_none()) {
+            let _ = fs::remove_file(cluster_dir.dir().join(MANIFEST));
+        }
     }
 }
 
-/// Deletes the log directories of a node that is down. Each is renamed first, so a node never finds a part of one.
+/// Deletes the log directories of a node that is down, which stay claimed. Each is renamed first, so a node never finds a
+/// part of one.
 ///
 /// This runs in the supervisor. The process that asks for it needs the proof; see [`crate::Remote::change_node`].
 pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: u32) -> Result<(), UpError> {
     let trash = cluster_dir.dir().join(TRASH);
-    let _ = fs::remove_dir_all(&trash);
+    discard(cluster_dir, &[TRASH])?;
     for name in node.log_dir_names(log_dirs) {
-        let dir = cluster_dir.dir().join(name);
-        crate::formatted_dirs::forget(&dir).map_err(|source| UpError::disk("delete", &dir, source))?;
-        let deleted = refusals::rename(&dir, &trash).and_then(|()| refusals::remove_dir_all(&trash));
-        ignore_missing(deleted).map_err(|source| UpError::disk("delete", &dir, source))?;
+        let dir = cluster_dir.dir().join(&name);
+        if dir.symlink_metadata().is_err() {
+            discard(cluster_dir, &[marker_name(&dir)])?;
+            continue;
+        }
+
+        cluster_dir.claim(&[name.as_str(), TRASH])?;
+        discard(cluster_dir, &[marker_name(&dir)])?;
+        refusals::rename(&dir, &trash).map_err(|source| UpError::disk("delete", &dir, source))?;
+        discard(cluster_dir, &[TRASH])?;
     }
     Ok(())
+}
+
+/// Deletes and releases those of the paths that are claimed.
+fn discard(cluster_dir: &ClusterDir, paths: &[impl AsRef<Path>]) -> Result<(), UpError> {
+    let dir = cluster_dir.dir();
+    let mut manifest = read_manifest(dir)?;
+    paths.iter().filter(|path| manifest.owns(path)).try_for_each(|path| remove(&dir.join(path)))?;
+    manifest.release(paths).map_err(|source| UpError::disk("write", dir, source))
 }
 
 /// Deletes the directory of a cluster, although this process has files open in it. If it is a link, the link stays for the
@@ -264,6 +301,7 @@ pub(crate) fn delete_node(cluster_dir: &ClusterDir, node: &NodeState, log_dirs: 
 fn remove_directory(cluster_dir: &ClusterDir) -> Result<(), UpError> {
     let (dir, logs) = (cluster_dir.dir(), cluster_dir.logs());
     let lock = dir.join(LOCK);
+    let _guard = cluster_dir.guard().map_err(|source| UpError::disk("lock", dir, source))?;
     let Inventory { mut own, foreign } = read_inventory(dir)?;
     own.retain(|path| *path != lock);
     for log in own.iter().filter(|path| path.starts_with(&logs)) {
@@ -282,6 +320,7 @@ fn remove_directory(cluster_dir: &ClusterDir) -> Result<(), UpError> {
     let is_obsolete = if dir.is_symlink() { !others.is_empty() } else { others.is_empty() && !keeps_logs };
     if dir.is_symlink() || !is_obsolete {
         remove(&lock)?;
+        remove(&dir.join(MANIFEST))?;
     }
     if is_obsolete { remove(dir) } else { Ok(()) }
 }
@@ -289,15 +328,19 @@ fn remove_directory(cluster_dir: &ClusterDir) -> Result<(), UpError> {
 /// Deletes the entries of [`Deletion::Content`], except those with the names in `kept`.
 fn wipe(cluster_dir: &ClusterDir, kept: &[&str]) -> Result<(), UpError> {
     let dir = cluster_dir.dir();
-    let mut kept: Vec<PathBuf> = kept.iter().map(|name| dir.join(name)).collect();
-    kept.extend([dir.join(LOCK), cluster_dir.logs().join(PROCESS_LOG)]);
+    let mut kept: Vec<PathBuf> = kept.iter().map(PathBuf::from).collect();
+    kept.extend([LOCK.into(), Path::new(LOGS).join(PROCESS_LOG)]);
 
+    let mut manifest = read_manifest(dir)?;
     let mut own = read_inventory(dir)?.own;
-    own.retain(|path| !kept.contains(path));
-    remove_in_order(own)
+    own.retain(|path| !kept.iter().any(|name| *path == dir.join(name)));
+    remove_in_order(own)?;
+
+    let deleted: Vec<_> = manifest.paths().filter(|path| !kept.contains(path)).cloned().collect();
+    manifest.release(&deleted).map_err(|source| UpError::disk("write", dir, source))
 }
 
-/// Deletes files and whole directories. If the process is killed meanwhile, the state file still shows whose the rest is,
+/// Deletes files and whole directories. If the process is killed meanwhile, the cluster can be deleted again by its name,
 /// and the markers of the log directories prevent a start with a part of the data.
 fn remove_in_order(mut paths: Vec<PathBuf>) -> Result<(), UpError> {
     paths.sort_by_key(|path| (path.ends_with(state_file::FILE_NAME), path.ends_with(FORMATTED)));
@@ -311,7 +354,11 @@ fn remove(path: &Path) -> Result<(), UpError> {
 }
 
 fn read_inventory(dir: &Path) -> Result<Inventory, UpError> {
-    Inventory::read(dir).map_err(|source| UpError::disk("read", dir, source))
+    read_manifest(dir)?.inventory().map_err(|source| UpError::disk("read", dir, source))
+}
+
+fn read_manifest(dir: &Path) -> Result<Manifest, UpError> {
+    Manifest::read(dir).map_err(|source| UpError::disk("read", dir, source))
 }
 
 fn ignore_missing(outcome: io::Result<()>) -> io::Result<()> {
@@ -326,8 +373,6 @@ mod tests {
     use kr_node::Profile;
 
     use super::*;
-    #[cfg(unix)]
-    use crate::names::LOGS;
 
     fn stopped_cluster(root: &Path, name: &str, id: &str) -> ClusterDir {
         let cluster_dir = ClusterDir::of(root, name);
@@ -389,6 +434,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let cluster_dir = stopped_cluster(root.path(), "dev", "a");
         let lock = cluster_dir.lock().unwrap().unwrap();
+        cluster_dir.claim(&["node-1", "logs/node-1.log"]).unwrap();
         fs::create_dir(cluster_dir.dir().join("node-1")).unwrap();
         fs::write(cluster_dir.logs().join("node-1.log"), "").unwrap();
         assert!(DeletionProof::from_unused(&cluster_dir, &lock).is_none());
@@ -416,11 +462,13 @@ mod tests {
                 let root = tempfile::tempdir().unwrap();
                 let cluster_dir = stopped_cluster(root.path(), "dev", "a");
                 let lock = cluster_dir.lock().unwrap().unwrap();
-                let own =
-                    ["node-1", "node-1-dir-2", "logs/node-1.log.1"].map(|name| cluster_dir.dir().join(name));
+                let names = ["node-1", "node-1-dir-2", "logs/node-1.log.1"];
+                cluster_dir.claim(&names).and_then(|()| cluster_dir.claim(&[STAGING])).unwrap();
+                let own = names.map(|name| cluster_dir.dir().join(name));
                 own[..2].iter().for_each(|dir| fs::create_dir(dir).unwrap());
                 fs::write(&own[2], "").unwrap();
                 fs::create_dir(cluster_dir.staging()).unwrap();
+                cluster_dir.state().unwrap().unwrap().write(&cluster_dir.staging()).unwrap();
                 let path = cluster_dir.dir().join(part).components().collect::<PathBuf>();
                 let target = root.path().join("disk");
                 link(&path, &target);

@@ -10,6 +10,7 @@ use kr_text::shell;
 
 use crate::os::open_files::TooFew;
 use crate::os::ports::PortError;
+use crate::ownership::InTheWay;
 use crate::plan::error::PlanError;
 use crate::plan::running::OptionRefused;
 use crate::readiness::LOST_DISKS;
@@ -66,6 +67,12 @@ pub enum UpError {
         path: PathBuf,
         /// Details.
         why: String,
+    },
+    /// A file of others has a name that the cluster needs.
+    #[error("{}", InTheWay(path.clone()))]
+    InTheWay {
+        /// Path of the file.
+        path: PathBuf,
     },
     /// The directory belongs to another cluster, or is not a cluster's directory.
     #[error("{} is not the directory of this cluster: {why}", path.display())]
@@ -191,7 +198,10 @@ pub enum UpError {
 
 impl UpError {
     pub(crate) fn disk(action: &'static str, path: &Path, source: io::Error) -> Self {
-        Self::Disk { action, path: path.to_owned(), source }
+        match source.downcast() {
+            Ok(InTheWay(path)) => Self::InTheWay { path },
+            Err(source) => Self::Disk { action, path: path.to_owned(), source },
+        }
     }
 
     /// Advice for the user.
@@ -226,6 +236,7 @@ impl UpError {
                 "start again with --fresh, which deletes all data of the cluster, or choose another --name"
             }
             Self::Snapshot { .. } => "--metadata needs a snapshot, such as `kr migrate dry-run --out` writes",
+            Self::InTheWay { .. } => "move it elsewhere or delete it, then repeat the command",
             Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or move those files elsewhere",
             Self::MissingLogDirs { paths } => return Some(hint_for_missing(paths)),
             Self::BrokenLink { .. } => {

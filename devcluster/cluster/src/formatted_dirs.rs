@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::names::FORMATTED;
+use crate::ownership::Manifest;
 use crate::state_file::{NodeState, State};
 use crate::symlinks::refuse_broken_link;
 
@@ -40,18 +41,21 @@ pub(crate) fn check<'a>(
 /// Records that a node uses a log directory.
 pub(crate) fn remember(log_dir: &Path) {
     // A node must start on a full disk too, and its next start tries again.
-    let _ = fs::create_dir(log_dir.with_file_name(FORMATTED));
-    let _ = fs::write(marker(log_dir), []);
+    let _ = write_marker(log_dir);
 }
 
-/// Allows a log directory to be missing.
-pub(crate) fn forget(log_dir: &Path) -> io::Result<()> {
-    match fs::remove_file(marker(log_dir)) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => Ok(()),
-    }
+fn write_marker(log_dir: &Path) -> io::Result<()> {
+    let dir = log_dir.parent().unwrap_or(log_dir);
+    Manifest::read(dir)?.claim(&[marker_name(log_dir)])?;
+    let _ = fs::create_dir(dir.join(FORMATTED));
+    fs::write(marker(log_dir), [])
+}
+
+/// Returns the marker of a log directory, relative to the directory of the cluster.
+pub(crate) fn marker_name(log_dir: &Path) -> PathBuf {
+    Path::new(FORMATTED).join(log_dir.file_name().unwrap_or_default())
 }
 
 fn marker(log_dir: &Path) -> PathBuf {
-    log_dir.with_file_name(FORMATTED).join(log_dir.file_name().unwrap_or_default())
+    log_dir.with_file_name(marker_name(log_dir))
 }

@@ -61,7 +61,7 @@ fn is_leftover(cluster_dir: &ClusterDir) -> bool {
         // The run was killed before it wrote a state file.
         Ok(None) => {
             cluster_dir.name().starts_with(RUN_PREFIX)
-                && matches!(cluster_dir.holds_foreign_files(), Ok(None))
+                && matches!(cluster_dir.obstacle_to_new_cluster(), Ok(None))
         }
         Err(_) => false,
     }

@@ -36,6 +36,7 @@ mod symlinks;
 mod temporary;
 mod traffic;
 mod up;
+mod without_manifest;
 
 pub use kr_node::{
     Api, Chance, ErrorName, FaultAction, FaultRule, GroupAction, Profile, RequestOutcome, RuleError,
@@ -61,12 +62,12 @@ pub use crate::formatted_dirs::check_log_dirs;
 pub use crate::handover::{copy_security, hand_over};
 pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, processes_of_run, remove_leftovers, run_id};
 pub use crate::logs::{LogLine, REQUESTS_LOG, Reader as LogReader, SUPERVISOR, node_log};
-pub use crate::names::PROCESS_LOG;
+pub use crate::names::{PROCESS_LOG, SNAPSHOT_INFO, file_names};
 pub use crate::nodes::dispatcher::Notice;
 pub use crate::nodes::membership::{ChangedNode, NewNode, NodeChange, NodeChangeError};
 pub use crate::os::open_files::TooFew;
 pub use crate::os::ports::PortError;
-pub use crate::ownership::{foreign_files_in_copy, is_file_manager_file};
+pub use crate::ownership::{foreign_files_in_snapshot, is_file_manager_file, record_snapshot};
 pub use crate::plan::check;
 pub use crate::plan::error::PlanError;
 pub use crate::plan::properties::{

@@ -12,6 +12,8 @@ use kr_maps::CollectMap;
 use kr_node::Level;
 use kr_server::LogSink;
 
+use crate::ownership::Manifest;
+
 /// Size at which a log is renamed to `.1`. The logs of a node thus take at most twice as much.
 const MAX_BYTES: u64 = 8 << 20;
 /// Name of the supervisor's own log, without its extension.
@@ -24,23 +26,22 @@ pub fn node_log(node: i32) -> String {
     format!("node-{node}")
 }
 
-/// Returns true if a file has the name of a log, before or after its rotation.
-pub(crate) fn is_log_name(file_name: &str) -> bool {
-    let Some(name) = file_name.trim_end_matches(".1").strip_suffix(".log") else { return false };
-    let is_of_node = name.strip_prefix("node-").is_some_and(|id| id.parse::<i32>().is_ok());
-    is_of_node || name == SUPERVISOR || name == REQUESTS_LOG
-}
-
-/// Returns true if a text is empty, or begins like a line of a log.
-pub(crate) fn is_log_start(text: &str) -> bool {
-    let mut words = text.split(' ');
-    let is_time =
-        words.next().is_some_and(|word| word.len() == timestamp(UNIX_EPOCH).len() && word.ends_with('Z'));
-    text.is_empty() || is_time && matches!(words.next(), Some("ERROR" | "WARN" | "INFO"))
-}
-
-fn path(dir: &Path, name: &str) -> PathBuf {
+/// Returns the path of a log.
+pub(crate) fn path(dir: &Path, name: &str) -> PathBuf {
     dir.join(format!("{name}.log"))
+}
+
+/// Returns the path that a log gets when it is full.
+pub(crate) fn rotated(path: &Path) -> PathBuf {
+    path.with_extension("log.1")
+}
+
+/// Claims a file in the directory `logs` of a cluster.
+fn claim(log: &Path) -> io::Result<()> {
+    // A cluster that was deleted must not get a manifest again.
+    let logs = log.parent().filter(|logs| logs.is_dir());
+    let dir = logs.and_then(Path::parent).ok_or(io::ErrorKind::NotFound)?;
+    Manifest::read(dir)?.claim(&[log.strip_prefix(dir).unwrap_or(log)])
 }
 
 /// Returns a sink that appends to a log. Write errors are ignored, because they are no reason to stop a node.
@@ -53,10 +54,12 @@ pub fn sink(dir: &Path, name: &str) -> LogSink {
         }
         if file.as_ref().is_some_and(|(_, size)| *size > MAX_BYTES) {
             file = None;
-            let _ = fs::rename(&path, path.with_extension("log.1"));
+            let older = rotated(&path);
+            // If others have a file with that name, the older lines are dropped.
+            let _ = if claim(&older).is_ok() { fs::rename(&path, older) } else { fs::write(&path, "") };
         }
         if file.is_none() {
-            file = open(&path).ok();
+            file = claim(&path).and_then(|()| open(&path)).ok();
         }
         if let Some((file, size)) = &mut file {
             let line = line(SystemTime::now(), level, message);
@@ -208,12 +211,32 @@ mod tests {
     }
 
     #[test]
+    fn rotation_replaces_only_a_log_that_it_has_written() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let logs = dir.path().join("logs");
+        fs::create_dir(&logs).expect("created");
+        fs::write(logs.join("node-2.log.1"), "mine").expect("written");
+
+        for name in ["node-1", "node-2"] {
+            let mut sink = sink(&logs, name);
+            sink(Level::Info, &"x".repeat(MAX_BYTES as usize));
+            sink(Level::Info, "next");
+        }
+
+        let size = |name: &str| logs.join(name).metadata().expect("the file exists").len();
+        assert!(size("node-1.log.1") > MAX_BYTES && size("node-2.log") < MAX_BYTES);
+        assert_eq!(size("node-2.log.1"), 4);
+    }
+
+    #[test]
     fn reader_returns_lines_written_by_the_sink() {
         let dir = tempfile::tempdir().expect("a directory");
-        let mut sink = sink(dir.path(), "node-1");
+        let logs = dir.path().join("logs");
+        fs::create_dir(&logs).expect("created");
+        let mut sink = sink(&logs, "node-1");
         sink(Level::Info, "hello");
         sink(Level::Debug, "not this");
-        let lines = Reader::new(dir.path().to_owned(), [node_log(1)]).next_lines().expect("readable");
+        let lines = Reader::new(logs, [node_log(1)]).next_lines().expect("readable");
         assert_eq!(lines.len(), 1);
         assert!(lines[0].text.ends_with("INFO  hello"), "{lines:?}");
     }

@@ -1,89 +1,297 @@
-//! Decides which files in the directory of a cluster belong to it. Nothing else may be deleted.
+//! Records which files in the directory of a cluster or a snapshot belong to `kr`. Nothing else is deleted or overwritten.
 //!
-//! The directory may be a link to a disk with other files, and those may have names such as `logs` or `security`. So a name
-//! is not enough: a file belongs to the cluster if `kr` writes such a file at its path, and its content or the state file
-//! confirms that. This needs no list of written files, which earlier releases and killed processes would lack.
+//! A writer claims a path before it creates it, so a killed process leaves no file without an entry. A claim fails if the
+//! path exists without an entry. The entries are lines in [`MANIFEST`], to which several processes can append. An entry
+//! for a directory covers its content. Directories such as `logs` have no entry, so that others can keep files in them.
 
-use std::fs::{self, File};
-use std::io::{self, Read};
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
+use std::fs;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
-use kr_log::RealDisk;
-use kr_log::meta_properties::MetaProperties;
+use kr_os::private_file::{ExistingFile, open_private};
+use serde::{Deserialize, Serialize};
 
-use crate::logs;
-use crate::names::{
-    AUTHORITY_KEY_FILE, AUTHORITY_NAME, CERTIFICATE, CLIENT_FILE, COMPLETE, CONTROL, COPIES,
-    DELEGATION_KEY_FILE, FIXTURE_STATE, FORMATTED, KCAT_FILE, KEY, KEYSTORE, LIBRDKAFKA_FILE, LOCK, LOGS,
-    MOVING, PASSWORD, PRINCIPAL, PROCESS_LOG, SECURITY, STAGING, TOKEN_KEY_FILE, TRASH, USERS,
-};
-use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
-use crate::state_file::{FILE_NAME, State, is_log_dir_name};
+use crate::names::{LOCK, LOGS, MANIFEST, PROCESS_LOG};
+use crate::state_file::{FILE_NAME, is_log_dir_name};
+use crate::without_manifest;
 
-/// Number of bytes by which a file is recognized. A certificate is shorter.
-const START_BYTES: u64 = 4096;
+/// First line of the manifest, which distinguishes it from another file with its name.
+const HEADER: &str = "{\"kind\":\"kr.dev.files/v1\"}\n";
 
-/// Files in the directory of a cluster, by their owner.
+/// Line of the manifest, with a path relative to its directory.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Entry {
+    Created(PathBuf),
+    Deleted(PathBuf),
+    /// `kr` is about to delete the path, so its absence is no accident. It stays claimed.
+    Deleting(PathBuf),
+}
+
+/// File of others that has a name which `kr` needs. It is the payload of an [`io::Error`].
+#[derive(Debug, thiserror::Error)]
+#[error("{} is in the way, and kr has no record of creating it", .0.display())]
+pub(crate) struct InTheWay(pub(crate) PathBuf);
+
+impl From<InTheWay> for io::Error {
+    fn from(obstacle: InTheWay) -> Self {
+        Self::new(io::ErrorKind::AlreadyExists, obstacle)
+    }
+}
+
+/// Paths that `kr` has created in a directory. All paths are relative to it.
+#[derive(Debug)]
+pub(crate) struct Manifest {
+    dir: PathBuf,
+    paths: BTreeSet<PathBuf>,
+    /// Paths whose deletion has begun.
+    deleting: BTreeSet<PathBuf>,
+    file: ManifestFile,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum ManifestFile {
+    /// The file is missing or empty.
+    Unwritten,
+    Complete,
+    /// A full disk has cut off the last line.
+    Torn,
+}
+
+/// Files in a directory, by their owner. The paths include that directory.
 #[derive(Debug, Default)]
 pub(crate) struct Inventory {
-    /// Files and whole directories of the cluster. The files in `logs` are listed one by one, without that directory.
+    /// Files and whole directories of `kr`, without the manifest and the directory `logs` itself.
     pub(crate) own: Vec<PathBuf>,
     /// Files and whole directories of others.
     pub(crate) foreign: Vec<PathBuf>,
 }
 
-/// Knowledge about the cluster of a directory.
-enum Owner {
-    /// There is no state file. A start may have been killed before it wrote one.
-    Absent,
-    /// The state file is damaged or too new.
-    Unreadable,
-    Known(Box<State>),
-}
-
-/// Relation of a directory entry to the cluster.
-enum Claim {
-    Own,
-    Foreign,
-    /// `kr` writes into such a directory, so each of its entries is judged.
-    Shared,
-}
-
-impl Claim {
-    fn own_if(is_own: bool) -> Self {
-        if is_own { Self::Own } else { Self::Foreign }
+impl Manifest {
+    fn unwritten(dir: &Path, paths: Vec<PathBuf>) -> Self {
+        let paths = paths.into_iter().collect();
+        Self { dir: dir.to_owned(), paths, deleting: BTreeSet::new(), file: ManifestFile::Unwritten }
     }
-}
 
-impl Inventory {
-    /// Examines the directory of a cluster.
+    /// Reads the manifest of a cluster's directory.
     pub(crate) fn read(dir: &Path) -> io::Result<Self> {
-        Owner::read(dir).examine(dir, &[])
+        Self::read_or(dir, without_manifest::cluster_files)
+    }
+
+    /// Reads a manifest. If there is none, `derive` returns its paths.
+    fn read_or(dir: &Path, derive: fn(&Path) -> Vec<PathBuf>) -> io::Result<Self> {
+        let path = dir.join(MANIFEST);
+        let bytes = match path.symlink_metadata() {
+            Ok(found) if found.is_file() => fs::read(&path)?,
+            Ok(_) => return Err(InTheWay(path).into()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            Err(error) => return Err(error),
+        };
+        if bytes.is_empty() {
+            return Ok(Self::unwritten(dir, derive(dir)));
+        }
+        if !bytes.starts_with(HEADER.as_bytes()) {
+            return Err(InTheWay(path).into());
+        }
+
+        let file = if bytes.ends_with(b"\n") { ManifestFile::Complete } else { ManifestFile::Torn };
+        let mut manifest = Self { file, ..Self::unwritten(dir, Vec::new()) };
+        // The header and lines that were cut off are no entries.
+        for entry in bytes.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice) {
+            manifest.apply(entry);
+        }
+        Ok(manifest)
+    }
+
+    fn apply(&mut self, entry: Entry) {
+        match entry {
+            Entry::Created(path) => self.paths.insert(path),
+            Entry::Deleting(path) => self.deleting.insert(path),
+            Entry::Deleted(path) => {
+                self.deleting.remove(&path);
+                self.paths.remove(&path)
+            }
+        };
+    }
+
+    /// Returns the paths, including those that are claimed but do not exist.
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &PathBuf> {
+        self.paths.iter()
+    }
+
+    /// Returns true if a path is claimed.
+    pub(crate) fn owns(&self, path: impl AsRef<Path>) -> bool {
+        self.paths.contains(path.as_ref())
+    }
+
+    /// Returns true if a directory has a claimed path.
+    pub(crate) fn owns_part_of(&self, dir: &Path) -> bool {
+        self.paths.iter().any(|own| own.starts_with(dir))
+    }
+
+    /// Catches up with an earlier release, which changes a cluster without its manifest. The caller is about to take the lock.
+    pub(crate) fn catch_up(&mut self) -> io::Result<()> {
+        let is_gone = |name: &str| self.owns(name) && self.dir.join(name).symlink_metadata().is_err();
+        if is_gone(LOCK) && is_gone(FILE_NAME) {
+            // The cluster was deleted, so files with its names are new. The log may be that of this start.
+            let stale =
+                Vec::from_iter(self.paths.iter().filter(|path| !path.ends_with(PROCESS_LOG)).cloned());
+            return self.release(&stale);
+        }
+        if without_manifest::log_dirs_of_state(&self.dir).iter().all(|name| self.owns(name)) {
+            return Ok(());
+        }
+
+        let added = without_manifest::cluster_files(&self.dir).into_iter().filter(|path| !self.owns(path));
+        self.append(added.map(Entry::Created).collect())
+    }
+
+    /// Fails with [`InTheWay`] if a file of others has one of these paths, or that of one of their directories.
+    pub(crate) fn check(&self, paths: &[impl AsRef<Path>]) -> io::Result<()> {
+        for path in paths.iter().map(AsRef::as_ref).filter(|path| !self.owns(path)) {
+            let is_obstacle = |part: &&Path| {
+                let found = self.dir.join(part);
+                found.symlink_metadata().is_ok() && (*part == path || !found.is_dir())
+            };
+            if let Some(obstacle) = path.ancestors().find(is_obstacle)
+                // Another process may have claimed and created it since the manifest was read.
+                && !(obstacle == path && Self::read(&self.dir)?.owns(path))
+            {
+                return Err(InTheWay(self.dir.join(obstacle)).into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Records paths that the caller is about to write. Fails like [`Manifest::check`].
+    pub(crate) fn claim(&mut self, paths: &[impl AsRef<Path>]) -> io::Result<()> {
+        self.check(paths)?;
+        let new = paths.iter().map(AsRef::as_ref).filter(|path| !self.owns(path));
+        self.append(new.map(|path| Entry::Created(path.to_owned())).collect())
+    }
+
+    /// Records that a path is about to be deleted. [`Manifest::release`] ends that.
+    pub(crate) fn begin_deletion(&mut self, path: &str) -> io::Result<()> {
+        self.append(vec![Entry::Deleting(path.into())])
+    }
+
+    /// Returns true between [`Manifest::begin_deletion`] and [`Manifest::release`].
+    pub(crate) fn is_deleting(&self, path: &str) -> bool {
+        self.deleting.contains(Path::new(path))
+    }
+
+    /// Records that paths were deleted, so that a later file with such a path is not taken for one of `kr`.
+    pub(crate) fn release(&mut self, paths: &[impl AsRef<Path>]) -> io::Result<()> {
+        let owned = paths.iter().map(AsRef::as_ref).filter(|path| self.owns(path));
+        self.append(owned.map(|path| Entry::Deleted(path.to_owned())).collect())
+    }
+
+    /// Replaces the entry of a directory by entries for its files, so that others can add files to it.
+    pub(crate) fn itemize(&mut self, path: &Path) -> io::Result<()> {
+        let mut entries: Vec<_> = leaves(&self.dir, path)?.into_iter().map(Entry::Created).collect();
+        entries.push(Entry::Deleted(path.to_owned()));
+        self.append(entries)
+    }
+
+    /// Records a directory that the caller is about to fill. Fails with [`InTheWay`] if it has a file of others.
+    pub(crate) fn claim_content(&mut self, path: &Path) -> io::Result<()> {
+        let dir = self.dir.join(path);
+        if self.owns(path) || !dir.is_dir() || dir.is_symlink() {
+            return self.claim(&[path]);
+        }
+        match self.examine(path)?.foreign.into_iter().min() {
+            Some(obstacle) => Err(InTheWay(obstacle).into()),
+            None => self.append(vec![Entry::Created(path.to_owned())]),
+        }
+    }
+
+    /// Writes the manifest of a directory that has none.
+    pub(crate) fn save(&mut self) -> io::Result<()> {
+        let start = match self.file {
+            ManifestFile::Complete => return Ok(()),
+            ManifestFile::Torn => "\n".to_owned(),
+            ManifestFile::Unwritten => {
+                let entries: Vec<_> = self.paths.iter().cloned().map(Entry::Created).collect();
+                HEADER.to_owned() + &lines(&entries)?
+            }
+        };
+        self.write(&start)?;
+        self.file = ManifestFile::Complete;
+        Ok(())
+    }
+
+    fn append(&mut self, entries: Vec<Entry>) -> io::Result<()> {
+        if entries.is_empty() {
+            return Ok(());
+        }
+        self.save()?;
+        self.write(&lines(&entries)?)?;
+
+        for entry in entries {
+            self.apply(entry);
+        }
+        Ok(())
+    }
+
+    /// Appends with a single write, so that the lines of two processes do not mix. Like the state file, it is not synced.
+    fn write(&self, text: &str) -> io::Result<()> {
+        open_private(&self.dir.join(MANIFEST), ExistingFile::Append)?.write_all(text.as_bytes())
+    }
+
+    /// Compares the directory with the manifest.
+    pub(crate) fn inventory(&self) -> io::Result<Inventory> {
+        self.examine(Path::new(""))
+    }
+
+    fn examine(&self, parent: &Path) -> io::Result<Inventory> {
+        let mut inventory = Inventory::default();
+        for entry in fs::read_dir(self.dir.join(parent))? {
+            let name = entry?.file_name();
+            let path = parent.join(&name);
+            let found = self.dir.join(&path);
+            if path == Path::new(MANIFEST) || is_file_manager_file(&name.to_string_lossy()) {
+                continue;
+            }
+
+            let is_logs = path == Path::new(LOGS);
+            let is_shared = is_logs || self.owns_part_of(&path);
+            if self.owns(&path) || final_name(&name).is_some_and(|name| self.owns(parent.join(name))) {
+                inventory.own.push(found);
+            } else if is_shared && found.is_symlink() && !(is_logs && found.is_dir()) {
+                // Only a linked `logs` is followed. Any other link loses its name, and its target stays.
+                inventory.own.push(found);
+            } else if is_shared && found.is_dir() {
+                let inner = self.examine(&path)?;
+                if inner.foreign.is_empty() && !is_logs {
+                    inventory.own.push(found);
+                } else {
+                    inventory.own.extend(inner.own);
+                    inventory.foreign.extend(inner.foreign);
+                }
+            } else {
+                inventory.foreign.push(found);
+            }
+        }
+        Ok(inventory)
     }
 }
 
-/// Returns the files that `kr` has not written in a copy of a cluster's directory, even if the copy has lost its state file.
+/// Writes the manifest of a new snapshot, all of whose files `kr` has just written.
+///
+/// # Errors
+/// Fails if the directory cannot be read or written.
+pub fn record_snapshot(dir: &Path) -> io::Result<()> {
+    Manifest::unwritten(dir, leaves(dir, Path::new(""))?).save()
+}
+
+/// Returns the files in a snapshot that `kr` has not written.
 ///
 /// # Errors
 /// Fails if a directory cannot be read.
-pub fn foreign_files_in_copy(dir: &Path) -> io::Result<Vec<PathBuf>> {
-    let owner = match Owner::read(dir) {
-        Owner::Absent => Owner::Unreadable,
-        owner => owner,
-    };
-    let mut foreign = owner.examine(dir, &[])?.foreign;
-    // `kr` copies all files of `security`, because broker properties may name the user's own. It writes the state file last.
-    let modified = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();
-    let copied = modified(&dir.join(FILE_NAME));
-    foreign.retain(|path| !is_inside_security(dir, path) || modified(path) > copied);
-    Ok(foreign)
-}
-
-/// Returns true for the entries below the directory `security` of a cluster.
-pub(crate) fn is_inside_security(dir: &Path, path: &Path) -> bool {
-    path.parent().is_some_and(|parent| parent.starts_with(dir.join(SECURITY)))
+pub fn foreign_files_in_snapshot(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    Ok(Manifest::read_or(dir, without_manifest::snapshot_files)?.inventory()?.foreign)
 }
 
 /// Returns true for the files that file managers and archivers add to any directory. They go with their directory.
@@ -93,149 +301,74 @@ pub fn is_file_manager_file(name: &str) -> bool {
         || name.ends_with(":Zone.Identifier")
 }
 
-impl Owner {
-    fn read(dir: &Path) -> Self {
-        match State::read(dir) {
-            Ok(None) => Self::Absent,
-            Ok(Some(state)) => Self::Known(Box::new(state)),
-            Err(_) => Self::Unreadable,
+/// Returns the files, empty directories and log directories below `parent`, relative to `dir`.
+fn leaves(dir: &Path, parent: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(dir.join(parent))? {
+        let entry = entry?;
+        let path = parent.join(entry.file_name());
+        let is_leaf = !entry.file_type()?.is_dir() || is_log_dir_name(&path.to_string_lossy());
+        let inner = if is_leaf { Vec::new() } else { leaves(dir, &path)? };
+        if inner.is_empty() { paths.push(path) } else { paths.extend(inner) }
+    }
+    Ok(paths)
+}
+
+/// Returns the name that a temporary file of [`kr_os::private_file::replace_private`] was about to get.
+fn final_name(temporary: &OsStr) -> Option<&str> {
+    let (name, random) = temporary.to_str()?.strip_suffix(".tmp")?.rsplit_once('.')?;
+    (random.len() == 8 && random.bytes().all(|digit| digit.is_ascii_hexdigit())).then_some(name)
+}
+
+fn lines(entries: &[Entry]) -> io::Result<String> {
+    entries.iter().map(|entry| Ok(serde_json::to_string(entry)? + "\n")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn path_is_refused_if_it_exists_without_a_claim() {
+        let dir = tempfile::tempdir().unwrap();
+        let manifest = || Manifest::read(dir.path()).unwrap();
+        manifest().claim(&["a", "b"]).unwrap();
+        manifest().release(&["b"]).unwrap();
+        for name in ["a", "b", "c"] {
+            fs::write(dir.path().join(name), "").unwrap();
         }
-    }
 
-    /// Examines a directory. `parents` are the names that lead to it from that of the cluster.
-    fn examine(&self, dir: &Path, parents: &[&str]) -> io::Result<Inventory> {
-        let mut inventory = Inventory::default();
-        for entry in fs::read_dir(dir)? {
-            let path = entry?.path();
-            let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            if is_file_manager_file(&name) {
-                continue;
-            }
-
-            let names = [parents, &[name.as_str()]].concat();
-            match self.claim(&names, &path) {
-                // Only a linked `logs` is followed. Any other link loses its name, and its target stays.
-                Claim::Shared if path.is_symlink() && names != [LOGS] => inventory.own.push(path),
-                Claim::Shared if path.is_dir() => {
-                    let inner = self.examine(&path, &names)?;
-                    if inner.foreign.is_empty() && names != [LOGS] {
-                        inventory.own.push(path);
-                    } else {
-                        inventory.own.extend(inner.own);
-                        inventory.foreign.extend(inner.foreign);
-                    }
-                }
-                Claim::Shared if path.is_symlink() => inventory.own.push(path),
-                Claim::Own => inventory.own.push(path),
-                Claim::Shared | Claim::Foreign => inventory.foreign.push(path),
-            }
+        manifest().claim(&["a", "d/e"]).unwrap();
+        for (path, obstacle) in [("b", "b"), ("c", "c"), ("c/e", "c")] {
+            let message = manifest().claim(&[path]).unwrap_err().to_string();
+            assert!(message.starts_with(&format!("{} is in", dir.path().join(obstacle).display())));
         }
-        Ok(inventory)
+        assert_eq!(manifest().inventory().unwrap().own, [dir.path().join("a")]);
     }
 
-    /// Judges the entry at `path`, which `names` lead to from the directory of the cluster.
-    fn claim(&self, names: &[&str], path: &Path) -> Claim {
-        match names {
-            [FILE_NAME | LOCK | CONTROL | STAGING | FIXTURE_STATE | COMPLETE | MOVING | TRASH] => Claim::Own,
-            [CLIENT_FILE] => Claim::own_if(begins(path, is_client_file)),
-            [name] if is_log_dir_name(name) => Claim::own_if(self.has_log_dir(name, path)),
-            [name] if is_unfinished(name, &[FILE_NAME, CLIENT_FILE, CONTROL]) => Claim::Own,
+    #[test]
+    fn line_that_was_cut_off_claims_nothing_and_hides_no_later_line() {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join(MANIFEST), format!("{HEADER}{{\"created\":\"node-1")).unwrap();
 
-            [LOGS | FORMATTED | COPIES] | [COPIES, _] => Claim::Shared,
-            [LOGS, PROCESS_LOG] => Claim::Own,
-            [LOGS, name] => Claim::own_if(logs::is_log_name(name) && begins(path, logs::is_log_start)),
-            [FORMATTED, name] => Claim::own_if(is_log_dir_name(name) && begins(path, str::is_empty)),
-            [COPIES, _, name] => Claim::own_if(name.ends_with(".jsonl") && begins(path, is_progress_file)),
+        Manifest::read(dir.path()).unwrap().claim(&["lock"]).unwrap();
 
-            [SECURITY] if self.may_have_written(path) => Claim::Shared,
-            [SECURITY, USERS]
-                if self.is_secured() || has_own_authority(&path.with_file_name(AUTHORITY_FILE)) =>
-            {
-                Claim::Shared
-            }
-            [SECURITY, USERS, _] => Claim::Shared,
-            [SECURITY, USERS, _, name] => Claim::own_if(is_one_of(name, &USER_FILES)),
-            [SECURITY, name] => Claim::own_if(is_one_of(name, &SECURITY_FILES)),
-            _ => Claim::Foreign,
-        }
+        assert_eq!(Manifest::read(dir.path()).unwrap().paths, [PathBuf::from("lock")].into());
     }
 
-    /// Returns true if a directory with the name of a log directory is one of this cluster.
-    fn has_log_dir(&self, name: &str, path: &Path) -> bool {
-        let state = match self {
-            Self::Absent => return false,
-            Self::Unreadable => return true,
-            Self::Known(state) => state,
-        };
-        let is_listed =
-            state.nodes.iter().flat_map(|node| node.log_dir_names(state.log_dirs)).any(|own| own == name);
-        // A node that was just added or removed may be missing in the state.
-        let has_cluster_id = || {
-            let meta = MetaProperties::read(&RealDisk::default(), path);
-            matches!(meta, Ok(Some(meta)) if meta.cluster_id.as_ref() == Some(&state.cluster_id))
-        };
-        is_listed
-            || path.is_symlink()
-            || has_cluster_id()
-            || fs::read_dir(path).is_ok_and(|mut entries| entries.next().is_none())
+    #[test]
+    fn file_added_to_an_itemized_directory_is_foreign() {
+        let dir = tempfile::tempdir().unwrap();
+        let manifest = || Manifest::read(dir.path()).unwrap();
+        let (name, progress) = (Path::new("progress"), dir.path().join("progress"));
+        manifest().claim_content(name).unwrap();
+        fs::create_dir(&progress).and_then(|()| fs::write(progress.join("own"), "")).unwrap();
+        manifest().itemize(name).unwrap();
+        manifest().claim_content(name).and_then(|()| manifest().itemize(name)).unwrap();
+
+        fs::write(progress.join("notes"), "").unwrap();
+
+        assert_eq!(manifest().inventory().unwrap().foreign, [progress.join("notes")]);
+        assert!(manifest().claim_content(name).is_err());
     }
-
-    fn is_secured(&self) -> bool {
-        matches!(self, Self::Known(state) if state.secure.is_some())
-    }
-
-    /// Returns true if a directory `security` may be that of this cluster. A start writes it before the state file, and
-    /// writes keys before the certificate of the authority.
-    fn may_have_written(&self, security: &Path) -> bool {
-        let authority = security.join(AUTHORITY_FILE);
-        let is_unfinished = !matches!(self, Self::Known(_)) && !authority.exists();
-        self.is_secured() || has_own_authority(&authority) || is_unfinished
-    }
-}
-
-/// Files directly in the directory `security`.
-const SECURITY_FILES: [&str; 6] =
-    [AUTHORITY_FILE, AUTHORITY_KEY_FILE, KEYSTORE_FILE, KEY_SET_FILE, TOKEN_KEY_FILE, DELEGATION_KEY_FILE];
-
-/// Files in the directory of a user.
-const USER_FILES: [&str; 8] =
-    [PASSWORD, PRINCIPAL, KEY, CERTIFICATE, KEYSTORE, CLIENT_FILE, LIBRDKAFKA_FILE, KCAT_FILE];
-
-/// Returns true if a new cluster would write an entry with this path, relative to its directory.
-pub(crate) fn is_needed_by_cluster(path: &Path) -> bool {
-    let name = path.to_string_lossy();
-    is_log_dir_name(&name) || [SECURITY, CLIENT_FILE, FORMATTED, COPIES].contains(&&*name)
-}
-
-fn is_one_of(name: &str, files: &[&str]) -> bool {
-    files.contains(&name) || is_unfinished(name, files)
-}
-
-/// Returns true for the name under which one of these files is written before it is renamed.
-fn is_unfinished(name: &str, files: &[&str]) -> bool {
-    name.ends_with(".tmp") && files.iter().any(|file| name.starts_with(file))
-}
-
-/// Returns true if a file can be read, and its start passes a test.
-fn begins(path: &Path, test: impl Fn(&str) -> bool) -> bool {
-    let mut start = Vec::new();
-    let read = |file: File| file.take(START_BYTES).read_to_end(&mut start);
-    path.is_file() && File::open(path).and_then(read).is_ok() && test(&String::from_utf8_lossy(&start))
-}
-
-fn is_client_file(text: &str) -> bool {
-    let keys = text.lines().map(|line| line.split('=').next().unwrap_or_default());
-    keys.eq(["bootstrap.servers", "schema.registry.url"])
-}
-
-fn is_progress_file(start: &str) -> bool {
-    start.is_empty() || start.contains("\"kr.copy-progress/")
-}
-
-/// Returns true if a file has the certificate of an authority that `kr` has created.
-fn has_own_authority(path: &Path) -> bool {
-    begins(path, |pem| {
-        let base64: String = pem.lines().filter(|line| !line.starts_with("-----")).collect();
-        BASE64_STANDARD.decode(base64).is_ok_and(|der| String::from_utf8_lossy(&der).contains(AUTHORITY_NAME))
-    })
 }

@@ -127,6 +127,7 @@ pub fn registry_variables(
         let path = cluster_dir.dir().join(CLIENT_FILE);
         let content = format!("bootstrap.servers={}\nschema.registry.url={url}\n", state.bootstrap());
         if !std::fs::read(&path).is_ok_and(|known| known == content.as_bytes()) {
+            cluster_dir.claim(&[CLIENT_FILE])?;
             write_private_unsynced(&path, &content)
                 .map_err(|source| UpError::disk("write", &path, source))?;
         }

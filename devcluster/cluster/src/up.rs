@@ -18,10 +18,10 @@ use tokio::sync::{broadcast, mpsc, watch};
 use crate::cluster::control::{self, Remote};
 use crate::cluster::{self, Cluster, End, Inner};
 use crate::cluster_dir::{ClusterDir, ClusterLock};
-use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete, discard_unfinished_security, vacate};
+use crate::deletion::{DeletedCluster, Deletion, DeletionProof, delete, vacate};
 use crate::error::UpError;
 use crate::logs::{self, REQUESTS_LOG};
-use crate::names::LOCK;
+use crate::names::{self, CONTROL, LOCK};
 use crate::nodes::dispatcher::{COMMANDS, Dispatcher};
 use crate::nodes::host::{Host, Site, random_id, random_secret};
 use crate::nodes::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
@@ -104,7 +104,10 @@ pub async fn up_and_report(
     }
 
     let created = DeletionProof::from_unused(&cluster_dir, &lock);
-    created.iter().try_for_each(|proof| discard_unfinished_security(proof, &lock))?;
+    if let Some(proof) = &created {
+        // A start that was killed may have left certificates for another cluster id.
+        delete(proof, &lock, Deletion::Content)?;
+    }
     let outcome = start(cluster_dir, lock.clone(), reserved, &others, started).await;
     if outcome.is_err()
         && let Some(proof) = created
@@ -194,6 +197,9 @@ async fn plan_and_reserve(
     };
     registry::give_up_taken_port(&mut plan.state, spec);
 
+    let nodes = hosts.iter().map(|host| host.node.clone()).collect();
+    cluster_dir.check_names(&State { nodes, ..plan.state.clone() })?;
+
     let has_free_ports =
         spec.port == Some(0) || plan.nodes.iter().any(|node| node.broker_port == Some(PortRule::Any));
     let users = spec.scram_credentials.iter().map(|credential| credential.record()).collect();
@@ -265,7 +271,7 @@ fn existing_state(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<State>
     }
     if state.is_none() {
         let foreign =
-            cluster_dir.holds_foreign_files().map_err(|source| UpError::disk("read", dir, source))?;
+            cluster_dir.obstacle_to_new_cluster().map_err(|source| UpError::disk("read", dir, source))?;
         if let Some(name) = foreign {
             let why = format!("it contains {name} but no {}", crate::state_file::FILE_NAME);
             return Err(UpError::Foreign { path: dir.to_owned(), why });
@@ -400,6 +406,10 @@ fn spawn_tasks(socket: LocalListener, inner: &Arc<Inner>) {
 
 /// Writes the state with the id of this process, and binds the control socket.
 fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<LocalListener, UpError> {
+    let mut paths = names::log_dirs(state);
+    paths.extend([crate::state_file::FILE_NAME, CONTROL].map(str::to_owned));
+    cluster_dir.claim(&paths)?;
+
     state.pid = Some(std::process::id());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
     let path = cluster_dir.control_socket();

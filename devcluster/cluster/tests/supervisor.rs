@@ -220,7 +220,7 @@ async fn foreign_directory_is_left_alone() {
 async fn damaged_state_file_is_reported_and_fresh_replaces_it() {
     let root = tempfile::tempdir().expect("a directory");
     let state = root.path().join("clusters/test/cluster.json");
-    fs::create_dir_all(state.parent().expect("parent")).expect("created");
+    start(root.path(), &Spec { nodes: Some(1), ..spec() }).await.down().await;
     fs::write(&state, "{\"version\": 1").expect("written");
     let error = fails(root.path(), &spec()).await;
     assert!(error.to_string().starts_with(&format!("cannot read {}: ", state.display())), "{error}");

@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{ClusterDir, DeletionProof, Naming};
+use kr_devcluster::{ClusterDir, DeletionProof, Naming, StateError};
 
 use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::args::ConfirmArgs;
 use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
-use crate::context::dev_clusters::{root, up_error};
+use crate::context::dev_clusters::{cluster_directory, root, up_error};
 
 declare!("dev down", selects: DevCluster, needs: []);
 
@@ -69,7 +69,11 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
     let cluster_dirs = if args.all {
         ClusterDir::all(&root(context)?)
     } else {
-        vec![existing(context, &args.name.name(context)?)?.0]
+        let name = args.name.name(context)?;
+        let cluster_dir = cluster_directory(context, &name)?;
+        // Stopping and deleting need no readable state.
+        let is_damaged = matches!(cluster_dir.state(), Err(StateError::Damaged(_)));
+        vec![if is_damaged { cluster_dir } else { existing(context, &name)?.0 }]
     };
     let naming = if args.all { Naming::Explicit } else { args.name.naming(context)? };
     let proofs = cluster_dirs.iter().map(|cluster_dir| proof_if_deleted(cluster_dir, args.delete, &naming));
@@ -127,7 +131,7 @@ fn proof_if_deleted(
 /// Stops a cluster, and deletes it if there is a proof.
 async fn down(
     cluster_dir: &ClusterDir,
-    proof: Option<DeletionProof>,
+    mut proof: Option<DeletionProof>,
     context: &mut Context,
 ) -> Result<StoppedCluster, CliError> {
     if let Some(proof) = &proof {
@@ -143,6 +147,7 @@ async fn down(
             .await
             .map_err(|error| with_kill_hint(remote_error(error), cluster_dir))?;
         wait_until_gone(cluster_dir, &name).await?;
+        proof = proof.map(DeletionProof::after_stop);
     }
 
     // An ephemeral cluster has deleted itself, unless its process was killed.

@@ -20,6 +20,7 @@ use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::Config;
 use crate::config::dev_login::admin_of;
+use crate::context::dev_clusters::up_error;
 use crate::process::ask::Terminal;
 use crate::process::io::{CapturedOutput, Io};
 
@@ -127,9 +128,10 @@ pub(super) async fn load_archives(
     context: &mut Context,
 ) -> Result<(), CliError> {
     for archive in archives {
-        let progress = dir.copies().join(archive.file_name().unwrap_or_default());
+        let progress = dir.progress_dir(archive);
+        let has_progress = std::fs::read_dir(&progress).is_ok_and(|mut files| files.next().is_some());
         let mut words: Vec<OsString> = ["kr", "copy", "--yes"].map(OsString::from).into();
-        words.extend(progress.exists().then(|| OsString::from("--no-groups")));
+        words.extend(has_progress.then(|| OsString::from("--no-groups")));
         let path = std::path::absolute(archive).unwrap_or_else(|_| archive.clone());
         words.extend(["--from-archive".into(), path.into(), "--progress-dir".into(), progress.into()]);
         let admin = admin_of(&state.name, &context.global, &context.config.store, &context.environment);
@@ -137,7 +139,11 @@ pub(super) async fn load_archives(
             &GlobalArgs { schema_registry_url: state.registry_url(), ..admin },
             &context.environment,
         )?;
-        if run_nested(words, (config, None), context).await? != Exit::DONE {
+
+        dir.begin_progress(archive).map_err(up_error)?;
+        let outcome = run_nested(words, (config, None), context).await;
+        dir.end_progress(archive).map_err(up_error)?;
+        if outcome? != Exit::DONE {
             return Err(CliError::failed(format!("cannot load all of {}", archive.display())));
         }
     }

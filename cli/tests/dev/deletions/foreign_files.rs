@@ -27,7 +27,7 @@ fn add_files(dir: &Path, names: &[&str]) {
     }
 }
 
-fn files(dir: &Path) -> BTreeSet<PathBuf> {
+pub(super) fn files(dir: &Path) -> BTreeSet<PathBuf> {
     let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     paths.flat_map(|path| if path.is_dir() { files(&path) } else { [path].into() }).collect()
 }
@@ -105,6 +105,55 @@ fn start_after_a_killed_one_has_certificates_that_its_clients_trust() {
 }
 
 #[test]
+fn cluster_and_snapshot_without_a_manifest_are_deleted_by_the_names_in_their_state() {
+    let user = User::new();
+    let dir = stopped(&user, " --secure oauth --log-dirs 2");
+    user.done(&words("dev snapshot save base"));
+    let snapshot = dir.parent().unwrap().with_file_name("snapshots").join("base");
+    for dir in [&dir, &snapshot] {
+        fs::remove_file(dir.join("kr-files.jsonl")).unwrap();
+    }
+    add_files(&dir, &FOREIGN);
+    add_files(&dir, &["security/delegation.key", "copies/seed.kra/seed-0123456789abcdef.jsonl"]);
+
+    user.done(&words("dev snapshot delete base --yes"));
+    user.done(&words("dev down --delete --yes"));
+
+    let kept = FOREIGN.into_iter().chain(["security/delegation.key"]);
+    assert_eq!(files(&dir), kept.map(|name| dir.join(name)).collect());
+    assert!(!snapshot.exists());
+}
+
+#[test]
+fn log_directory_that_is_missing_when_the_manifest_is_derived_can_be_put_back() {
+    let user = User::new();
+    let dir = stopped(&user, "");
+    let away = user.home.path().join("away");
+    fs::remove_file(dir.join("kr-files.jsonl")).unwrap();
+    fs::rename(dir.join("node-1"), &away).unwrap();
+    user.fails(&words("dev up -d --port 0"));
+
+    fs::rename(away, dir.join("node-1")).unwrap();
+
+    user.done(&words("dev up -d --port 0"));
+}
+
+#[test]
+fn damaged_state_without_a_manifest_is_deleted_only_beside_a_formatted_log_directory() {
+    let user = User::new();
+    let dir = stopped(&user, "");
+    fs::remove_file(dir.join("kr-files.jsonl")).unwrap();
+    add_files(&dir, &["cluster.json", "node-18/bin/node"]);
+
+    user.done(&words("dev down --delete --yes"));
+    assert_eq!(files(&dir), [dir.join("node-18/bin/node")].into());
+
+    add_files(&dir, &["cluster.json"]);
+    assert!(user.fails(&words("dev down --delete --yes")).1.contains("cluster.json is in the way"));
+    assert_eq!(files(&dir).len(), 2);
+}
+
+#[test]
 fn files_beside_those_of_the_users_stay_and_block_nothing() {
     const NAMES: [&str; 3] = ["notes.md", "security/ca.pem.bak", "security/users/alice/app.properties"];
     let user = User::new();
@@ -126,4 +175,53 @@ fn files_beside_those_of_the_users_stay_and_block_nothing() {
     assert_eq!(fs::read_to_string(dir.join(NAMES[2])).unwrap(), "edited");
     user.done(&words("dev up -d -n 1 --port 0 --secure scram"));
     user.done(&words("topic list"));
+}
+
+#[test]
+fn directory_among_the_users_is_no_user() {
+    const BACKUP: [&str; 4] = [
+        "security/users/old/java.properties",
+        "security/users/old/password",
+        "security/users/old/librdkafka.properties",
+        "security/users/old/kcat.conf",
+    ];
+    for (has_manifest, names) in [(true, &BACKUP[..]), (false, &BACKUP[..2])] {
+        let user = User::new();
+        let dir = stopped(&user, " --secure scram");
+        if !has_manifest {
+            fs::remove_file(dir.join("kr-files.jsonl")).unwrap();
+        }
+        add_files(&dir, names);
+
+        for line in
+            ["up -d --port 0", "snapshot save a", "snapshot restore a --name dev -y", "down --delete -y"]
+        {
+            user.done(&words(&format!("dev {line}")));
+        }
+
+        assert_eq!(files(&dir), names.iter().map(|name| dir.join(name)).collect());
+        assert_eq!(fs::read_to_string(dir.join(BACKUP[0])).unwrap(), "mine");
+    }
+}
+
+#[test]
+fn manifest_follows_the_changes_of_a_release_that_does_not_know_it() {
+    let user = User::new();
+    let dir = stopped(&user, " --secure tls");
+    let manifest = fs::read(dir.join("kr-files.jsonl")).unwrap();
+    for line in ["dev up -d --port 0", "dev node add", "dev down"] {
+        user.done(&words(line));
+    }
+
+    // The release has added a node.
+    fs::write(dir.join("kr-files.jsonl"), &manifest).unwrap();
+    user.done(&words("dev up -d --port 0"));
+    user.done(&words("dev down --delete --yes"));
+    assert!(!dir.exists());
+
+    // It has deleted the cluster.
+    add_files(&dir, &["security/ca.key"]);
+    fs::write(dir.join("kr-files.jsonl"), &manifest).unwrap();
+    user.done(&words("dev up -d -n 1 --port 0"));
+    assert_eq!(fs::read_to_string(dir.join("security/ca.key")).unwrap(), "mine");
 }

@@ -3,6 +3,8 @@
 #[cfg(unix)]
 mod foreign_files;
 mod lines;
+#[cfg(unix)]
+mod planted_files;
 mod random;
 
 use std::net::TcpListener;
@@ -87,6 +89,34 @@ fn fresh_start_of_the_only_cluster_needs_no_name_and_reports_the_deletion() {
     let (_, message) =
         user.fails(&words(&format!("{fresh} --topic wide:1 --set default.replication.factor=2")));
     assert!(message.contains(report), "{message}");
+}
+
+#[test]
+fn damaged_cluster_is_deleted_by_the_command_that_the_list_suggests() {
+    let user = User::new();
+    stopped_cluster(&user, "dev");
+    stopped_cluster(&user, "shop");
+    let dir = user.home.path().join(".local/share/kr/clusters/shop");
+    std::fs::write(dir.join("cluster.json"), "").unwrap();
+
+    let (_, message) = user.fails(&words("dev list"));
+    assert!(message.contains("`kr dev down --name shop --delete`"), "{message}");
+    user.done(&words("dev down --name shop --delete --yes"));
+
+    assert!(!dir.exists());
+    assert_records_are_kept(&user, "dev");
+}
+
+#[test]
+fn running_cluster_with_a_damaged_state_is_deleted_at_once() {
+    let user = User::new();
+    user.done(&words("dev up -d -n 1 --port 0"));
+    let dir = user.home.path().join(".local/share/kr/clusters/dev");
+    std::fs::write(dir.join("cluster.json"), "{").unwrap();
+
+    user.done(&words("dev down --name dev --delete --yes"));
+
+    assert!(!dir.exists());
 }
 
 #[test]

@@ -88,6 +88,7 @@ impl Cluster {
             NodeChange::Add(new) => {
                 self.ready(timeout).await?;
                 let plan = membership::plan_addition(new, &self.state(), &self.voters().await)?;
+                self.cluster_dir().check_names(&self.state().with_node(plan.nodes[0].node.clone()))?;
                 if is_dry_run {
                     return Ok(unchanged(&plan.nodes[0].node));
                 }
@@ -127,6 +128,7 @@ impl Cluster {
         let node = host.node.clone();
         let mut state = self.state().with_node(node.clone());
         state.node_properties.extend((!new.properties.is_empty()).then(|| (node.id, new.properties.clone())));
+        self.cluster_dir().claim(&node.log_dir_names(state.log_dirs))?;
         // A removal that was interrupted may have left them.
         delete_node(self.cluster_dir(), &node, state.log_dirs)?;
         self.reshape(state, vec![host]).await?;
@@ -183,7 +185,9 @@ impl Cluster {
     /// Takes a node that is down out of the cluster, and deletes its directories.
     async fn forget(&self, node: &NodeState) -> Result<(), UpError> {
         self.reshape(self.state().without_node(node.id), Vec::new()).await?;
-        delete_node(self.cluster_dir(), node, self.state().log_dirs)
+        let log_dirs = self.state().log_dirs;
+        delete_node(self.cluster_dir(), node, log_dirs)?;
+        self.cluster_dir().with_manifest(|manifest| manifest.release(&node.log_dir_names(log_dirs)))
     }
 
     /// Stops a node, replaces its disk with an empty one, starts it, and waits until the cluster is ready.

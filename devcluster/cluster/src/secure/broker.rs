@@ -16,7 +16,7 @@ pub(super) fn properties(
 ) -> Result<Properties, UpError> {
     let secret = match mode {
         SecureMode::Plain => plain_users(dir)?,
-        SecureMode::Scram => files::secret(&dir.path().join(DELEGATION_KEY_FILE))?,
+        SecureMode::Scram => dir.secret(&dir.path().join(DELEGATION_KEY_FILE))?,
         SecureMode::Tls | SecureMode::Mtls | SecureMode::Oauth => String::new(),
     };
     Ok(merged(mode, dir.path(), &secret, own))

@@ -29,8 +29,8 @@ pub(super) fn create_authority(dir: &SecurityDir, state: &State) -> Result<(), U
         return Ok(());
     }
     let authority = Authority::generate(&authority_name(state))?;
-    files::write_private(&authority_key(dir), &authority.key().serialize_pem())?;
-    files::write_public(&dir.authority(), &authority.certificate()?.pem())
+    dir.write_private(&authority_key(dir), &authority.key().serialize_pem())?;
+    dir.write_public(&dir.authority(), &authority.certificate()?.pem())
 }
 
 /// Replaces the key and the certificate that all brokers share.
@@ -46,7 +46,7 @@ pub(super) fn issue_for_brokers(dir: &SecurityDir, state: &State) -> Result<(), 
     };
     let is_expired = defect == Some(CertificateDefect::Expired);
     let (key, certificate) = pem(&authority.issue(CertificateSubject { name, hosts, is_expired })?);
-    files::write_private(&dir.broker_keystore(), &(key + &certificate))
+    dir.write_private(&dir.broker_keystore(), &(key + &certificate))
 }
 
 /// Issues a certificate with the user's name as its common name, unless the user has one.
@@ -62,16 +62,16 @@ pub(super) fn issue_for_strimzi_user(dir: &SecurityDir, state: &State, name: &st
     // Only the rules of the mode know the unit.
     let unit = (!state.properties.contains_key(MAPPING_RULES)).then_some(STRIMZI_UNIT);
     replace_for_user(dir, state, name, unit)?;
-    files::write_private(&dir.principal(name), &format!("User:CN={name}"))
+    dir.write_private(&dir.principal(name), &format!("User:CN={name}"))
 }
 
 fn replace_for_user(dir: &SecurityDir, state: &State, name: &str, unit: Option<&str>) -> Result<(), UpError> {
     let home = dir.user(name);
     let subject = CertificateSubject { name, hosts: Vec::new(), is_expired: false };
     let (key, certificate) = pem(&authority(dir, state)?.issue_in_unit(subject, unit)?);
-    files::write_private(&home.join(KEY), &key)?;
-    files::write_private(&home.join(CERTIFICATE), &certificate)?;
-    files::write_private(&home.join(KEYSTORE), &(key + &certificate))
+    dir.write_private(&home.join(KEY), &key)?;
+    dir.write_private(&home.join(CERTIFICATE), &certificate)?;
+    dir.write_private(&home.join(KEYSTORE), &(key + &certificate))
 }
 
 /// Returns the names and addresses under which clients can reach the brokers, as far as they are known.

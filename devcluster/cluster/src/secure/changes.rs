@@ -11,7 +11,7 @@ use kr_kafka::scram::ScramMechanism;
 use kr_wire::ids::NodeId;
 
 use super::clients::{Login, admin_options};
-use super::files::{self, SecurityDir};
+use super::files::SecurityDir;
 use super::{broker, certificates};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
@@ -85,7 +85,7 @@ pub fn write_login(
     if mode.mechanism().is_some()
         && let Some(password) = password
     {
-        files::write_private(&dir.password(name), password.expose())?;
+        dir.write_private(&dir.password(name), password.expose())?;
     }
     let login = Login::create(&dir, state, mode, name)?;
     login.write_files()?;

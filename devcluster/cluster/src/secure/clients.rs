@@ -60,7 +60,7 @@ impl Login {
         mode: SecureMode,
         name: &str,
     ) -> Result<Self, UpError> {
-        let password = mode.mechanism().map(|_| files::secret(&dir.password(name))).transpose()?;
+        let password = mode.mechanism().map(|_| dir.secret(&dir.password(name))).transpose()?;
         let login = Self::new(dir, state, mode, name, password);
         if login.has_certificate() {
             certificates::issue_for_user(dir, state, name)?;
@@ -155,10 +155,10 @@ impl Login {
         let note =
             self.java_option().map(|option| format!("# Start Java with {option}\n")).unwrap_or_default();
         let java = note + &content([self.java(), self.java_registry()].concat(), escaped_for_java);
-        files::write_private(&self.directory().join(CLIENT_FILE), &java)?;
+        self.dir.write_private(&self.directory().join(CLIENT_FILE), &java)?;
         let librdkafka = content(self.librdkafka(), str::to_owned);
-        files::write_private(&self.directory().join(LIBRDKAFKA_FILE), &librdkafka)?;
-        files::write_private(&self.directory().join(KCAT_FILE), &librdkafka)
+        self.dir.write_private(&self.directory().join(LIBRDKAFKA_FILE), &librdkafka)?;
+        self.dir.write_private(&self.directory().join(KCAT_FILE), &librdkafka)
     }
 
     /// Returns the properties of Java clients, without the addresses of the brokers.

@@ -62,7 +62,7 @@ impl TokenEndpoint {
         let dir = SecurityDir::of(cluster_dir);
         let path = dir.path().join(TOKEN_KEY_FILE);
         if !path.exists() {
-            files::write_private(&path, &rcgen::KeyPair::generate()?.serialize_pem())?;
+            dir.write_private(&path, &rcgen::KeyPair::generate()?.serialize_pem())?;
         }
         let unusable = |why: String| UpError::State { path: path.clone(), why };
         let pem =
@@ -74,7 +74,7 @@ impl TokenEndpoint {
         )
         .map_err(|error| unusable(error.to_string()))?;
         let endpoint = Self { cluster_dir: cluster_dir.clone(), key, logged: Default::default() };
-        files::write_public(&dir.key_set(), &endpoint.key_set().to_string())?;
+        dir.write_public(&dir.key_set(), &endpoint.key_set().to_string())?;
         Ok(endpoint)
     }
 
@@ -196,7 +196,9 @@ mod tests {
         let cluster_dir = ClusterDir::of(root.path(), "dev");
         cluster_dir.create().expect("created");
         let endpoint = TokenEndpoint::open(&cluster_dir).expect("opened");
-        let password = files::secret(&SecurityDir::of(&cluster_dir).password("bob")).expect("written");
+        let password = SecurityDir::of(&cluster_dir)
+            .secret(&SecurityDir::of(&cluster_dir).password("bob"))
+            .expect("written");
         let status = |user: &str, secret: &str| {
             let body = format!("grant_type=client_credentials&client_id={user}&client_secret={secret}");
             let mut request = Request::new(body.into());

@@ -4,7 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use kr_devcluster::{Adoption, ClusterDir, Spec, State, copy_security, is_file_manager_file};
+use kr_devcluster::{
+    Adoption, ClusterDir, SNAPSHOT_INFO, Spec, State, copy_security, is_file_manager_file, record_snapshot,
+};
 use kr_kafka::topic_name;
 use kr_log::layout::{self, Leftover};
 use kr_metadata::ResourceType;
@@ -19,7 +21,6 @@ use crate::detach::{DetachedLog, identify, machine_configs};
 use crate::error::InterchangeError;
 use crate::metadata_log::MetadataLog;
 
-pub(super) const INFO_FILE: &str = "snapshot.json";
 const FORMAT: u32 = 1;
 
 /// Dynamic configs with the ports of the original brokers.
@@ -56,8 +57,8 @@ pub struct Snapshot {
 impl Snapshot {
     pub(super) fn read(name: &str, dir: PathBuf, lock: DirLock) -> Result<Self, InterchangeError> {
         let unusable = |why: &dyn std::fmt::Display| unusable(name, why);
-        let text =
-            fs::read(dir.join(INFO_FILE)).map_err(|error| unusable(&format!("{INFO_FILE}: {error}")))?;
+        let text = fs::read(dir.join(SNAPSHOT_INFO))
+            .map_err(|error| unusable(&format!("{SNAPSHOT_INFO}: {error}")))?;
         let info: SnapshotInfo = serde_json::from_slice(&text).map_err(|error| unusable(&error))?;
         if info.version > FORMAT {
             return Err(unusable(&"a newer version of kr wrote it"));
@@ -133,7 +134,7 @@ impl Snapshot {
 
 /// Returns true if a directory has the description or the state file of a snapshot. One that is damaged may lack either.
 pub(super) fn is_snapshot(dir: &Path) -> bool {
-    let info = fs::read(dir.join(INFO_FILE));
+    let info = fs::read(dir.join(SNAPSHOT_INFO));
     info.is_ok_and(|text| serde_json::from_slice::<SnapshotInfo>(&text).is_ok())
         || matches!(State::read(dir), Ok(Some(_)))
 }
@@ -156,7 +157,7 @@ pub(super) fn copy_cluster(
     Ok(state)
 }
 
-/// Completes the copy of a cluster in `dir` with its state and description.
+/// Completes the copy of a cluster in `dir` with its state, description and manifest.
 pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<(), InterchangeError> {
     let log = metadata(&state, dir)?.ok_or_else(|| {
         let hint = format!("start it once with `kr dev up --name {}`", state.name);
@@ -180,7 +181,8 @@ pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<()
     };
     let text =
         serde_json::to_vec_pretty(&info).map_err(|error| InterchangeError::at("write", dir)(error.into()))?;
-    write_file(&dir.join(INFO_FILE), text)
+    write_file(&dir.join(SNAPSHOT_INFO), text)?;
+    record_snapshot(dir).map_err(InterchangeError::at("write", dir))
 }
 
 /// Lists the log directories of all nodes. One is missing after a simulated disk failure.

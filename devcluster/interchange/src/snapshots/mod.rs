@@ -3,6 +3,7 @@
 //! ```text
 //! <root>/snapshots/NAME/  snapshot.json   time, size and origin
 //!                         cluster.json    nodes and settings
+//!                         kr-files.jsonl  files that `kr` has written here
 //!                         security/       certificates and users
 //!                         node-1/         log directory of node 1
 //! ```

@@ -7,12 +7,12 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use kr_devcluster::{ClusterDir, State, foreign_files_in_copy, is_valid_name};
+use kr_devcluster::{ClusterDir, SNAPSHOT_INFO, State, foreign_files_in_snapshot, is_valid_name};
 use kr_log::{Disk, RealDisk};
 use kr_os::lock::{DirLock, is_locked};
 use kr_os::refusals;
 
-use super::content::{self, INFO_FILE, Snapshot};
+use super::content::{self, Snapshot};
 use crate::copy::{Transfer, create_dir};
 use crate::error::InterchangeError;
 
@@ -114,7 +114,7 @@ impl Snapshots {
     /// Fails if the snapshot does not exist.
     pub fn named(&self, name: &str) -> Result<NamedSnapshot, InterchangeError> {
         let dir = self.existing(name)?;
-        let description = fs::read(dir.join(INFO_FILE)).ok();
+        let description = fs::read(dir.join(SNAPSHOT_INFO)).ok();
         Ok(NamedSnapshot { name: name.to_owned(), dir, description })
     }
 
@@ -211,8 +211,8 @@ fn refuse_foreign_files(dir: &Path) -> Result<(), InterchangeError> {
         return Err(InterchangeError::refused(reason, "choose another name, or move it elsewhere"));
     }
 
-    let foreign = foreign_files_in_copy(dir).map_err(InterchangeError::at("read", dir))?;
-    match foreign.iter().filter(|path| **path != dir.join(INFO_FILE)).min() {
+    let foreign = foreign_files_in_snapshot(dir).map_err(InterchangeError::at("read", dir))?;
+    match foreign.iter().min() {
         Some(path) => {
             let reason = format!("the snapshot contains {}, which kr did not write", path.display());
             Err(InterchangeError::refused(reason, "move or delete that file first"))

@@ -192,6 +192,9 @@ fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     for path in fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()) {
         if path.is_dir() {
             found.extend(files(&path));
+        } else if path.ends_with("kr-files.jsonl") {
+            // It also records the temporary directories of a failed command.
+            found.insert(path, Vec::new());
         } else {
             found.insert(path.clone(), fs::read(path).unwrap());
         }

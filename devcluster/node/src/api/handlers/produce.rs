@@ -105,7 +105,8 @@ fn transactional_batches(
     let allowed = topics.filter(|t| access.require_on_topic(AclOperation::Write, &t.topic, image).is_ok());
     let all = allowed.flat_map(|t| t.partitions.iter().map(|p| (&t.topic, p)));
     for (topic, partition) in all {
-        let header = partition.records.as_ref().and_then(|records| BatchHeader::parse_unchecked(records).ok());
+        let header =
+            partition.records.as_ref().and_then(|records| BatchHeader::parse_unchecked(records).ok());
         let header = header.filter(|header| header.attributes.is_transactional());
         let Some((header, id)) = header.and_then(|header| Some((header, header.producer_id?))) else {
             continue;

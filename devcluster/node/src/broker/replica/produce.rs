@@ -390,7 +390,9 @@ pub(crate) fn allows_transaction(access: &Access<'_>, request: &ProduceRequest) 
 fn has_transactional_batch(request: &ProduceRequest) -> bool {
     let batches =
         request.topics.iter().flat_map(|topic| &topic.partitions).filter_map(|p| p.records.as_ref());
-    batches.filter_map(|records| BatchHeader::parse_unchecked(records).ok()).any(|h| h.attributes.is_transactional())
+    batches
+        .filter_map(|records| BatchHeader::parse_unchecked(records).ok())
+        .any(|h| h.attributes.is_transactional())
 }
 
 /// Returns the properties of a transactional batch that may start a transaction, or `None` for other batches.

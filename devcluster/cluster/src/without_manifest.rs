@@ -1,0 +1,81 @@
+//! Derives the files of a cluster or a snapshot that has no [manifest](crate::ownership), as in releases up to 0.10.0.
+//!
+//! A readable state file gives their exact names. Without one, only a `meta.properties` shows that there was a cluster.
+
+use std::path::{Path, PathBuf};
+
+use kr_log::RealDisk;
+use kr_log::meta_properties::MetaProperties;
+
+use crate::names::{self, COPIES, LOCK, LOGS, PROCESS_LOG, SNAPSHOT_INFO, TEMPORARY_DIRS, entries};
+use crate::state_file::{FILE_NAME, State, is_log_dir_name};
+
+/// Returns the files of a cluster, relative to its directory.
+pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
+    let mut paths = match State::read(dir) {
+        Ok(Some(state)) => {
+            let mut paths = names::file_names(&state, &names::users(dir));
+            paths.retain(|path| !TEMPORARY_DIRS.map(Path::new).contains(&&**path) || dir.join(path).is_dir());
+            paths
+        }
+        Ok(None) => return Vec::new(),
+        Err(_) => {
+            let log_dirs = formatted_log_dirs(dir);
+            if log_dirs.is_empty() {
+                return Vec::new();
+            }
+            let mut paths = vec![FILE_NAME.into(), LOCK.into(), Path::new(LOGS).join(PROCESS_LOG)];
+            paths.extend(names::of_run(&log_dirs));
+            paths.extend(names::rotated_logs(&paths));
+            paths.extend(log_dirs.into_iter().map(PathBuf::from));
+            paths
+        }
+    };
+    paths.extend(progress_files(dir));
+    // A log directory that is missing may be put back.
+    paths
+        .retain(|path| is_log_dir_name(&path.to_string_lossy()) || dir.join(path).symlink_metadata().is_ok());
+    paths
+}
+
+/// Returns the files of a snapshot, relative to its directory.
+pub(crate) fn snapshot_files(dir: &Path) -> Vec<PathBuf> {
+    let mut paths = match State::read(dir) {
+        Ok(Some(state)) => names::of_data(&state, &names::users(dir)),
+        _ => formatted_log_dirs(dir).into_iter().map(PathBuf::from).collect(),
+    };
+    paths.extend([FILE_NAME, SNAPSHOT_INFO].map(PathBuf::from));
+    paths
+}
+
+/// Returns the log directories that the state lists, and that a node of this cluster has formatted.
+pub(crate) fn log_dirs_of_state(dir: &Path) -> Vec<String> {
+    let Ok(Some(state)) = State::read(dir) else { return Vec::new() };
+    let mut log_dirs = names::log_dirs(&state);
+    log_dirs.retain(|name| {
+        let meta = MetaProperties::read(&RealDisk::default(), &dir.join(name));
+        matches!(meta, Ok(Some(meta)) if meta.cluster_id.as_ref() == Some(&state.cluster_id))
+    });
+    log_dirs
+}
+
+fn formatted_log_dirs(dir: &Path) -> Vec<String> {
+    let is_formatted =
+        |name: &str| matches!(MetaProperties::read(&RealDisk::default(), &dir.join(name)), Ok(Some(_)));
+    entries(dir).filter(|name| is_log_dir_name(name) && is_formatted(name)).collect()
+}
+
+/// Returns the progress files of `kr copy`, which the state does not list. Their names end with a hash of 16 digits.
+fn progress_files(dir: &Path) -> Vec<PathBuf> {
+    let has_hash = |name: &String| {
+        let stem = name.strip_suffix(".jsonl").or_else(|| name.strip_suffix(".json"));
+        let hash = stem.and_then(|stem| stem.rsplit_once('-')).map(|(_, hash)| hash);
+        hash.is_some_and(|hash| hash.len() == 16 && u64::from_str_radix(hash, 16).is_ok())
+    };
+
+    let mut paths = Vec::new();
+    for archive in entries(&dir.join(COPIES)).map(|name| Path::new(COPIES).join(name)) {
+        paths.extend(entries(&dir.join(&archive)).filter(has_hash).map(|name| archive.join(name)));
+    }
+    paths
+}
