@@ -202,11 +202,22 @@ pub(crate) fn finish_replacement(cluster_dir: &ClusterDir) -> io::Result<()> {
     let complete = dir.join(COMPLETE);
     let moving = dir.join(MOVING);
     let mut manifest = Manifest::read(dir)?;
+    // A `--fresh` was killed. It has taken effect once the state file is gone.
+    if manifest.is_deleting(state_file::FILE_NAME) && cluster_dir.holds_state() {
+        let _ = manifest.cancel_deletion(state_file::FILE_NAME);
+    } else if manifest.is_deleting(state_file::FILE_NAME) {
+        wipe(cluster_dir, &[]).map_err(io::Error::other)?;
+        manifest = Manifest::read(dir)?;
+    }
+
     if manifest.owns(COMPLETE) && complete.exists() {
         wipe(cluster_dir, &[COMPLETE, state_file::FILE_NAME]).map_err(io::Error::other)?;
         manifest = Manifest::read(dir)?;
         manifest.claim(&staged_paths(&complete, &manifest)?)?;
         manifest.claim(&[MOVING])?;
+        if let Ok(Some(state)) = State::read(&complete) {
+            manifest.set_cluster(&state.cluster_id)?;
+        }
         refusals::rename(complete, &moving)?;
     }
 

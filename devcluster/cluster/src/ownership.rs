@@ -13,8 +13,8 @@ use std::path::{Path, PathBuf};
 use kr_os::private_file::{ExistingFile, open_private};
 use serde::{Deserialize, Serialize};
 
-use crate::names::{LOCK, LOGS, MANIFEST, PROCESS_LOG};
-use crate::state_file::{FILE_NAME, is_log_dir_name};
+use crate::names::{COMPLETE, LOCK, LOGS, MANIFEST, MOVING, PROCESS_LOG};
+use crate::state_file::{FILE_NAME, State, is_log_dir_name};
 use crate::without_manifest;
 
 /// First line of the manifest, which distinguishes it from another file with its name.
@@ -28,6 +28,8 @@ enum Entry {
     Deleted(PathBuf),
     /// `kr` is about to delete the path, so its absence is no accident. It stays claimed.
     Deleting(PathBuf),
+    /// Id of the cluster that the directory is about to hold.
+    Cluster(String),
 }
 
 /// File of others that has a name which `kr` needs. It is the payload of an [`io::Error`].
@@ -48,6 +50,7 @@ pub(crate) struct Manifest {
     paths: BTreeSet<PathBuf>,
     /// Paths whose deletion has begun.
     deleting: BTreeSet<PathBuf>,
+    cluster_id: Option<String>,
     file: ManifestFile,
 }
 
@@ -72,7 +75,13 @@ pub(crate) struct Inventory {
 impl Manifest {
     fn unwritten(dir: &Path, paths: Vec<PathBuf>) -> Self {
         let paths = paths.into_iter().collect();
-        Self { dir: dir.to_owned(), paths, deleting: BTreeSet::new(), file: ManifestFile::Unwritten }
+        Self {
+            dir: dir.to_owned(),
+            paths,
+            deleting: BTreeSet::new(),
+            cluster_id: None,
+            file: ManifestFile::Unwritten,
+        }
     }
 
     /// Reads the manifest of a cluster's directory.
@@ -107,13 +116,17 @@ impl Manifest {
 
     fn apply(&mut self, entry: Entry) {
         match entry {
-            Entry::Created(path) => self.paths.insert(path),
-            Entry::Deleting(path) => self.deleting.insert(path),
+            Entry::Created(path) => {
+                self.deleting.remove(&path);
+                self.paths.insert(path);
+            }
+            Entry::Deleting(path) => _ = self.deleting.insert(path),
             Entry::Deleted(path) => {
                 self.deleting.remove(&path);
-                self.paths.remove(&path)
+                self.paths.remove(&path);
             }
-        };
+            Entry::Cluster(id) => self.cluster_id = Some(id),
+        }
     }
 
     /// Returns the paths, including those that are claimed but do not exist.
@@ -131,21 +144,36 @@ impl Manifest {
         self.paths.iter().any(|own| own.starts_with(dir))
     }
 
+    /// Records the id of the cluster before its state is written.
+    pub(crate) fn set_cluster(&mut self, id: &str) -> io::Result<()> {
+        let is_new = self.cluster_id.as_deref() != Some(id);
+        self.append(Vec::from_iter(is_new.then(|| Entry::Cluster(id.to_owned()))))
+    }
+
     /// Catches up with an earlier release, which changes a cluster without its manifest. The caller is about to take the lock.
     pub(crate) fn catch_up(&mut self) -> io::Result<()> {
         let is_gone = |name: &str| self.owns(name) && self.dir.join(name).symlink_metadata().is_err();
-        if is_gone(LOCK) && is_gone(FILE_NAME) {
-            // The cluster was deleted, so files with its names are new. The log may be that of this start.
-            let stale =
-                Vec::from_iter(self.paths.iter().filter(|path| !path.ends_with(PROCESS_LOG)).cloned());
-            return self.release(&stale);
-        }
-        if without_manifest::log_dirs_of_state(&self.dir).iter().all(|name| self.owns(name)) {
-            return Ok(());
-        }
+        let is_deleted = is_gone(LOCK) && is_gone(FILE_NAME);
+        let state = State::read(&self.dir).ok().flatten();
+        // During a replacement, the manifest already has the next id.
+        let is_replacing = self.owns(COMPLETE) || self.owns(MOVING);
+        let other = state.filter(|state| {
+            !is_replacing && self.cluster_id.as_ref().is_some_and(|id| *id != state.cluster_id)
+        });
 
-        let added = without_manifest::cluster_files(&self.dir).into_iter().filter(|path| !self.owns(path));
-        self.append(added.map(Entry::Created).collect())
+        let mut entries = Vec::new();
+        if is_deleted || other.is_some() {
+            // Files with the names of that cluster are new. The log may be that of this start.
+            let stale = self.paths.iter().filter(|path| !path.ends_with(PROCESS_LOG));
+            entries.extend(stale.cloned().map(Entry::Deleted));
+        }
+        if other.is_some()
+            || !without_manifest::log_dirs_of_state(&self.dir).iter().all(|name| self.owns(name))
+        {
+            entries.extend(without_manifest::cluster_files(&self.dir).into_iter().map(Entry::Created));
+        }
+        entries.extend(other.map(|state| Entry::Cluster(state.cluster_id)));
+        self.append(entries)
     }
 
     /// Fails with [`InTheWay`] if a file of others has one of these paths, or that of one of their directories.
@@ -175,6 +203,11 @@ impl Manifest {
     /// Records that a path is about to be deleted. [`Manifest::release`] ends that.
     pub(crate) fn begin_deletion(&mut self, path: &str) -> io::Result<()> {
         self.append(vec![Entry::Deleting(path.into())])
+    }
+
+    /// Records that a path stays after all.
+    pub(crate) fn cancel_deletion(&mut self, path: &str) -> io::Result<()> {
+        self.append(vec![Entry::Created(path.into())])
     }
 
     /// Returns true between [`Manifest::begin_deletion`] and [`Manifest::release`].

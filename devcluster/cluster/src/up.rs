@@ -409,6 +409,7 @@ fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<LocalListener,
     let mut paths = names::log_dirs(state);
     paths.extend([crate::state_file::FILE_NAME, CONTROL].map(str::to_owned));
     cluster_dir.claim(&paths)?;
+    cluster_dir.with_manifest(|manifest| manifest.set_cluster(&state.cluster_id))?;
 
     state.pid = Some(std::process::id());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;

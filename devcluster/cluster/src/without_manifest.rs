@@ -32,6 +32,7 @@ pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
         }
     };
     paths.extend(progress_files(dir));
+    paths.extend(logs_of_nodes(dir));
     // A log directory that is missing may be put back.
     paths
         .retain(|path| is_log_dir_name(&path.to_string_lossy()) || dir.join(path).symlink_metadata().is_ok());
@@ -63,6 +64,14 @@ fn formatted_log_dirs(dir: &Path) -> Vec<String> {
     let is_formatted =
         |name: &str| matches!(MetaProperties::read(&RealDisk::default(), &dir.join(name)), Ok(Some(_)));
     entries(dir).filter(|name| is_log_dir_name(name) && is_formatted(name)).collect()
+}
+
+/// Returns the logs of all nodes, including removed ones, which the state does not list.
+fn logs_of_nodes(dir: &Path) -> Vec<PathBuf> {
+    let nodes = entries(&dir.join(LOGS)).filter_map(|name| Some(name.strip_suffix(".log")?.to_owned()));
+    let mut paths = names::of_run(&Vec::from_iter(nodes.filter(|name| is_log_dir_name(name))));
+    paths.extend(names::rotated_logs(&paths));
+    paths
 }
 
 /// Returns the progress files of `kr copy`, which the state does not list. Their names end with a hash of 16 digits.

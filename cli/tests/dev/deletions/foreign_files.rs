@@ -119,7 +119,9 @@ fn cluster_and_snapshot_without_a_manifest_are_deleted_by_the_names_in_their_sta
     user.done(&words("dev snapshot delete base --yes"));
     user.done(&words("dev down --delete --yes"));
 
-    let kept = FOREIGN.into_iter().chain(["security/delegation.key"]);
+    // Here, that is the log of a removed node.
+    let kept =
+        FOREIGN.into_iter().filter(|name| *name != "logs/node-9.log").chain(["security/delegation.key"]);
     assert_eq!(files(&dir), kept.map(|name| dir.join(name)).collect());
     assert!(!snapshot.exists());
 }
@@ -224,4 +226,26 @@ fn manifest_follows_the_changes_of_a_release_that_does_not_know_it() {
     fs::write(dir.join("kr-files.jsonl"), &manifest).unwrap();
     user.done(&words("dev up -d -n 1 --port 0"));
     assert_eq!(fs::read_to_string(dir.join("security/ca.key")).unwrap(), "mine");
+
+    // It has created another cluster.
+    fs::write(dir.join("kr-files.jsonl"), &manifest).unwrap();
+    user.done(&words("dev down --delete --yes"));
+    assert_eq!(files(&dir), [dir.join("security/ca.key")].into());
+}
+
+#[test]
+fn killed_fresh_start_has_either_kept_or_deleted_the_cluster() {
+    for has_state in [true, false] {
+        let user = User::new();
+        let dir = stopped(&user, "");
+        let manifest = fs::read_to_string(dir.join("kr-files.jsonl")).unwrap();
+        fs::write(dir.join("kr-files.jsonl"), manifest + "{\"deleting\":\"cluster.json\"}\n").unwrap();
+        if !has_state {
+            fs::remove_file(dir.join("cluster.json")).unwrap();
+        }
+
+        user.done(&words("dev up -d -n 1 --port 0"));
+
+        assert_eq!(user.kr(&words("topic describe orders")).status.success(), has_state);
+    }
 }
