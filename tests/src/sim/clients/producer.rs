@@ -223,7 +223,7 @@ impl Producer {
             // The batch is committed, but its response was lost so long ago that the log has deleted the batch since
             // and cannot recognise it.
             ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
-                if (ctx.plan.retains || queue.is_compacted)
+                if (ctx.plan.retains || ctx.plan.trims || queue.is_compacted)
                     && queue.batches[position].values.last().is_some_and(|last| {
                         let (producer, counter) = split(*last);
                         ctx.checks.has(queue.topic, queue.partition, producer, counter)
