@@ -42,6 +42,14 @@ fn broker_gets_a_named_volume_like_its_controller() {
 }
 
 #[test]
+fn zookeeper_with_anonymous_volumes_is_not_ready() {
+    let cluster = project(&PROJECT.replace("volumes: ['./zk:", "x-unused: ['./zk:"));
+    assert_eq!(cluster.prepare(&[])["verdict"], "not_ready");
+    upgrade(&cluster);
+    assert_eq!(cluster.prepare(&[])["verdict"], "ready");
+}
+
+#[test]
 fn broker_with_a_named_volume_needs_no_upgrade() {
     let cluster = project(PROJECT);
     assert_eq!(cluster.prepare(&[])["verdict"], "ready");

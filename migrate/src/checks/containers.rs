@@ -84,6 +84,8 @@ fn given<'a>(facts: &Facts<'a>) -> Vec<&'a Properties> {
 }
 
 fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
+    // The files alone never give READY, and the route has the copy. So an anonymous volume blocks only the migration itself.
+    let anonymous = if facts.zookeeper.is_some() { Severity::Blocker } else { Severity::Warning };
     let mut found = Vec::new();
     for node in given(facts) {
         let Some(service) = node.service() else { continue };
@@ -96,26 +98,31 @@ fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
             Some(image) => found.extend(
                 log_directories(node)
                     .iter()
-                    .filter_map(|directory| lost_directory(node, service, image, directory)),
+                    .filter_map(|directory| lost_directory(node, service, image, directory, anonymous)),
             ),
             None => found.extend(doubtful_data(node, service)),
         }
     }
-    found.extend(
-        given(facts).into_iter().find(|node| node.is_broker()).into_iter().flat_map(lost_by_zookeeper),
-    );
+    if let Some(broker) = given(facts).into_iter().find(|node| node.is_broker()) {
+        found.extend(lost_by_zookeeper(broker, anonymous));
+    }
     found
 }
 
 /// Returns a symptom for each server of a broker's ZooKeeper whose data would not last as long as that of the brokers.
-fn lost_by_zookeeper(broker: &Properties) -> Vec<Symptom> {
+fn lost_by_zookeeper(broker: &Properties, severity: Severity) -> Vec<Symptom> {
     let symptoms = zookeeper_services(broker).into_iter().filter_map(|server| {
         let fields =
             &broker.service().filter(|own| own.unmerged_file.is_none())?.document.services[server.name];
         let subject = format!("{}#{}", broker.name.rsplit_once('#')?.0, server.name);
         if let Some(image) = ZooKeeperImage::from_service(fields) {
             let problem = format!("{} {NOT_NAMED}", image.exposed_directories(fields).first()?);
-            return Some(Symptom::of(subject, &problem).with_value("problem", problem).with_fix(ONLY_STOP));
+            return Some(
+                Symptom::of(subject, &problem)
+                    .at(severity)
+                    .with_value("problem", problem)
+                    .with_fix(ONLY_STOP),
+            );
         }
 
         let has_volume = mounts(fields).iter().any(|mount| mount.storage == Storage::Lasting);
@@ -147,7 +154,13 @@ fn doubtful_data(node: &Properties, service: &Service) -> Option<Symptom> {
     Some(symptom.at(Severity::Warning).with_fix(CHECK_VOLUME))
 }
 
-fn lost_directory(node: &Properties, service: &Service, image: &Image, directory: &str) -> Option<Symptom> {
+fn lost_directory(
+    node: &Properties,
+    service: &Service,
+    image: &Image,
+    directory: &str,
+    anonymous: Severity,
+) -> Option<Symptom> {
     let symptom = |problem: &str| {
         Symptom::of(&node.name, format!("{directory} (user {}) {problem}", image.user))
             .with_value("problem", format!("{directory} {problem}"))
@@ -165,7 +178,7 @@ fn lost_directory(node: &Properties, service: &Service, image: &Image, directory
             Some(symptom(&format!("is outside the volume at {}", volume.display())).with_fix(fix))
         }
         (Storage::Temporary, None) => Some(symptom("is lost when the migration replaces the container")),
-        (Storage::Anonymous, None) => Some(symptom(NOT_NAMED).with_fix(ONLY_STOP)),
+        (Storage::Anonymous, None) => Some(symptom(NOT_NAMED).at(anonymous).with_fix(ONLY_STOP)),
     }
 }
 

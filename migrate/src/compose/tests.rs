@@ -135,8 +135,8 @@ fn ignored_variable_does_not_outdate_a_folder_that_has_it() {
 fn data_outside_a_lasting_volume_is_reported() {
     for (image, fields, variables, expected) in [
         (CONFLUENT, "volumes: ['./data:/var/lib/kafka/data/:z']", "", None),
-        (CONFLUENT, "", "", Some(Blocker)),
-        (CONFLUENT, "volumes: ['data:/var/lib/kafka']", "", Some(Blocker)),
+        (CONFLUENT, "", "", Some(Warning)),
+        (CONFLUENT, "volumes: ['data:/var/lib/kafka']", "", Some(Warning)),
         (CONFLUENT, "tmpfs: /var/lib/kafka/data", "", Some(Blocker)),
         (CONFLUENT, "volumes: ['data:/kafka']", "", Some(Blocker)),
         (CONFLUENT, "volumes: ['data:/kafka']", "KAFKA_LOG_DIRS: /kafka/a", None),

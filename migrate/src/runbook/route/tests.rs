@@ -65,6 +65,12 @@ fn blockers(project: &Value) -> Vec<String> {
     })
 }
 
+fn warnings_about_data(project: &Value) -> usize {
+    with_facts(project, "", |facts| {
+        Verdict::of_checks(facts, all().filter(|check| check.id == "F08")).open().count()
+    })
+}
+
 #[test]
 fn following_the_route_once_solves_all_blockers() {
     const CONFLUENT: &str = "confluentinc/cp-kafka:7.9.2";
@@ -109,28 +115,23 @@ fn zookeeper_is_copied_like_a_broker_unless_its_data_lasts() {
     ] {
         let mut project = with_volume(project(image, "confluentinc/cp-kafka:7.9.2", INNER));
         project["services"]["zk"]["volumes"] = volumes;
-        assert_eq!(blockers(&project).len(), copies.min(1), "{project}");
+        assert_eq!(warnings_about_data(&project), copies.min(1), "{project}");
 
         if copies > 0 {
             assert_eq!(follow(&mut project, "").matches("copy_data zk-data").count(), copies, "{project}");
         }
-        assert_eq!((blockers(&project), text(&project)), (Vec::new(), String::new()), "{project}");
+        assert_eq!((warnings_about_data(&project), text(&project)), (0, String::new()), "{project}");
     }
 }
 
 #[test]
 fn unknown_zookeeper_without_a_volume_gets_a_warning() {
     let mut project = with_volume(project("shop/coordination", "confluentinc/cp-kafka:7.9.2", INNER));
-    let count = |project: &Value| {
-        with_facts(project, "", |facts| {
-            Verdict::of_checks(facts, all().filter(|check| check.id == "F08")).open().count()
-        })
-    };
-    assert_eq!(count(&project), 0);
+    assert_eq!(warnings_about_data(&project), 0);
 
     project["services"]["zk"]["volumes"] = json!([]);
 
-    assert_eq!((count(&project), blockers(&project)), (1, Vec::new()));
+    assert_eq!((warnings_about_data(&project), blockers(&project)), (1, Vec::new()));
 }
 
 #[test]

@@ -28,6 +28,8 @@ use crate::runbook::upgrade::{Endpoint, PROTOCOL, SERVICES};
 /// First line of Kafka whose image from Confluent does not run as root (Confluent Platform 6.0).
 const WITHOUT_ROOT: (u16, u16) = (2, 6);
 const DEFAULT_PORT: u16 = 9092;
+/// Purpose of a round that only copies the data of ZooKeeper.
+const KEEP_ZOOKEEPER: &str = "let ZooKeeper survive `docker compose down`";
 const DOCKER_SOCKET: &str = "/var/run/docker.sock";
 /// Variables that only wurstmeister's image understands, or that Confluent's rejects.
 const OF_WURSTMEISTER: [&str; 10] = [
@@ -66,6 +68,11 @@ impl ComposeRoute<'_> {
             rounds.push(round("upgrade to Kafka 3.9", first(Some(Target::Bridge))));
         } else {
             rounds.push(round("prepare for the migration", first(None)));
+        }
+
+        // Nothing waits for this copy, and the records of the brokers matter more.
+        if let Some(position) = rounds.iter().position(|round| round.purpose == KEEP_ZOOKEEPER) {
+            rounds[position..].rotate_left(1);
         }
 
         // A stopped broker does not report its old version, so the file is checked too.
@@ -255,7 +262,7 @@ impl ComposeRoute<'_> {
         let purpose = match port {
             _ if is_upgrade => "upgrade ZooKeeper",
             Some(_) => "let the host reach ZooKeeper",
-            None => "prepare ZooKeeper",
+            None => KEEP_ZOOKEEPER,
         };
         Round { purpose, script_step: SERVICES, changes }
     }
