@@ -310,7 +310,7 @@ impl ClusterDir {
     /// Returns a message for the user if the deletion of the cluster has left its directory with the files of others.
     pub fn remains_note(&self) -> Option<String> {
         let example = self.inventory().ok().filter(|_| !self.holds_state())?.foreign.into_iter().min()?;
-        Some(format!("kept the files that kr did not write, such as {}", example.display()))
+        Some(format!("kept your files outside the node directories, such as {}", example.display()))
     }
 
     /// Returns the links among the directory and the cluster's entries in it.

@@ -236,7 +236,7 @@ impl UpError {
                 "start again with --fresh, which deletes all data of the cluster, or choose another --name"
             }
             Self::Snapshot { .. } => "--metadata needs a snapshot, such as `kr migrate dry-run --out` writes",
-            Self::InTheWay { .. } => "move it elsewhere or delete it, then repeat the command",
+            Self::InTheWay { .. } => "move it elsewhere, then repeat the command",
             Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or move those files elsewhere",
             Self::MissingLogDirs { paths } => return Some(hint_for_missing(paths)),
             Self::BrokenLink { .. } => {

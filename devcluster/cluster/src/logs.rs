@@ -12,28 +12,15 @@ use kr_maps::CollectMap;
 use kr_node::Level;
 use kr_server::LogSink;
 
+use crate::names::{log_path, rotated_log};
 use crate::ownership::Manifest;
 
 /// Size at which a log is renamed to `.1`. The logs of a node thus take at most twice as much.
 const MAX_BYTES: u64 = 8 << 20;
-/// Name of the supervisor's own log, without its extension.
-pub const SUPERVISOR: &str = "supervisor";
-/// Name of the log of refused requests, without its extension.
-pub const REQUESTS_LOG: &str = "requests";
 
 /// Returns the name of a node's log, without its extension.
 pub fn node_log(node: i32) -> String {
     format!("node-{node}")
-}
-
-/// Returns the path of a log.
-pub(crate) fn path(dir: &Path, name: &str) -> PathBuf {
-    dir.join(format!("{name}.log"))
-}
-
-/// Returns the path that a log gets when it is full.
-pub(crate) fn rotated(path: &Path) -> PathBuf {
-    path.with_extension("log.1")
 }
 
 /// Claims a file in the directory `logs` of a cluster.
@@ -46,7 +33,7 @@ fn claim(log: &Path) -> io::Result<()> {
 
 /// Returns a sink that appends to a log. Write errors are ignored, because they are no reason to stop a node.
 pub fn sink(dir: &Path, name: &str) -> LogSink {
-    let path = path(dir, name);
+    let path = log_path(dir, name);
     let mut file: Option<(File, u64)> = None;
     Box::new(move |level, message| {
         if level > Level::Info {
@@ -54,7 +41,7 @@ pub fn sink(dir: &Path, name: &str) -> LogSink {
         }
         if file.as_ref().is_some_and(|(_, size)| *size > MAX_BYTES) {
             file = None;
-            let older = rotated(&path);
+            let older = rotated_log(&path);
             // If others have a file with that name, the older lines are dropped.
             let _ = if claim(&older).is_ok() { fs::rename(&path, older) } else { fs::write(&path, "") };
         }
@@ -152,7 +139,7 @@ impl Reader {
     pub fn next_lines(&mut self) -> io::Result<Vec<LogLine>> {
         let mut lines = Vec::new();
         for (source, position) in &mut self.sources {
-            let mut file = match File::open(path(&self.dir, source)) {
+            let mut file = match File::open(log_path(&self.dir, source)) {
                 Ok(file) => file,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 Err(error) => return Err(error),
@@ -197,7 +184,7 @@ mod tests {
         let mut reader = Reader::new(dir.path().to_owned(), names());
         assert_eq!(reader.next_lines().expect("readable"), []);
         let write = |name: &str, text: &str| {
-            let (mut file, _) = open(&path(dir.path(), name)).expect("open");
+            let (mut file, _) = open(&log_path(dir.path(), name)).expect("open");
             file.write_all(text.as_bytes()).expect("written");
         };
         write("node-1", "1970-01-01T00:00:01.000Z a\n1970-01-01T00:00:03.000Z c\n1970-01-01T");

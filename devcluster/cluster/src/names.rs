@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::logs::{self, REQUESTS_LOG, SUPERVISOR};
 use crate::spec::is_valid_name;
 use crate::spec::secure_mode::SecureMode;
 use crate::spec::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
@@ -17,6 +16,10 @@ pub const SNAPSHOT_INFO: &str = "snapshot.json";
 
 /// File in `logs` that receives the standard error of a background process, usually panics.
 pub const PROCESS_LOG: &str = "process.log";
+/// Name of the supervisor's own log, without its extension.
+pub const SUPERVISOR: &str = "supervisor";
+/// Name of the log of refused requests, without its extension.
+pub const REQUESTS_LOG: &str = "requests";
 
 pub(crate) const LOCK: &str = "lock";
 pub(crate) const LOGS: &str = "logs";
@@ -90,15 +93,25 @@ pub(crate) fn of_data(state: &State, users: &[String]) -> Vec<PathBuf> {
 pub(crate) fn of_run(log_dirs: &[String]) -> Vec<PathBuf> {
     // The log of a node has the name of its first directory.
     let nodes = log_dirs.iter().map(String::as_str).filter(|name| !name.contains("-dir-"));
-    let logs = nodes.chain([SUPERVISOR, REQUESTS_LOG]).map(|name| logs::path(Path::new(LOGS), name));
+    let logs = nodes.chain([SUPERVISOR, REQUESTS_LOG]).map(|name| log_path(Path::new(LOGS), name));
     let markers = log_dirs.iter().map(|name| Path::new(FORMATTED).join(name));
     logs.chain(markers).chain([CONTROL.into()]).collect()
+}
+
+/// Returns the path of a log.
+pub(crate) fn log_path(dir: &Path, name: &str) -> PathBuf {
+    dir.join(format!("{name}.log"))
+}
+
+/// Returns the path that a log gets when it is full.
+pub(crate) fn rotated_log(path: &Path) -> PathBuf {
+    path.with_extension("log.1")
 }
 
 /// Returns the paths that the logs among these get when they are full.
 pub(crate) fn rotated_logs(paths: &[PathBuf]) -> Vec<PathBuf> {
     let rotating = paths.iter().filter(|path| path.starts_with(LOGS) && !path.ends_with(PROCESS_LOG));
-    rotating.map(|path| logs::rotated(path)).collect()
+    rotating.map(|path| rotated_log(path)).collect()
 }
 
 /// Returns the log directories of all nodes.

@@ -17,7 +17,7 @@ use tokio::sync::watch;
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::logs;
-use crate::names::CLIENT_FILE;
+use crate::names::{CLIENT_FILE, SUPERVISOR};
 use crate::nodes::host::Site;
 use crate::nodes::reservation::take;
 use crate::os::ports::{Port, PortError};
@@ -91,7 +91,7 @@ pub(crate) fn start(
         traffic: Arc::clone(&site.traffic),
         logs: logs.clone(),
     };
-    let log = Box::new(move |line: &str| logs::sink(&logs, logs::SUPERVISOR)(Level::Warn, line));
+    let log = Box::new(move |line: &str| logs::sink(&logs, SUPERVISOR)(Level::Warn, line));
     let access =
         ClusterAccess { options: Box::new(options), tls, login, middleware: requests.into_middleware(), log };
     Registry::start(access, sockets).map_err(|error| UpError::Registry { reason: error.to_string() })

@@ -26,6 +26,7 @@ use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::deletion::{Deletion, DeletionProof, delete};
 use crate::error::UpError;
 use crate::logs;
+use crate::names::SUPERVISOR;
 use crate::nodes::dispatcher::{Command, FaultCommand, NodeSnapshot, Notice};
 use crate::nodes::host::Handle;
 use crate::nodes::lookup::Brokers;
@@ -309,7 +310,7 @@ impl Cluster {
     }
 
     pub(crate) fn log(&self, level: Level, message: &str) {
-        logs::sink(&self.inner.cluster_dir.logs(), logs::SUPERVISOR)(level, message);
+        logs::sink(&self.inner.cluster_dir.logs(), SUPERVISOR)(level, message);
     }
 
     async fn act_on_all(&self, action: Action) -> Vec<NodeReport> {

@@ -18,6 +18,7 @@ use self::faults::Faults;
 use crate::error::UpError;
 use crate::faults::ledger::Effect;
 use crate::logs;
+use crate::names::SUPERVISOR;
 use crate::nodes::host::{Handle, Host, HostState, Site};
 use crate::os::open_files::Shares;
 use crate::secure::NodeSettings;
@@ -118,7 +119,7 @@ impl Dispatcher {
         unbalanced_restart: watch::Sender<Option<Instant>>,
     ) -> Self {
         let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect_map();
-        let log = logs::sink(&site.cluster_dir.logs(), logs::SUPERVISOR);
+        let log = logs::sink(&site.cluster_dir.logs(), SUPERVISOR);
         Self {
             site,
             hosts,

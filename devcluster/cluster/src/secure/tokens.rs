@@ -22,7 +22,7 @@ use super::files::{self, SecurityDir};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::logs;
-use crate::names::TOKEN_KEY_FILE;
+use crate::names::{SUPERVISOR, TOKEN_KEY_FILE};
 use crate::spec::is_valid_name;
 use crate::spec::secure_properties::{AUDIENCE, ISSUER};
 
@@ -159,7 +159,7 @@ impl TokenEndpoint {
         logged.retain(|(_, time)| time.elapsed() < LOG_INTERVAL);
         if logged.len() < MAX_LOG_LINES && logged.iter().all(|(known, _)| *known != cause) {
             let line = format!("authentication failed at the token endpoint: {cause}");
-            logs::sink(&self.cluster_dir.logs(), logs::SUPERVISOR)(Level::Warn, &line);
+            logs::sink(&self.cluster_dir.logs(), SUPERVISOR)(Level::Warn, &line);
             logged.push((cause, std::time::Instant::now()));
         }
     }

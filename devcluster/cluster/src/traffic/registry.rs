@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::Traffic;
 use crate::logs;
+use crate::names::SUPERVISOR;
 
 /// Pause between two checks whether a rule still holds a request.
 const RULE_POLL: Duration = Duration::from_millis(20);
@@ -43,7 +44,7 @@ impl RegistryTraffic {
         }
         for (rule, action) in &open.hits {
             let message = format!("fault rule {rule} ({action}) hits {:?} of {}", open.line, open.address);
-            logs::sink(&self.logs, logs::SUPERVISOR)(Level::Info, &message);
+            logs::sink(&self.logs, SUPERVISOR)(Level::Info, &message);
         }
 
         let deciding_fault =
