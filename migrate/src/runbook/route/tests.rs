@@ -142,6 +142,7 @@ fn script_copies_nothing_from_memory_or_into_another_mount() {
         ("volumes", "./zoo.cfg:/conf/zoo.cfg", None),
     ] {
         let mut project = project("zookeeper:3.8", "confluentinc/cp-kafka:7.9.2", INNER);
+        project["services"]["kafka"]["volumes"] = json!(["./kafka:/var/lib/kafka/data"]);
         project["services"]["zk"][field] = json!([entry]);
 
         assert_eq!(with_facts(&project, "", Route::of).upgrade.is_none(), advice.is_some(), "{entry}");
