@@ -59,7 +59,7 @@ fn replacement_and_deletion_leave_exactly_the_files_of_others() {
         let note = messages(&user, "dev down --delete --yes");
 
         assert_eq!(files(&dir), FOREIGN.iter().map(|name| dir.join(name)).collect(), "{options}");
-        assert!(note.contains(if is_linked { "where files remain" } else { "kr did not write" }), "{note}");
+        assert!(note.contains(if is_linked { "where files remain" } else { "kept your files" }), "{note}");
     }
 }
 
