@@ -290,7 +290,7 @@ impl ClusterDir {
     }
 
     /// Returns an entry, relative to the directory, that prevents any new cluster. A log directory may have the data of a
-    /// cluster that has lost its state file. A file of others behind a link, except in `logs`, may show a wrong disk.
+    /// cluster that has lost its state file. Foreign files behind a link, except in `logs`, may mean that the link is wrong.
     pub(crate) fn obstacle_to_new_cluster(&self) -> io::Result<Option<String>> {
         let manifest = Manifest::read(&self.dir)?;
         let Inventory { mut own, foreign } = manifest.inventory()?;

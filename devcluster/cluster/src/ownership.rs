@@ -150,7 +150,7 @@ impl Manifest {
         self.append(Vec::from_iter(is_new.then(|| Entry::Cluster(id.to_owned()))))
     }
 
-    /// Catches up with an earlier release, which changes a cluster without its manifest. The caller is about to take the lock.
+    /// Corrects the manifest if an earlier release has deleted, replaced or extended the cluster. Call this before locking.
     pub(crate) fn catch_up(&mut self) -> io::Result<()> {
         let is_gone = |name: &str| self.owns(name) && self.dir.join(name).symlink_metadata().is_err();
         let is_deleted = is_gone(LOCK) && is_gone(FILE_NAME);
@@ -163,7 +163,7 @@ impl Manifest {
 
         let mut entries = Vec::new();
         if is_deleted || other.is_some() {
-            // Files with the names of that cluster are new. The log may be that of this start.
+            // The recorded cluster is gone, so its claims no longer apply. This start may already be writing the process log.
             let stale = self.paths.iter().filter(|path| !path.ends_with(PROCESS_LOG));
             entries.extend(stale.cloned().map(Entry::Deleted));
         }

@@ -84,7 +84,7 @@ fn given<'a>(facts: &Facts<'a>) -> Vec<&'a Properties> {
 }
 
 fn lost_data(facts: &Facts<'_>) -> Vec<Symptom> {
-    // The files alone never give READY, and the route has the copy. So an anonymous volume blocks only the migration itself.
+    // Without ZooKeeper's data the verdict cannot be READY, so a warning is enough.
     let anonymous = if facts.zookeeper.is_some() { Severity::Blocker } else { Severity::Warning };
     let mut found = Vec::new();
     for node in given(facts) {

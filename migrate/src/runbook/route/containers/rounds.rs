@@ -70,7 +70,7 @@ impl ComposeRoute<'_> {
             rounds.push(round("prepare for the migration", first(None)));
         }
 
-        // Nothing waits for this copy, and the records of the brokers matter more.
+        // If ZooKeeper needs only a copy, no broker depends on that round. Their records are moved first.
         if let Some(position) = rounds.iter().position(|round| round.purpose == KEEP_ZOOKEEPER) {
             rounds[position..].rotate_left(1);
         }
