@@ -348,7 +348,7 @@ pub(crate) async fn start(
         site.format_with_voters()?;
     }
 
-    let node_secret = listeners.is_secured.then(|| site.node_secret.clone());
+    let node_secret = site.node_secret.clone();
     let state = watch::Sender::new(Arc::new(state));
     let start_registry = |sockets| registry::start(sockets, &site, state.subscribe(), &listeners);
     let registry = registry_sockets.map(start_registry).transpose()?;
@@ -369,6 +369,7 @@ pub(crate) async fn start(
         notices,
         started,
         node_secret,
+        is_secured: listeners.is_secured,
         registry,
         fault_rules,
         unused_rules: Default::default(),

@@ -1,66 +1,107 @@
 //! Plays a scenario: begins a step when the user asks for it, and ends it when its caption can be written.
 
+use std::path::Path;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use kr_devcluster::Cluster;
 use kr_monitor::clock::system_time;
-use kr_monitor::lab::scenario::{ScenarioProgress, StepProgress, StepState};
-use kr_monitor::snapshot::Time;
+use kr_monitor::lab::scenario::{Picture, ScenarioProgress, StepProgress, StepState};
+use kr_text::causes::with_causes;
 use tokio::sync::mpsc;
 use tokio::task::{JoinSet, LocalSet};
 
-use crate::feeds::Feeds;
-use crate::observed::{Observed, Outcome};
-use crate::scenario::{Scenario, Step, StepAction};
-use crate::stage::{LabError, Stage, UserCluster};
+use crate::action::StepAction;
+use crate::command_line::command_line;
+use crate::feeds::Observer;
+use crate::observed::{Log, Observation, Observed};
+use crate::pictures::picture;
+use crate::scenario::{Scenario, Step};
+use crate::stage::{Stage, start_cluster};
 
 /// Time after which an event is overdue. The slowest one follows two of Kafka's broker sessions of 9 s.
 const PATIENCE: Duration = Duration::from_secs(30);
+/// Time for which a step may stay. The probes would fill the disk under a forgotten scenario.
+const IDLE_LIMIT: Duration = Duration::from_secs(3600);
+/// Time in which an empty replica is to catch up.
+const COPY_SECONDS: u64 = 6;
+/// Bytes that a probe writes per second, rounded up.
+const PROBE_RATE: u64 = 10_000;
 
-/// Plays a scenario until the sender of `next_step` is dropped, and then cleans up. A message there begins the next step,
-/// unless the current one is not done. `report` is called several times per second, and must not block.
+/// Reason why a scenario has ended by itself.
+#[derive(Debug, thiserror::Error)]
+pub enum LabError {
+    /// The scenario has not started.
+    #[error("cannot start a temporary cluster: {0}")]
+    Preparation(String),
+    /// The user has not asked for a step for a long time.
+    #[error("the scenario has ended after an hour without a step")]
+    Forgotten,
+    /// Another process has ended the cluster.
+    #[error("the temporary cluster was stopped from outside")]
+    Stopped,
+}
+
+/// Plays a scenario on a new cluster in `root` until the sender of `next_step` is dropped, and then deletes the cluster. A
+/// message there begins the next step, unless the current one is not done. `report` is called several times per second,
+/// and must not block.
 ///
 /// # Errors
-/// Fails if no cluster can be prepared, or if a fault or the topic is left on the user's cluster.
+/// Fails if the scenario ends before the user has asked for that.
 pub async fn play(
     scenario: &Scenario,
-    cluster: &UserCluster,
+    root: &Path,
     next_step: mpsc::Receiver<()>,
     report: &dyn Fn(ScenarioProgress),
 ) -> Result<(), LabError> {
-    LocalSet::new().run_until(play_locally(scenario, cluster, next_step, report)).await
+    let cluster = start_cluster(scenario, root).await.map_err(LabError::Preparation)?;
+    // The end of the set is the end of the scenario's clients.
+    let result = LocalSet::new().run_until(play_on(&cluster, scenario, next_step, report)).await;
+    cluster.crash().await;
+    result
 }
 
-async fn play_locally(
+async fn play_on(
+    cluster: &Cluster,
     scenario: &Scenario,
-    cluster: &UserCluster,
     mut next_step: mpsc::Receiver<()>,
     report: &dyn Fn(ScenarioProgress),
 ) -> Result<(), LabError> {
-    let stage = Rc::new(Stage::prepare(scenario, cluster).await?);
-    let mut feeds = Feeds::start(&stage.supervisor, &stage.client, scenario.probes);
-    let mut run = Run::start(scenario, Rc::clone(&stage));
+    let (sender, mut observations) = mpsc::unbounded_channel();
+    let stage = tokio::select! {
+        stage = Stage::open(cluster.clone(), scenario.probes, Observer(sender)) => stage,
+        () = async { while next_step.recv().await.is_some() {} } => return Ok(()),
+    };
+    let stage = stage.map_err(|error| LabError::Preparation(with_causes(&*error)))?;
+    let mut run = Run::start(scenario, Rc::new(stage));
 
-    loop {
-        run.update();
-        report(run.progress());
+    while run.began.elapsed() < IDLE_LIMIT {
         tokio::select! {
             request = next_step.recv() => match request {
                 Some(()) => run.advance(),
-                None => break,
+                None => return Ok(()),
             },
-            Some(Ok((began, outcome))) = run.action.join_next() => run.observed.end_action(began, outcome),
-            observation = feeds.next() => run.observed.add(observation),
+            Some(Ok(result)) = run.action.join_next() => run.end_action(result),
+            Some(observation) = observations.recv() => {
+                // Pictures and captions are made only from files that have just been read.
+                let is_look = matches!(observation, Observation::Nodes(..));
+                run.observed.add(observation);
+                if is_look {
+                    run.update();
+                    report(run.progress());
+                }
+            }
+            _ = cluster.ended() => return Err(LabError::Stopped),
         }
     }
+    Err(LabError::Forgotten)
+}
 
-    feeds.stop().await;
-    // On the user's cluster, a fault must not arrive after its undo.
-    if stage.temporary_because().is_some() {
-        run.action.abort_all();
-    }
-    while run.action.join_next().await.is_some() {}
-    stage.clean_up().await
+/// Step that has begun.
+struct Begun {
+    command: String,
+    caption: Option<String>,
+    picture: Picture,
 }
 
 /// Scenario that is playing.
@@ -68,104 +109,115 @@ struct Run<'a> {
     steps: &'a [Step],
     stage: Rc<Stage>,
     observed: Observed,
-    /// Index of the last step that has begun, and its start.
-    current: usize,
+    /// Steps that have begun. The last one is the current one.
+    begun: Vec<Begun>,
     began: Instant,
-    /// Captions of the steps that are done.
-    captions: Vec<String>,
-    /// Action of the current step, while it runs. It returns the time at which it took place.
-    action: JoinSet<(Time, Outcome)>,
+    /// Action of the current step that runs, and those after it.
+    action: JoinSet<Result<(), String>>,
+    pending: &'a [StepAction],
 }
 
 impl<'a> Run<'a> {
     fn start(scenario: &'a Scenario, stage: Rc<Stage>) -> Self {
-        let observed = Observed::new(stage.cast.clone(), scenario.probes);
+        let cluster = &stage.cluster;
+        let observed = Observed::new(cluster.cluster_dir().dir(), &cluster.state(), scenario.probes);
         let mut run = Self {
             steps: &scenario.steps,
             stage,
             observed,
-            current: 0,
+            begun: Vec::new(),
             began: Instant::now(),
-            captions: Vec::new(),
             action: JoinSet::new(),
+            pending: &[],
         };
-        run.begin_step();
+        run.advance();
         run
     }
 
-    fn is_step_done(&self) -> bool {
-        self.captions.len() > self.current
+    fn current(&self) -> usize {
+        self.begun.len() - 1
     }
 
+    /// Begins the next step if the current one is done.
     fn advance(&mut self) {
-        if self.is_step_done() && self.current + 1 < self.steps.len() {
-            self.current += 1;
-            self.begin_step();
-        }
+        let is_done = self.begun.last().is_none_or(|step| step.caption.is_some());
+        let Some(step) = self.steps.get(self.begun.len()).filter(|_| is_done) else { return };
+
+        let command = command_line(&self.stage, step.actions, self.observed.cast, self.copy_rate());
+        self.begun.push(Begun { command, caption: None, picture: Picture::default() });
+        (self.began, self.observed.step_began) = (Instant::now(), system_time());
+        self.pending = step.actions;
+        self.begin_action();
     }
 
-    fn begin_step(&mut self) {
-        self.began = Instant::now();
-        let action = self.steps[self.current].action;
-        if action == StepAction::Watch {
-            return;
-        }
+    fn begin_action(&mut self) {
+        let Some((&action, rest)) = self.pending.split_first() else { return };
+        self.pending = rest;
 
-        self.observed.begin_action();
-        let stage = Rc::clone(&self.stage);
-        let cast = self.observed.cast.clone();
+        let (stage, cast, copy_rate) = (Rc::clone(&self.stage), self.observed.cast, self.copy_rate());
         self.action.spawn_local(async move {
-            match stage.check_before(action).await {
-                Ok(()) => (system_time(), stage.perform(action, &cast).await),
-                Err(refusal) => (system_time(), Outcome::Failed(refusal)),
-            }
+            stage.perform(action, cast, copy_rate).await.map_err(|error| with_causes(&*error))
         });
     }
 
-    /// Ends the current step if its action has succeeded and its event has been observed.
+    fn end_action(&mut self, result: Result<(), String>) {
+        // The next action may truncate records that have not been seen yet.
+        self.observed.read_files();
+        match result {
+            Ok(()) => self.begin_action(),
+            Err(error) => self.observed.failure = Some(error),
+        }
+    }
+
+    /// Returns the throttle with which a replica copies the partition in a few seconds, in bytes per second.
+    fn copy_rate(&self) -> u64 {
+        let newest = self.observed.newest(Log::Partition);
+        newest.map_or(0, |node| self.observed.files(Log::Partition, node).bytes()) / COPY_SECONDS + PROBE_RATE
+    }
+
+    /// Draws the current step, and ends it if its actions have succeeded and its event has been observed.
     fn update(&mut self) {
-        // The roles follow the cluster until the first fault.
-        if self.current == 0 {
+        let current = self.current();
+        if current == 0 {
             self.observed.recast();
         }
 
-        let has_acted = matches!(self.observed.outcome, Some(Outcome::Done | Outcome::TimedOut(_)));
-        if has_acted && !self.is_step_done() {
-            self.captions.extend((self.steps[self.current].caption)(&self.observed));
+        let (step, begun) = (&self.steps[current], &mut self.begun[current]);
+        begun.picture = picture(&self.observed, step.subjects);
+        if begun.caption.is_none() && self.action.is_empty() && self.observed.failure.is_none() {
+            begun.caption = (step.caption)(&self.observed);
         }
     }
 
     fn progress(&self) -> ScenarioProgress {
-        let cast = &self.observed.cast;
-        let step_progress = |(index, step): (usize, &Step)| StepProgress {
-            instruction: cast.fill(step.instruction),
-            command: self.stage.command(step.action, cast),
-            zookeeper: step.zookeeper,
-            subject: step.subject,
-            state: self.state_of(index),
+        let step_progress = |(index, step): (usize, &Step)| {
+            let begun = self.begun.get(index);
+            StepProgress {
+                instruction: self.observed.cast.fill(step.instruction),
+                command: begun.map(|begun| begun.command.clone()).unwrap_or_default(),
+                remark: step.remark,
+                state: begun.map_or(StepState::Pending, |begun| self.state_of(step, begun)),
+                picture: begun.map(|begun| begun.picture.clone()).unwrap_or_default(),
+            }
         };
 
         ScenarioProgress {
-            cluster: self.stage.name.clone(),
-            temporary_because: self.stage.temporary_because().map(str::to_owned),
+            cluster: self.stage.cluster.state().name.clone(),
+            bootstrap: self.stage.cluster.bootstrap(),
             steps: self.steps.iter().enumerate().map(step_progress).collect(),
-            current: self.current,
-            controllers: self.observed.controllers.clone(),
-            partition: self.observed.partition_view(),
-            probes: self.observed.probes.clone(),
+            current: self.current(),
         }
     }
 
-    fn state_of(&self, index: usize) -> StepState {
-        match (self.captions.get(index), &self.observed.outcome) {
+    fn state_of(&self, step: &Step, begun: &Begun) -> StepState {
+        match (&begun.caption, &self.observed.failure) {
             (Some(caption), _) => StepState::Done(caption.clone()),
-            (None, _) if index > self.current => StepState::Pending,
-            (None, Some(Outcome::Failed(error))) => StepState::Failed(error.clone()),
-            (None, _) => StepState::Waiting {
-                awaited: self.observed.cast.fill(self.steps[index].awaited),
+            (None, Some(error)) => StepState::Failed(error.clone()),
+            (None, None) => StepState::Waiting {
+                awaited: self.observed.cast.fill(step.awaited),
                 waited: self.began.elapsed(),
                 is_overdue: self.began.elapsed() >= PATIENCE,
-                hindrance: self.observed.hindrance(),
+                hindrance: self.observed.hindrance.clone(),
             },
         }
     }

@@ -1,71 +1,134 @@
-//! Tasks that observe the cluster of a scenario: the status of its nodes, its metadata log, and the probes.
+//! Clients that run in the background of a scenario: the watch over the nodes, the probes and the consumers.
 
-use std::time::Duration;
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::{Duration, Instant};
 
-use kr_client::Client;
+use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_client::produce::Acks;
-use kr_devcluster::Remote;
-use kr_monitor::poller::observer::{self, LogMessage};
+use kr_client::{Client, Error, GroupConsumer, GroupEvent, GroupOptions, Options, ReadEvent};
+use kr_devcluster::Cluster;
+use kr_monitor::lab::report::Report;
 use kr_monitor::probe::{self, Load};
-use tokio::sync::mpsc;
-use tokio::task::JoinSet;
+use kr_wire::ids::{NodeId, Offset};
+use tokio::sync::{mpsc, watch};
 
-use crate::observed::{Observation, TOPIC};
+use crate::cast::{CONSUMERS, GROUP, TOPIC};
+use crate::observed::{ConsumerState, Log, Observation};
 
-/// Pause between two requests for the status of the nodes.
-const STATUS_PAUSE: Duration = Duration::from_millis(200);
-/// Capacity of each queue of observations.
-const QUEUE: usize = 64;
+/// Pause between two looks at the nodes, and so between two pictures.
+const LOOK_PAUSE: Duration = Duration::from_millis(100);
+/// `session.timeout.ms` of the consumers.
+pub(crate) const SESSION_TIMEOUT: Duration = Duration::from_secs(6);
+/// `auto.commit.interval.ms`, as in Kafka.
+pub(crate) const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
+/// Number of uncommitted records with which a consumer dies.
+const UNCOMMITTED_AT_DEATH: i64 = 150;
 
-/// Running tasks. Dropping this value ends them.
-pub(crate) struct Feeds {
-    tasks: JoinSet<()>,
-    log: mpsc::Receiver<LogMessage>,
-    others: mpsc::Receiver<Observation>,
-}
+/// Receiver of observations. Its queue is emptied by the thread that fills it.
+#[derive(Clone)]
+pub(crate) struct Observer(pub(crate) mpsc::UnboundedSender<Observation>);
 
-impl Feeds {
-    /// Starts the tasks, with one probe for each value of `acks`.
-    pub(crate) fn start(supervisor: &Remote, client: &Client, probes: &[Acks]) -> Self {
-        let (log_sender, log) = mpsc::channel(QUEUE);
-        let (sender, others) = mpsc::channel(QUEUE);
-
-        let mut tasks = JoinSet::new();
-        tasks.spawn_local(observer::run(client.clone(), log_sender));
-        tasks.spawn_local(watch_nodes(supervisor.clone(), sender.clone()));
-        for acks in probes {
-            tasks.spawn_local(run_probe(client.clone(), *acks, sender.clone()));
-        }
-        Self { tasks, log, others }
-    }
-
-    /// Waits for the next observation. Cancel safe.
-    pub(crate) async fn next(&mut self) -> Observation {
-        tokio::select! {
-            Some(message) = self.log.recv() => Observation::Log(message),
-            Some(observation) = self.others.recv() => observation,
-            else => unreachable!("the tasks run until they are stopped"),
-        }
-    }
-
-    /// Ends the tasks, and waits for them.
-    pub(crate) async fn stop(mut self) {
-        self.tasks.shutdown().await;
+impl Observer {
+    pub(crate) fn tell(&self, observation: Observation) {
+        // Sending fails only while the scenario ends.
+        let _ = self.0.send(observation);
     }
 }
 
-async fn watch_nodes(supervisor: Remote, sender: mpsc::Sender<Observation>) {
+fn topic_partition(log: Log) -> TopicPartition {
+    let (topic, partition) = log.partition();
+    TopicPartition::new(topic, partition)
+}
+
+/// Reports the status of the nodes, and the high watermarks of the partitions that they lead.
+pub(crate) async fn watch_nodes(cluster: Cluster, client: Client, observer: Observer) {
+    let logs = [Log::Partition, Log::Offsets];
+    let ends = logs.map(|log| (topic_partition(log), OffsetSpec::Latest));
     loop {
-        let nodes = supervisor.status().await.map(|status| status.nodes).map_err(|error| error.to_string());
-        if sender.send(Observation::Nodes(nodes)).await.is_err() {
-            return;
+        let nodes = cluster.nodes().await;
+        let mut marks = Vec::new();
+        for leader in nodes.iter().filter(|node| node.leading > Some(0)) {
+            let found = client.offsets_at_leader(NodeId(leader.id), &ends).await;
+            let mark = |log: Log| Some((log, found.get(&topic_partition(log))?.as_ref().ok()?.offset?));
+            marks.extend(logs.into_iter().filter_map(mark));
         }
-        tokio::time::sleep(STATUS_PAUSE).await;
+
+        observer.tell(Observation::Nodes(nodes, marks));
+        tokio::time::sleep(LOOK_PAUSE).await;
     }
 }
 
-async fn run_probe(client: Client, acks: Acks, sender: mpsc::Sender<Observation>) {
-    // If the queue is full, the next report replaces this one.
-    let report = |report| _ = sender.try_send(Observation::Probe(acks, Box::new(report)));
-    probe::run(client.options(), Load { topic: TOPIC, partitions: 1, acks }, &report).await;
+/// Switch of a probe's producer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sending {
+    On,
+    Stopping,
+    /// Every record has its result.
+    Stopped,
+}
+
+/// Runs a probe. Its consumer continues after its producer has stopped.
+pub(crate) async fn run_probe(
+    options: Options,
+    acks: Acks,
+    switch: watch::Sender<Sending>,
+    observer: Observer,
+) {
+    let is_sending = || *switch.borrow() == Sending::On;
+    let report = |report: Report| {
+        let is_settled = report.counts.sent == report.counts.acknowledged + report.counts.failed;
+        observer.tell(Observation::Probe(acks, Box::new(report)));
+        if is_settled && *switch.borrow() == Sending::Stopping {
+            observer.tell(Observation::ProducerStopped(acks));
+            switch.send_replace(Sending::Stopped);
+        }
+    };
+    probe::run(&options, Load { topic: TOPIC, partitions: 1, acks }, &is_sending, &report).await;
+}
+
+/// Runs a member of the group, which commits as Kafka's consumer does. Once it is doomed, it dies between two commits.
+pub(crate) async fn consume(
+    options: Options,
+    index: usize,
+    is_doomed: Rc<Cell<bool>>,
+    observer: Observer,
+) -> Result<(), Error> {
+    let client =
+        Client::connect(Options { client_id: format!("consumer-{}", CONSUMERS[index]), ..options }).await?;
+    let options =
+        GroupOptions { session_timeout: SESSION_TIMEOUT, ..GroupOptions::new(GROUP, vec![TOPIC.into()]) };
+    let mut member = GroupConsumer::new(&client, options);
+
+    let mut state = ConsumerState::default();
+    let mut committed = Offset::ZERO;
+    let mut committed_at = Instant::now();
+    while !state.is_dead {
+        observer.tell(Observation::Consumer(index, state.clone()));
+        match member.next().await? {
+            Some(GroupEvent::Assigned(partitions)) => {
+                (state.has_partition, committed_at) = (Some(!partitions.is_empty()), Instant::now());
+            }
+            Some(GroupEvent::Revoking) => state.has_partition = None,
+            Some(GroupEvent::Read(ReadEvent::Records(chunk))) => {
+                state.read = Some(state.read.map_or(chunk.from, |read| read.start)..chunk.next);
+            }
+            _ => continue,
+        }
+
+        let Some(position) = state.read.as_ref().map(|read| read.end) else { continue };
+        state.is_dead = is_doomed.get() && position - committed >= UNCOMMITTED_AT_DEATH;
+        let is_due = committed_at.elapsed() >= COMMIT_INTERVAL || state.has_partition.is_none();
+        // After a failed commit, the next record is the occasion for another one.
+        if is_due
+            && !is_doomed.get()
+            && member.commit(&BTreeMap::from([(topic_partition(Log::Partition), position)])).await.is_ok()
+        {
+            (committed, committed_at) = (position, Instant::now());
+            observer.tell(Observation::Committed(position));
+        }
+    }
+    observer.tell(Observation::Consumer(index, state));
+    Ok(())
 }

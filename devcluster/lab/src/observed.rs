@@ -1,230 +1,312 @@
-//! Observations of a scenario's cluster: the metadata log, the account of each node, and the probes. Pure.
+//! Observations of a scenario's cluster: the files of its logs, the account of each node, and its clients.
 //!
-//! The questions about events consider only those since the last action.
+//! The questions about events consider all since the end of the first step, whoever has caused them.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
 use std::time::Duration;
 
+use kr_client::ErrorCode;
+use kr_client::cluster_view::Broker;
 use kr_client::produce::Acks;
-use kr_devcluster::NodeView;
-use kr_monitor::event::{Change, Event};
-use kr_monitor::format::span;
+use kr_devcluster::{NodeView, State};
+use kr_kafka::coordinator::partition_for;
+use kr_metadata::Partition;
 use kr_monitor::lab::report::Report;
-use kr_monitor::lab::scenario::{ControllerState, ControllerView, PartitionView, ReplicaView};
-use kr_monitor::poller::observer::{LogMessage, NonTopicState};
-use kr_monitor::snapshot::{Time, Topics};
-use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionId};
+use kr_monitor::lab::scenario::ProbeView;
+use kr_monitor::replicated_log::{LogReader, ReplicaLog, ReplicatedLog};
+use kr_monitor::snapshot::Time;
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 
-use crate::cast::Cast;
+use crate::cast::{CONSUMERS, Cast, GROUP, OFFSETS_PARTITIONS, TOPIC, VOTERS, node_name};
+use crate::history::{History, Term};
+use crate::log_files::{LogFiles, METADATA_LOG, Record};
 
-/// Topic of a scenario. It has one partition, and is deleted at the end.
-pub const TOPIC: &str = "kr-lab";
+/// Log that a scenario can show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Log {
+    Metadata,
+    /// The scenario's partition.
+    Partition,
+    /// The partition of `__consumer_offsets` that has the scenario's group.
+    Offsets,
+}
+
+impl Log {
+    /// Returns the topic and the partition.
+    pub(crate) fn partition(self) -> (&'static str, PartitionId) {
+        match self {
+            Self::Metadata => ("__cluster_metadata", PartitionId(0)),
+            Self::Partition => (TOPIC, PartitionId(0)),
+            Self::Offsets => ("__consumer_offsets", partition_for(GROUP, OFFSETS_PARTITIONS)),
+        }
+    }
+
+    /// Returns `TOPIC-PARTITION`, which is also the name of its directories.
+    pub(crate) fn name(self) -> String {
+        let (topic, partition) = self.partition();
+        format!("{topic}-{partition}")
+    }
+}
 
 /// News about the cluster.
 #[derive(Debug)]
 pub(crate) enum Observation {
-    /// Status of all nodes, or the reason why the supervisor did not report it.
-    Nodes(Result<Vec<NodeView>, String>),
-    Log(LogMessage),
+    /// Status of all nodes, and the high watermarks that leaders have reported.
+    Nodes(Vec<NodeView>, Vec<(Log, Offset)>),
     Probe(Acks, Box<Report>),
-}
-
-/// Result of an action.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Outcome {
-    Done,
-    /// The cluster did not answer within this time, which a step may expect.
+    /// The producer of this probe has had its last acknowledgement.
+    ProducerStopped(Acks),
+    /// State of the consumer with this index.
+    Consumer(usize, ConsumerState),
+    /// The consumers' group has committed this offset.
+    Committed(Offset),
+    /// Answer of one broker to a request for metadata.
+    Brokers(Vec<Broker>),
+    /// Error for the registration of a second broker with the same id.
+    TwinRefused(ErrorCode),
+    /// The creation of a topic has had no answer for this time.
     TimedOut(Duration),
+    /// A client in the background has ended with this error.
     Failed(String),
 }
 
-/// Partition of the scenario according to the metadata log.
-#[derive(Clone, Debug)]
-pub(crate) struct PartitionState {
-    pub(crate) leader: Option<NodeId>,
-    pub(crate) epoch: LeaderEpoch,
-    pub(crate) replicas: Vec<NodeId>,
-    pub(crate) isr: Vec<NodeId>,
-}
-
-/// Record of the metadata log that makes a node the active controller, or the leader of the partition.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Election {
-    pub(crate) node: NodeId,
-    pub(crate) epoch: LeaderEpoch,
-    pub(crate) offset: Offset,
-    pub(crate) time: Time,
+/// Consumer by its own account.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ConsumerState {
+    /// True if it has the partition; `None` before its first assignment and during a rebalance.
+    pub(crate) has_partition: Option<bool>,
+    pub(crate) read: Option<Range<Offset>>,
+    pub(crate) is_dead: bool,
 }
 
 /// Everything that was observed.
 #[derive(Debug)]
 pub(crate) struct Observed {
     pub(crate) cast: Cast,
-    pub(crate) partition: Option<PartitionState>,
-    pub(crate) controllers: Vec<ControllerView>,
-    pub(crate) probes: Vec<(Acks, Report)>,
-    /// Result of the last action; `None` while it runs.
-    pub(crate) outcome: Option<Outcome>,
+    /// End of the committed metadata when the roles were given.
+    cast_at: Offset,
+    /// Start of the current step.
+    pub(crate) step_began: Time,
+    pub(crate) history: History,
+    files: BTreeMap<(Log, NodeId), LogFiles>,
     nodes: Vec<NodeView>,
-    /// First and current epoch of each broker.
-    broker_epochs: BTreeMap<NodeId, (BrokerEpoch, BrokerEpoch)>,
-    /// Events since the last action.
-    events: Vec<Event>,
-    /// Offset of the newest event. A log that is read again repeats the older ones.
-    last_offset: Option<Offset>,
-    action_began: Time,
-    /// End of the committed metadata when the last action began.
-    committed_before_action: i64,
-    /// Number of records acknowledged with `acks=all`, in the first report after the last action.
-    acknowledged_after_action: Option<u64>,
-    supervisor_error: Option<String>,
-    log_error: Option<String>,
+    high_watermarks: BTreeMap<Log, Offset>,
+    pub(crate) probes: Vec<ProbeView>,
+    /// Number of records acknowledged with `acks=all` in the first report without an active controller.
+    acknowledged_with_controller: Option<u64>,
+    pub(crate) consumers: BTreeMap<usize, ConsumerState>,
+    pub(crate) group_offset: Option<Offset>,
+    pub(crate) brokers: Vec<Broker>,
+    pub(crate) twin_refusal: Option<ErrorCode>,
+    pub(crate) timed_out: Option<Duration>,
+    /// Error that keeps the cluster from being observed.
+    pub(crate) hindrance: Option<String>,
+    /// Error that ends the current step.
+    pub(crate) failure: Option<String>,
 }
 
 impl Observed {
-    /// Creates the state before the first observation.
-    pub(crate) fn new(cast: Cast, probes: &[Acks]) -> Self {
-        let controller = |id: &NodeId| ControllerView { id: *id, epoch: None, states: Vec::new() };
+    /// Creates the state before the first observation of the cluster in a directory.
+    pub(crate) fn new(directory: &Path, state: &State, probes: &[Acks]) -> Self {
+        let mut files = BTreeMap::new();
+        for node in &state.nodes {
+            let mut follow = |log, name: &str| {
+                files.insert(
+                    (log, NodeId(node.id)),
+                    LogFiles::new(directory.join(node.dir_name()).join(name)),
+                );
+            };
+            follow(Log::Metadata, METADATA_LOG);
+            if node.roles.is_broker() {
+                follow(Log::Partition, &Log::Partition.name());
+                follow(Log::Offsets, &Log::Offsets.name());
+            }
+        }
+
+        let probe = |acks: &Acks| ProbeView { acks: *acks, is_stopped: false, report: Report::default() };
         Self {
-            controllers: cast.voters.iter().map(controller).collect(),
-            cast,
-            partition: None,
-            probes: probes.iter().map(|acks| (*acks, Report::default())).collect(),
-            outcome: None,
+            cast: Cast::FIRST,
+            cast_at: Offset::ZERO,
+            step_began: Time::default(),
+            history: History::default(),
+            files,
             nodes: Vec::new(),
-            broker_epochs: BTreeMap::new(),
-            events: Vec::new(),
-            last_offset: None,
-            action_began: Time::default(),
-            committed_before_action: 0,
-            acknowledged_after_action: None,
-            supervisor_error: None,
-            log_error: None,
+            high_watermarks: BTreeMap::new(),
+            probes: probes.iter().map(probe).collect(),
+            acknowledged_with_controller: None,
+            consumers: BTreeMap::new(),
+            group_offset: None,
+            brokers: Vec::new(),
+            twin_refusal: None,
+            timed_out: None,
+            hindrance: None,
+            failure: None,
         }
     }
 
     /// Gives the roles to the nodes that have them now.
     pub(crate) fn recast(&mut self) {
-        if let Some((active, _)) = self.active_controller() {
-            self.cast.controller = active;
-        }
-        if let Some(leader) = self.partition.as_ref().and_then(|partition| partition.leader) {
-            self.cast.leader = leader;
-        }
-    }
-
-    /// Forgets the effects of the previous action.
-    pub(crate) fn begin_action(&mut self) {
-        self.committed_before_action =
-            self.nodes.iter().filter_map(|node| node.high_watermark).max().unwrap_or(0);
-        self.events.clear();
-        self.outcome = None;
-        self.acknowledged_after_action = None;
-    }
-
-    /// Stores the result of the action, and the time at which it took place.
-    pub(crate) fn end_action(&mut self, began: Time, outcome: Outcome) {
-        self.action_began = began;
-        self.outcome = Some(outcome);
+        self.cast.controller = self.active_controller().map_or(self.cast.controller, |(active, _)| active);
+        self.cast.leader =
+            self.partition(Log::Partition).and_then(|now| now.leader).unwrap_or(self.cast.leader);
+        self.cast_at = self.history.end;
     }
 
     /// Adds an observation.
     pub(crate) fn add(&mut self, observation: Observation) {
         match observation {
-            Observation::Nodes(Ok(nodes)) => self.add_nodes(nodes),
-            Observation::Nodes(Err(error)) => self.supervisor_error = Some(error),
-            Observation::Log(LogMessage::Events(events)) => self.add_events(events),
-            Observation::Log(LogMessage::Caught { topics, rest }) => {
-                self.add_metadata(Some(topics), Some(rest))
+            Observation::Nodes(nodes, marks) => {
+                let committed =
+                    nodes.iter().filter_map(|node| Some((Log::Metadata, Offset(node.high_watermark?))));
+                for (log, mark) in committed.chain(marks) {
+                    let known = self.high_watermarks.entry(log).or_insert(mark);
+                    *known = mark.max(*known);
+                }
+                self.nodes = nodes;
+                self.read_files();
             }
-            Observation::Log(LogMessage::Changed { events, topics, rest }) => {
-                self.add_events(events);
-                self.add_metadata(topics, rest);
+            Observation::Probe(acks, report) => {
+                if acks == Acks::All {
+                    let first = self.acknowledged_with_controller.unwrap_or(report.counts.acknowledged);
+                    self.acknowledged_with_controller = self.active_controller().is_none().then_some(first);
+                }
+                if let Some(probe) = self.probes.iter_mut().find(|probe| probe.acks == acks) {
+                    probe.report = *report;
+                }
             }
-            Observation::Log(LogMessage::Past(_)) => {}
-            Observation::Log(LogMessage::Lost(reason)) => {
-                self.log_error = Some(format!("cannot read the metadata log: {reason}"));
+            Observation::ProducerStopped(acks) => {
+                self.probes.iter_mut().for_each(|probe| probe.is_stopped |= probe.acks == acks);
             }
-            Observation::Probe(acks, report) => self.add_report(acks, *report),
+            Observation::Consumer(index, state) => drop(self.consumers.insert(index, state)),
+            Observation::Committed(offset) => self.group_offset = Some(offset),
+            Observation::Brokers(brokers) => self.brokers = brokers,
+            Observation::TwinRefused(code) => self.twin_refusal = Some(code),
+            Observation::TimedOut(waited) => self.timed_out = Some(waited),
+            Observation::Failed(error) => self.failure = Some(error),
         }
     }
 
-    fn add_nodes(&mut self, nodes: Vec<NodeView>) {
-        for controller in &mut self.controllers {
-            let Some(node) = nodes.iter().find(|node| node.id == controller.id.0) else { continue };
-            controller.epoch = node.epoch.map(LeaderEpoch).or(controller.epoch);
-
-            // An election that is over would only lengthen the history.
-            controller.states.pop_if(|state| *state == ControllerState::Electing);
-            controller.states.push(controller_state(node));
-            controller.states.dedup();
-        }
-        self.nodes = nodes;
-        self.supervisor_error = None;
-    }
-
-    fn add_events(&mut self, mut events: Vec<Event>) {
-        events.retain(|event| event.offset > self.last_offset);
-        self.last_offset = events.iter().map(|event| event.offset).fold(self.last_offset, Option::max);
-        self.events.append(&mut events);
-    }
-
-    fn add_metadata(&mut self, topics: Option<Topics>, rest: Option<NonTopicState>) {
-        self.log_error = None;
-        let own_topic = topics.iter().flat_map(|topics| &topics.topics).find(|topic| &*topic.name == TOPIC);
-        if let Some(partition) = own_topic.and_then(|topic| topic.partition(PartitionId(0))) {
-            self.partition = Some(PartitionState {
-                leader: partition.leader,
-                epoch: partition.epoch.unwrap_or_default(),
-                replicas: partition.replicas.to_vec(),
-                isr: partition.isr.to_vec(),
-            });
+    /// Reads the logs. They are read after the high watermarks, so that the newest replica has all committed records.
+    pub(crate) fn read_files(&mut self) {
+        self.hindrance = None;
+        for ((log, node), files) in &mut self.files {
+            if let Err(error) = files.refresh() {
+                self.hindrance = Some(format!("cannot read {} of {}: {error}", log.name(), node_name(*node)));
+                return;
+            }
         }
 
-        for broker in rest.iter().flat_map(|rest| &rest.brokers) {
-            let Some(epoch) = broker.epoch else { continue };
-            let (_, current) = self.broker_epochs.entry(broker.id).or_insert((epoch, epoch));
-            *current = epoch;
-        }
+        let committed = self.high_watermark(Log::Metadata).unwrap_or_default();
+        let Some(newest) = self.newest(Log::Metadata) else { return };
+        let records = self.files[&(Log::Metadata, newest)].records_from(self.history.end);
+        let replayed = records
+            .take_while(|record| record.offset < committed)
+            .try_for_each(|record| self.history.add(record));
+        self.hindrance = replayed.err();
     }
 
-    fn add_report(&mut self, acks: Acks, report: Report) {
-        if acks == Acks::All && self.outcome.is_some() {
-            self.acknowledged_after_action.get_or_insert(report.counts.acknowledged);
-        }
-        if let Some((_, latest)) = self.probes.iter_mut().find(|(own, _)| *own == acks) {
-            *latest = report;
-        }
+    pub(crate) fn high_watermark(&self, log: Log) -> Option<Offset> {
+        self.high_watermarks.get(&log).copied()
     }
 
-    /// Returns an error that keeps the cluster from being observed.
-    pub(crate) fn hindrance(&self) -> Option<String> {
-        self.supervisor_error.clone().or_else(|| self.log_error.clone())
+    /// Returns the replica of a node. Controllers have only the metadata log.
+    pub(crate) fn files(&self, log: Log, node: NodeId) -> &LogFiles {
+        &self.files[&(log, node)]
     }
 
-    /// Returns the partition for the live view.
-    pub(crate) fn partition_view(&self) -> Option<PartitionView> {
-        let partition = self.partition.as_ref()?;
-        let replica = |id: &NodeId| ReplicaView {
-            broker: *id,
-            is_in_sync: partition.isr.contains(id),
-            fault: self.fault_of(*id),
-            broker_epochs: self.broker_epochs.get(id).copied().filter(|(first, current)| first != current),
+    /// Returns the node with the longest of the replicas that have the latest epoch.
+    pub(crate) fn newest(&self, log: Log) -> Option<NodeId> {
+        let replicas = self.files.iter().filter(|((own, _), _)| *own == log);
+        let rank = |files: &LogFiles| (files.epochs().last().map(|(epoch, _)| *epoch), files.offsets().end);
+        replicas.max_by_key(|(_, files)| rank(files)).map(|((_, node), _)| *node)
+    }
+
+    /// Returns the replicas of a log on some nodes.
+    pub(crate) fn replicas(&self, log: Log, nodes: &[NodeId]) -> ReplicatedLog {
+        let replica = |id: &NodeId| {
+            let (role, is_leader) = self.role_of(log, *id);
+            let truncated = self.truncated(log, *id);
+            let truncated = truncated.first().zip(truncated.last());
+            ReplicaLog {
+                node: node_name(*id),
+                role,
+                is_leader,
+                fault: self.fault_of(*id),
+                truncated: truncated.map(|(first, last)| first.offset..Offset(last.offset.0 + 1)),
+                ..self.extent(log, *id)
+            }
         };
-        Some(PartitionView {
-            name: format!("{TOPIC}-0"),
-            leader: partition.leader,
-            epoch: partition.epoch,
-            replicas: partition.replicas.iter().map(replica).collect(),
-        })
+
+        let has_readers = log == Log::Partition;
+        ReplicatedLog {
+            name: if log == Log::Metadata { "Metadata log".to_owned() } else { log.name() },
+            high_watermark: self.high_watermark(log),
+            replicas: nodes.iter().map(replica).collect(),
+            readers: self
+                .consumers
+                .iter()
+                .filter(|_| has_readers)
+                .map(|(index, state)| reader(*index, state))
+                .collect(),
+            group_offset: self.group_offset.filter(|_| has_readers),
+        }
+    }
+
+    /// Returns a replica with only its offsets and epochs.
+    fn extent(&self, log: Log, node: NodeId) -> ReplicaLog {
+        let files = self.files(log, node);
+        ReplicaLog { offsets: Some(files.offsets()), epochs: files.epochs(), ..ReplicaLog::default() }
+    }
+
+    /// Returns those records that the newest replica rules out.
+    fn ruled_out<'a>(&self, log: Log, records: impl Iterator<Item = &'a Record>) -> Vec<&'a Record> {
+        let Some(newest) = self.newest(log).map(|node| self.extent(log, node)) else { return Vec::new() };
+        records.filter(|record| newest.rules_out(record.offset, record.epoch)).collect()
+    }
+
+    /// Returns the diverged records that a node has.
+    pub(crate) fn diverged(&self, log: Log, node: NodeId) -> Vec<&Record> {
+        self.ruled_out(log, self.files(log, node).records_from(Offset::ZERO))
+    }
+
+    /// Returns the diverged records that a node has had.
+    pub(crate) fn truncated(&self, log: Log, node: NodeId) -> Vec<&Record> {
+        self.ruled_out(log, self.files(log, node).removed.iter().map(|(_, record)| record))
+    }
+
+    /// Returns the word for the role of a node, and true if it leads. Controllers give their own account.
+    fn role_of(&self, log: Log, id: NodeId) -> (&'static str, bool) {
+        if log == Log::Metadata {
+            return match self.node(id).and_then(|node| node.quorum.as_deref()) {
+                None => ("", false),
+                Some(_) if !VOTERS.contains(&id) => ("observer", false),
+                Some("leader") => ("active", true),
+                Some("follower") => ("standby", false),
+                Some(_) => ("electing", false),
+            };
+        }
+
+        let Some(partition) = self.partition(log) else { return ("", false) };
+        let believes_so =
+            self.fault_of(id) == Some(CUT_OFF) && self.node(id).is_some_and(|node| node.leading > Some(0));
+        match partition.leader {
+            Some(leader) if leader == id => {
+                (if log == Log::Offsets { "coordinator" } else { "leader" }, true)
+            }
+            _ if believes_so => ("old leader", true),
+            _ if partition.isr.contains(&id) => ("in sync", false),
+            _ => ("out of sync", false),
+        }
     }
 
     fn fault_of(&self, id: NodeId) -> Option<&'static str> {
         let node = self.node(id)?;
-        let is_alone = node.cut_off.len() + 1 == self.nodes.len();
-        match controller_state(node) {
-            state @ (ControllerState::Frozen | ControllerState::Down) => Some(state.word()),
-            _ => is_alone.then_some("cut off"),
+        match node.state.as_str() {
+            "running" => (node.cut_off.len() + 1 == self.nodes.len()).then_some(CUT_OFF),
+            "paused" => Some("frozen"),
+            _ => Some("down"),
         }
     }
 
@@ -232,135 +314,105 @@ impl Observed {
         self.nodes.iter().find(|node| node.id == id.0)
     }
 
+    /// Returns a partition according to the committed metadata.
+    pub(crate) fn partition(&self, log: Log) -> Option<&Partition> {
+        let (topic, partition) = log.partition();
+        self.history.image.partition_by_name(topic, partition)
+    }
+
     /// Returns true unless the node is known to be down or frozen.
     pub(crate) fn is_running(&self, id: NodeId) -> bool {
         self.node(id).is_none_or(NodeView::is_running)
     }
 
-    /// Returns the number of voters that run.
-    pub(crate) fn running_voters(&self) -> usize {
-        self.cast.voters.iter().filter(|id| self.is_running(**id)).count()
-    }
-
-    /// Returns a voter.
-    pub(crate) fn controller(&self, id: NodeId) -> Option<&ControllerView> {
-        self.controllers.iter().find(|controller| controller.id == id)
+    /// Returns true if a node has applied the metadata record at an offset.
+    pub(crate) fn has_applied(&self, id: NodeId, offset: Offset) -> bool {
+        self.node(id).is_some_and(|node| node.applied > Some(offset.0))
     }
 
     /// Returns the voter that reports itself as the leader of the highest epoch, with that epoch.
     pub(crate) fn active_controller(&self) -> Option<(NodeId, LeaderEpoch)> {
-        let active =
-            self.controllers.iter().filter(|voter| voter.states.last() == Some(&ControllerState::Active));
-        active.filter_map(|voter| Some((voter.id, voter.epoch?))).max_by_key(|(_, epoch)| *epoch)
+        let active = self.nodes.iter().filter(|node| node.quorum.as_deref() == Some("leader"));
+        active
+            .filter_map(|node| Some((NodeId(node.id), LeaderEpoch(node.epoch?))))
+            .max_by_key(|(_, epoch)| *epoch)
     }
 
-    /// Returns the active controller if the first one follows it, and has all that was committed before the action.
+    /// Returns the active controller if the first one follows it, and has applied all that is committed.
     pub(crate) fn followed_by_former_controller(&self) -> Option<(NodeId, LeaderEpoch)> {
         let (active, epoch) = self.active_controller()?;
         let former = self.node(self.cast.controller)?;
-        let follows = controller_state(former) == ControllerState::Standby && former.epoch == Some(epoch.0);
-        (follows && former.applied? > self.committed_before_action).then_some((active, epoch))
+        let follows = former.quorum.as_deref() == Some("follower") && former.epoch == Some(epoch.0);
+        (follows && former.applied? >= self.history.end.0).then_some((active, epoch))
     }
 
     /// Returns the partition if all its replicas are in sync, and every probe has read a record from it.
-    pub(crate) fn running_partition(&self) -> Option<&PartitionState> {
-        let partition = self.partition.as_ref()?;
-        let has_traffic = self.probes.iter().all(|(_, report)| report.counts.read > 0);
+    pub(crate) fn running_partition(&self) -> Option<&Partition> {
+        let partition = self.partition(Log::Partition)?;
+        let has_traffic = self.probes.iter().all(|probe| probe.report.counts.read > 0);
         (has_traffic && partition.isr.len() == partition.replicas.len()).then_some(partition)
     }
 
     /// Returns the latest report of a probe.
     pub(crate) fn probe(&self, acks: Acks) -> Option<&Report> {
-        self.probes.iter().find(|(own, _)| *own == acks).map(|(_, report)| report)
+        self.probes.iter().find(|probe| probe.acks == acks).map(|probe| &probe.report)
     }
 
-    /// Returns the report of a probe if it has had an acknowledgement after a time, and has checked all those before.
-    pub(crate) fn probe_after(&self, acks: Acks, time: Time) -> Option<&Report> {
-        self.probe(acks).filter(|report| report.acknowledged_at > Some(time) && report.checked_until > time)
+    /// Returns the report of the probe with `acks=all` if it has had an acknowledgement after a time, and has checked all
+    /// those before.
+    pub(crate) fn probe_after(&self, time: Time) -> Option<&Report> {
+        self.probe(Acks::All)
+            .filter(|report| report.acknowledged_at > Some(time) && report.checked_until > time)
     }
 
-    /// Returns the number of records that were acknowledged with `acks=all` after the last action had ended.
-    pub(crate) fn acknowledged_since_action(&self) -> Option<u64> {
-        self.probe(Acks::All)?.counts.acknowledged.checked_sub(self.acknowledged_after_action?)
-    }
-
-    /// Returns the epoch that a broker had when the scenario started.
-    pub(crate) fn first_broker_epoch(&self, id: NodeId) -> Option<BrokerEpoch> {
-        self.broker_epochs.get(&id).map(|(first, _)| *first)
-    }
-
-    /// Formats the time from the start of the last action to an event.
-    pub(crate) fn time_until(&self, event: Time) -> String {
-        span(event.since(self.action_began))
+    /// Returns the number of records that were acknowledged with `acks=all` since the last controller was active.
+    pub(crate) fn acknowledged_without_controller(&self) -> Option<u64> {
+        self.probe(Acks::All)?.counts.acknowledged.checked_sub(self.acknowledged_with_controller?)
     }
 
     /// Returns the first election of a controller.
-    pub(crate) fn election(&self) -> Option<Election> {
-        self.events.iter().find_map(|event| match event.change {
-            Change::Controller { to, to_epoch, .. } => election(event, to?, to_epoch?),
-            _ => None,
-        })
+    pub(crate) fn election(&self) -> Option<&Term> {
+        self.history.controllers.iter().find(|term| term.offset >= self.cast_at)
     }
 
-    /// Returns that election if it has replaced the first controller.
-    pub(crate) fn successor(&self) -> Option<Election> {
-        self.election().filter(|election| election.node != self.cast.controller)
+    /// Returns the election that has replaced the first controller.
+    pub(crate) fn successor(&self) -> Option<&Term> {
+        self.history
+            .controllers
+            .iter()
+            .find(|term| term.offset >= self.cast_at && term.node != self.cast.controller)
     }
 
     /// Returns the election that has replaced the first leader of the partition.
-    pub(crate) fn new_leader(&self) -> Option<Election> {
-        self.own_events().find_map(|event| match event.change {
-            Change::Leader { to, to_epoch, .. } if to != Some(self.cast.leader) => {
-                election(event, to?, to_epoch?)
-            }
-            _ => None,
-        })
+    pub(crate) fn new_leader(&self) -> Option<&Term> {
+        self.history.leaders.iter().find(|term| term.offset >= self.cast_at && term.node != self.cast.leader)
     }
 
-    /// Returns the time at which the first leader of the partition has returned to the ISR.
-    pub(crate) fn rejoined_isr(&self) -> Option<Time> {
-        let is_return = |event: &&Event| {
-            matches!(event.change, Change::IsrExpand(_)) && event.change.brokers().contains(&self.cast.leader)
-        };
-        self.own_events().find(is_return).map(|event| event.when.latest())
+    /// Returns the change that has brought the first leader of the partition back into the ISR after that.
+    pub(crate) fn rejoined_isr(&self) -> Option<&Term> {
+        let replaced = self.new_leader()?.offset;
+        self.history
+            .leaders
+            .iter()
+            .find(|term| term.offset > replaced && term.isr.contains(&self.cast.leader))
     }
 
-    /// Returns the new broker epoch of the first leader of the partition, with the time of its registration.
-    pub(crate) fn registration(&self) -> Option<(BrokerEpoch, Time)> {
-        self.events.iter().find_map(|event| match &event.change {
-            Change::Registered(change) if change.broker == self.cast.leader => {
-                Some((change.epoch?, event.when.latest()))
-            }
-            _ => None,
-        })
-    }
-
-    /// Returns the offset of the record that changes a config of the topic.
-    pub(crate) fn config_change(&self) -> Option<Offset> {
-        self.own_events().find(|event| matches!(event.change, Change::Config { .. }))?.offset
-    }
-
-    /// Returns true if a topic was created.
-    pub(crate) fn has_created_topic(&self) -> bool {
-        self.events.iter().any(|event| matches!(event.change, Change::TopicCreated { .. }))
-    }
-
-    fn own_events(&self) -> impl Iterator<Item = &Event> {
-        self.events.iter().filter(|event| event.change.topic() == Some(TOPIC))
+    /// Returns the records that a node has appended to its metadata log since the roles were given.
+    pub(crate) fn new_metadata(&self, node: NodeId) -> Vec<&Record> {
+        self.files(Log::Metadata, node).records_from(self.cast_at).collect()
     }
 }
 
-fn election(event: &Event, node: NodeId, epoch: LeaderEpoch) -> Option<Election> {
-    Some(Election { node, epoch, offset: event.offset?, time: event.when.latest() })
-}
+/// Fault of a node that reaches no other.
+const CUT_OFF: &str = "cut off";
 
-/// Returns the state of a node in the words for a voter.
-pub(crate) fn controller_state(node: &NodeView) -> ControllerState {
-    match (node.state.as_str(), node.quorum.as_deref()) {
-        ("running", Some("leader")) => ControllerState::Active,
-        ("running", Some("follower")) => ControllerState::Standby,
-        ("running", _) => ControllerState::Electing,
-        ("paused", _) => ControllerState::Frozen,
-        _ => ControllerState::Down,
-    }
+fn reader(index: usize, state: &ConsumerState) -> LogReader {
+    let role = match state.has_partition {
+        _ if state.is_dead => "",
+        None => "joins",
+        Some(true) => "reads",
+        Some(false) => "idle",
+    };
+    let name = format!("consumer {}", CONSUMERS[index]);
+    LogReader { name, role, fault: state.is_dead.then_some("dead"), read: state.read.clone() }
 }

@@ -3,117 +3,180 @@
 use kr_client::produce::Acks;
 use kr_devcluster::Action::{Kill, Pause, Resume, Start};
 use kr_monitor::lab::scenario::ScenarioId;
-use kr_monitor::lab::scenario::StepSubject::{Controllers, Partition};
 
-use crate::captions;
-use crate::cast::Role::{Controller, Leader, Standby};
-use crate::scenario::{Scenario, Step, StepAction};
+use crate::action::Configs;
+use crate::action::StepAction::{
+    AllowCopy, Bootstrap, CreateTopic, CutOff, Heal, HoldCopy, KillConsumer, Process, RegisterTwin,
+    ReplaceDisk, SetConfig, StartConsumer, StartProbes, StopRiskyProducer, SubmitTopic, TryTopic, WriteKeys,
+};
+use crate::captions::quorum::{KEPT_TOPIC, LOST_TOPIC, SECOND_TOPIC};
+use crate::captions::{cleaning, group, partition, quorum, topic};
+use crate::cast::Role::{Controller, Follower, Leader, OtherStandby, Standby};
+use crate::cast::TOPIC;
+use crate::pictures::Subject::{
+    Addresses, AllNodes, Controllers, Majorities, MetadataRecords, Offsets, Partition, Registrations,
+    Segments, Tail,
+};
+use crate::scenario::{Scenario, Step};
 
 /// Returns the steps of a scenario.
 pub fn scenario(id: ScenarioId) -> Scenario {
-    let (steps, temporary_because) = match id {
-        ScenarioId::LeaderDies => (LEADER_DIES, None),
-        ScenarioId::ControllerDies => (CONTROLLER_DIES, None),
-        ScenarioId::ZombieController => (ZOMBIE_CONTROLLER, None),
-        ScenarioId::LostMajority => {
-            (LOST_MAJORITY, Some("it needs separate controllers, and kills most of them"))
-        }
-        ScenarioId::Acks => (ACKS, Some("it loses records on purpose")),
-        ScenarioId::EmptyDisk => (EMPTY_DISK, Some("it deletes the data of a broker")),
+    let (steps, properties, probes): (&[Step], Configs, &[Acks]) = match id {
+        ScenarioId::TopicCreated => (TOPIC_CREATED, NO_TIMEOUTS, &[]),
+        ScenarioId::LeaderDies => (LEADER_DIES, &[], &[Acks::All]),
+        ScenarioId::ControllerDies => (CONTROLLER_DIES, &[], &[Acks::All]),
+        ScenarioId::ZombieController => (ZOMBIE_CONTROLLER, &[], &[Acks::All]),
+        ScenarioId::LostMajority => (LOST_MAJORITY, &[], &[Acks::All]),
+        ScenarioId::Acks => (ACKS, &[], &[Acks::Leader, Acks::All]),
+        ScenarioId::EmptyDisk => (EMPTY_DISK, SMOOTH_THROTTLE, &[Acks::All]),
+        ScenarioId::ConsumerDies => (CONSUMER_DIES, &[], &[Acks::All]),
+        ScenarioId::LogCleaned => (LOG_CLEANED, QUICK_CLEANING, &[]),
     };
-    let probes: &[Acks] = if id == ScenarioId::Acks { &[Acks::Leader, Acks::All] } else { &[Acks::All] };
-    Scenario { temporary_because, probes, steps: steps.to_vec() }
+    Scenario { properties, probes, steps: steps.to_vec() }
 }
+
+/// Timeouts that outlast the scenario, so that frozen nodes only hold the cluster up.
+const NO_TIMEOUTS: Configs =
+    &[("controller.quorum.fetch.timeout.ms", "36000000"), ("broker.session.timeout.ms", "36000000")];
+
+/// Small fetches and a short window, so that a throttled replica grows evenly.
+const SMOOTH_THROTTLE: Configs = &[
+    ("kr.quotas.enforce", "true"),
+    ("replica.fetch.max.bytes", "4096"),
+    ("replication.quota.window.num", "2"),
+];
+
+const QUICK_CLEANING: Configs = &[
+    ("log.initial.task.delay.ms", "1000"),
+    ("log.retention.check.interval.ms", "1000"),
+    ("log.cleaner.backoff.ms", "1000"),
+];
+
+/// Config that lets `acks=all` succeed without one broker, but not without two.
+const MIN_ISR: (&str, &str) = ("min.insync.replicas", "2");
 
 const PREPARE: Step = Step {
     instruction: "Create the topic kr-lab, and write 100 records per second.",
-    action: StepAction::Prepare,
-    subject: Partition,
+    actions: &[CreateTopic(TOPIC, &[MIN_ISR]), StartProbes],
+    subjects: &[Partition, MetadataRecords],
     awaited: "the topic in the metadata log, and its first acknowledged records",
-    caption: captions::replicas_at_start,
-    zookeeper: None,
+    caption: partition::replicas_at_start,
+    remark: None,
 };
 
-const PREPARE_QUORUM: Step = Step { subject: Controllers, caption: captions::quorum_at_start, ..PREPARE };
+const PREPARE_QUORUM: Step = Step {
+    subjects: &[Controllers, MetadataRecords, Partition],
+    caption: quorum::quorum_at_start,
+    ..PREPARE
+};
 
 const KILL_LEADER: Step = Step {
     instruction: "Kill broker {leader}, the leader.",
-    action: StepAction::Process(Kill, &[Leader]),
-    subject: Partition,
-    awaited: "a new leader of kr-lab-0 that acknowledges writes",
-    caption: captions::follower_leads,
-    zookeeper: None,
+    actions: &[Process(Kill, &[Leader])],
+    awaited: "the session of broker {leader} to expire, which takes up to 9s, and for a new leader",
+    caption: partition::follower_leads,
+    ..PREPARE
 };
+
+const TOPIC_CREATED: &[Step] = &[
+    Step {
+        instruction: "Connect a client to broker {leader}, and ask for metadata.",
+        actions: &[Bootstrap(Leader)],
+        subjects: &[Addresses, AllNodes, MetadataRecords],
+        awaited: "the answer",
+        caption: topic::brokers_found,
+        remark: None,
+    },
+    Step {
+        instruction: "Freeze both standbys, cut broker {follower} off, and create the topic kr-lab.",
+        actions: &[Process(Pause, &[Standby, OtherStandby]), CutOff(Follower), SubmitTopic(TOPIC)],
+        subjects: &[AllNodes, MetadataRecords],
+        awaited: "controller {controller} to append the topic to its log",
+        caption: topic::records_appended,
+        remark: Some(
+            "Timeouts are hours here, so that you can watch. In Kafka, this controller would resign after 3s.",
+        ),
+    },
+    Step {
+        instruction: "Wake controller {standby}.",
+        actions: &[Process(Resume, &[Standby])],
+        subjects: &[AllNodes, MetadataRecords],
+        awaited: "the records to be committed and applied",
+        caption: topic::records_committed,
+        remark: None,
+    },
+    Step {
+        instruction: "Restore the network, and wake controller {other standby}.",
+        actions: &[Heal],
+        subjects: &[AllNodes, MetadataRecords],
+        awaited: "broker {follower} to apply the records",
+        caption: topic::late_broker_applies,
+        remark: Some("In ZooKeeper mode, the controller pushed each change to the brokers."),
+    },
+];
 
 const LEADER_DIES: &[Step] = &[
     PREPARE,
     Step {
-        zookeeper: Some(
-            "In ZooKeeper mode, the controller learned of a dead broker from ZooKeeper, not from missing heartbeats.",
-        ),
+        remark: Some("In ZooKeeper mode, the controller learned of a dead broker from ZooKeeper."),
         ..KILL_LEADER
     },
     Step {
         instruction: "Start broker {leader} again.",
-        action: StepAction::Process(Start, &[Leader]),
-        subject: Partition,
+        actions: &[Process(Start, &[Leader])],
         awaited: "broker {leader} to rejoin the ISR",
-        caption: captions::broker_caught_up,
-        zookeeper: None,
+        caption: partition::broker_caught_up,
+        ..PREPARE
     },
 ];
 
 const CONTROLLER_DIES: &[Step] = &[
-    Step { caption: captions::standbys_at_start, ..PREPARE_QUORUM },
+    Step { caption: quorum::standbys_at_start, ..PREPARE_QUORUM },
     Step {
         instruction: "Kill controller {controller}, the active one.",
-        action: StepAction::Process(Kill, &[Controller]),
-        subject: Controllers,
-        awaited: "the election of another controller",
-        caption: captions::standby_takes_over,
-        zookeeper: Some(
-            "In ZooKeeper mode, a new controller first loaded all metadata from ZooKeeper, which could take minutes.",
+        actions: &[Process(Kill, &[Controller])],
+        awaited: "the standbys to miss it for 2s, and to elect another",
+        caption: quorum::standby_takes_over,
+        remark: Some(
+            "In ZooKeeper mode, a new controller first loaded all metadata, which could take minutes.",
         ),
+        ..PREPARE_QUORUM
     },
     Step {
         instruction: "Start controller {controller} again.",
-        action: StepAction::Process(Start, &[Controller]),
-        subject: Controllers,
+        actions: &[Process(Start, &[Controller])],
         awaited: "controller {controller} to follow the new active controller",
-        caption: captions::controller_returns,
-        zookeeper: None,
+        caption: quorum::controller_returns,
+        ..PREPARE_QUORUM
     },
 ];
 
 const ZOMBIE_CONTROLLER: &[Step] = &[
     PREPARE_QUORUM,
     Step {
-        instruction: "Freeze controller {controller}, as a long garbage collection would.",
-        action: StepAction::Process(Pause, &[Controller]),
-        subject: Controllers,
-        awaited: "the election of another controller",
-        caption: captions::frozen_controller_replaced,
-        zookeeper: Some(
-            "In ZooKeeper mode, there was no vote: the first broker to claim the role in ZooKeeper got it.",
-        ),
+        instruction: "Cut controller {controller} off, and ask it to create the topic \"lost\".",
+        actions: &[CutOff(Controller), SubmitTopic(LOST_TOPIC)],
+        awaited: "the standbys to miss it for 2s, and to elect another",
+        caption: quorum::zombie_appends,
+        remark: Some("An active controller resigns when no majority has fetched from it for 3s."),
+        ..PREPARE_QUORUM
     },
     Step {
-        instruction: "Change a config of kr-lab while controller {controller} is frozen.",
-        action: StepAction::SetConfig,
-        subject: Controllers,
-        awaited: "the change in the metadata log",
-        caption: captions::change_committed,
-        zookeeper: None,
+        instruction: "Create the topic \"kept\" through the new active controller.",
+        actions: &[CreateTopic(KEPT_TOPIC, &[])],
+        awaited: "the topic to be committed",
+        caption: quorum::change_committed,
+        ..PREPARE_QUORUM
     },
     Step {
-        instruction: "Wake controller {controller}, which still believes that it is active.",
-        action: StepAction::Process(Resume, &[Controller]),
-        subject: Controllers,
-        awaited: "controller {controller} to step down",
-        caption: captions::zombie_steps_down,
-        zookeeper: Some(
+        instruction: "Restore the network.",
+        actions: &[Heal],
+        awaited: "controller {controller} to truncate its log",
+        caption: quorum::zombie_truncates,
+        remark: Some(
             "In ZooKeeper mode, an old controller could still send commands, and each broker had to reject them.",
         ),
+        ..PREPARE_QUORUM
     },
 ];
 
@@ -121,78 +184,160 @@ const LOST_MAJORITY: &[Step] = &[
     PREPARE_QUORUM,
     Step {
         instruction: "Kill controllers {controller} and {standby}.",
-        action: StepAction::Process(Kill, &[Controller, Standby]),
-        subject: Controllers,
+        actions: &[Process(Kill, &[Controller, Standby])],
+        subjects: &[Controllers, Partition],
         awaited: "100 acknowledged records while no controller is active",
-        caption: captions::producers_continue,
-        zookeeper: None,
+        caption: quorum::producers_continue,
+        remark: None,
     },
     Step {
         instruction: "Try to create another topic.",
-        action: StepAction::CreateTopic,
-        subject: Controllers,
+        actions: &[TryTopic(SECOND_TOPIC)],
         awaited: "the request to time out",
-        caption: captions::topic_not_created,
-        zookeeper: None,
+        caption: quorum::topic_not_created,
+        ..PREPARE_QUORUM
     },
     Step {
-        awaited: "writes to stop while broker {leader} remains the leader",
-        caption: captions::no_leader_elected,
+        subjects: &[Partition, Controllers],
+        awaited: "10s without writes, in which an active controller would elect a new leader",
+        caption: quorum::no_leader_elected,
         ..KILL_LEADER
     },
     Step {
         instruction: "Start controller {standby} again.",
-        action: StepAction::Process(Start, &[Standby]),
-        subject: Controllers,
-        awaited: "an active controller, and a new leader of kr-lab-0 that acknowledges writes",
-        caption: captions::majority_returns,
-        zookeeper: None,
+        actions: &[Process(Start, &[Standby])],
+        subjects: &[Controllers, Partition, MetadataRecords],
+        awaited: "an active controller, which gives broker {leader} another 9s, and for a new leader",
+        caption: quorum::majority_returns,
+        remark: None,
+    },
+    Step {
+        instruction: "Compare quorums of three, four and five.",
+        actions: &[],
+        subjects: &[Majorities, Controllers],
+        awaited: "the comparison",
+        caption: quorum::odd_quorums,
+        remark: None,
     },
 ];
 
 const ACKS: &[Step] = &[
     Step {
         instruction: "Create the topic kr-lab, and write with acks=1 and with acks=all.",
-        caption: captions::acks_at_start,
+        caption: partition::acks_at_start,
         ..PREPARE
     },
     Step {
         instruction: "Cut broker {leader} off from the other nodes. Producers still reach it.",
-        action: StepAction::CutOff(Leader),
-        subject: Partition,
-        awaited: "a new leader of kr-lab-0 that acknowledges writes",
-        caption: captions::cut_off_leader_acknowledges,
-        zookeeper: None,
+        actions: &[CutOff(Leader)],
+        subjects: &[Partition, Tail, MetadataRecords],
+        caption: partition::cut_off_leader_acknowledges,
+        ..KILL_LEADER
     },
     Step {
-        instruction: "Restore the network.",
-        action: StepAction::Heal,
-        subject: Partition,
+        instruction: "Stop the acks=1 producer, and restore the network.",
+        actions: &[StopRiskyProducer, Heal],
+        subjects: &[Partition, Tail, MetadataRecords],
         awaited: "broker {leader} to truncate its log and rejoin the ISR",
-        caption: captions::records_truncated,
-        zookeeper: None,
+        caption: partition::records_truncated,
+        remark: None,
     },
 ];
 
 const EMPTY_DISK: &[Step] = &[
-    Step { caption: captions::registration_at_start, ..PREPARE },
+    Step {
+        actions: &[
+            CreateTopic(TOPIC, &[MIN_ISR, ("follower.replication.throttled.replicas", "*")]),
+            StartProbes,
+        ],
+        subjects: &[Partition, Registrations, MetadataRecords],
+        caption: partition::registration_at_start,
+        ..PREPARE
+    },
+    Step {
+        instruction: "Register a second broker with the id {leader}.",
+        actions: &[RegisterTwin(Leader)],
+        subjects: &[Registrations, Partition, MetadataRecords],
+        awaited: "the controller to refuse it",
+        caption: partition::twin_refused,
+        remark: None,
+    },
     KILL_LEADER,
     Step {
-        instruction: "Replace the disk of broker {leader} with an empty one, and start it.",
-        action: StepAction::ReplaceDisk(Leader),
-        subject: Partition,
+        instruction: "Start broker {leader} with an empty disk, and throttle its copying.",
+        actions: &[HoldCopy, ReplaceDisk(Leader)],
+        subjects: &[Partition, Registrations, MetadataRecords],
         awaited: "broker {leader} to register again",
-        caption: captions::broker_registers,
-        zookeeper: Some(
+        caption: partition::broker_registers,
+        remark: Some(
             "In ZooKeeper mode, brokers registered in ZooKeeper, which also supplied the broker epoch.",
         ),
     },
     Step {
-        instruction: "Check the replica of broker {leader}.",
-        action: StepAction::Watch,
-        subject: Partition,
-        awaited: "broker {leader} to rejoin the ISR",
-        caption: captions::replica_copied,
-        zookeeper: None,
+        instruction: "Raise the throttle, and watch the replica fill.",
+        actions: &[AllowCopy],
+        awaited: "broker {leader} to catch up and rejoin the ISR",
+        caption: partition::replica_copied,
+        ..PREPARE
+    },
+];
+
+const START_CONSUMER: Step = Step {
+    instruction: "Write to the topic kr-lab, and read it with consumer A of a group.",
+    actions: &[CreateTopic(TOPIC, &[MIN_ISR]), StartProbes, StartConsumer(0)],
+    subjects: &[Partition, Offsets],
+    awaited: "consumer A to join the group, and to commit an offset",
+    caption: group::consumer_commits,
+    remark: None,
+};
+
+const CONSUMER_DIES: &[Step] = &[
+    START_CONSUMER,
+    Step {
+        instruction: "Start consumer B in the same group.",
+        actions: &[StartConsumer(1)],
+        awaited: "the group to rebalance",
+        caption: group::second_consumer_idles,
+        ..START_CONSUMER
+    },
+    Step {
+        instruction: "Kill consumer A between two commits.",
+        actions: &[KillConsumer],
+        awaited: "the coordinator to miss its heartbeats, and for the rebalance",
+        caption: group::successor_resumes,
+        remark: Some(
+            "This is at-least-once delivery: no record is skipped, but an application must expect repeats.",
+        ),
+        ..START_CONSUMER
+    },
+];
+
+const LOG_CLEANED: &[Step] = &[
+    Step {
+        instruction: "Create a topic with segments of 1 MiB, and write records of 200 kB.",
+        actions: &[
+            CreateTopic(TOPIC, &[("segment.bytes", "1048576")]),
+            WriteKeys("abcab cafda beacb abdab ca"),
+        ],
+        subjects: &[Segments, Partition],
+        awaited: "the last record",
+        caption: cleaning::segments_roll,
+        remark: Some("Kafka's default is a segment of 1 GiB, or of 7 days."),
+    },
+    Step {
+        instruction: "Limit the log to 3 MB.",
+        actions: &[SetConfig("retention.bytes", "3000000")],
+        subjects: &[Segments, Partition],
+        awaited: "every replica to delete a segment",
+        caption: cleaning::retention_deletes,
+        remark: Some("A limit of time works alike: a segment goes when its newest record is too old."),
+    },
+    Step {
+        instruction: "Compact the log instead.",
+        actions: &[SetConfig("cleanup.policy", "compact")],
+        subjects: &[Segments, Partition],
+        awaited: "every replica to be compacted",
+        caption: cleaning::compaction_keeps_keys,
+        remark: Some("Offsets are never used again, so a consumer skips the gaps."),
     },
 ];

@@ -22,6 +22,7 @@ pub mod metadata_log;
 pub mod poller;
 pub mod probe;
 pub mod recording;
+pub mod replicated_log;
 pub mod requests;
 pub mod snapshot;
 pub mod state;

@@ -13,6 +13,7 @@ mod reshape;
 mod resolve;
 pub(crate) mod stalls;
 mod traffic_requests;
+mod twin;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
@@ -77,8 +78,10 @@ pub(crate) struct Inner {
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) notices: broadcast::Sender<Notice>,
     pub(crate) started: Instant,
-    /// Secret with which nodes log in, if the cluster is secured.
-    pub(crate) node_secret: Option<NodeSecret>,
+    /// Secret with which nodes log in.
+    pub(crate) node_secret: NodeSecret,
+    /// True if clients must log in too.
+    pub(crate) is_secured: bool,
     pub(crate) registry: Option<kr_registry_server::Registry>,
     pub(crate) fault_rules: FaultRules,
     /// The latest rules that were removed without a hit.
@@ -210,16 +213,9 @@ impl Cluster {
             seen = ask_all(&snapshots).await;
         };
 
-        let views = snapshots.iter().zip(&seen).map(|(snapshot, seen)| {
-            let view = NodeView {
-                cut_off: snapshot.cut_off.clone(),
-                ..NodeView::of(&snapshot.node, snapshot.state, snapshot.reason.clone())
-            };
-            seen.status.as_ref().map_or(view.clone(), |status| view.with(status))
-        });
         let state = &self.state();
         let mut status = ClusterStatus {
-            nodes: views.collect(),
+            nodes: views(&snapshots, &seen),
             pid: Some(std::process::id()),
             uptime_ms: Some(self.inner.started.elapsed().as_millis() as u64),
             controller: readiness::controller(&seen),
@@ -237,9 +233,15 @@ impl Cluster {
         status
     }
 
+    /// Returns the status of the nodes at once, whether or not the cluster is ready.
+    pub async fn nodes(&self) -> Vec<NodeView> {
+        let snapshots = self.snapshots().await;
+        views(&snapshots, &ask_all(&snapshots).await)
+    }
+
     pub(crate) async fn brokers(&self, snapshots: &[NodeSnapshot]) -> Brokers<'_> {
         let controller = readiness::controller(&ask_all(snapshots).await);
-        Brokers::new(snapshots, controller, self.inner.node_secret.as_ref())
+        Brokers::new(snapshots, controller, self.inner.is_secured.then_some(&self.inner.node_secret))
     }
 
     /// Shuts all nodes down and ends the cluster. Nodes that do not stop in time are killed. The data of an ephemeral
@@ -386,6 +388,17 @@ pub(crate) async fn ask_all(snapshots: &[NodeSnapshot]) -> Vec<Seen> {
         seen.push(Seen { id: snapshot.node.id, status, cut_off: snapshot.cut_off.clone() });
     }
     seen
+}
+
+fn views(snapshots: &[NodeSnapshot], seen: &[Seen]) -> Vec<NodeView> {
+    let view = |(snapshot, seen): (&NodeSnapshot, &Seen)| {
+        let view = NodeView {
+            cut_off: snapshot.cut_off.clone(),
+            ..NodeView::of(&snapshot.node, snapshot.state, snapshot.reason.clone())
+        };
+        seen.status.as_ref().map_or(view.clone(), |status| view.with(status))
+    };
+    snapshots.iter().zip(seen).map(view).collect()
 }
 
 /// Pauses before the next readiness check of a wait that began at this time.

@@ -139,25 +139,32 @@ impl<'a> Brokers<'a> {
     ) -> Result<ResponseKind, String> {
         let mut failure = "no broker is running".to_owned();
         for port in &self.ports {
-            failure = match tokio::time::timeout(timeout, self.ask_one(*port, request, version)).await {
-                Ok(Ok(response)) => return Ok(response),
-                Ok(Err(error)) => format!("the broker on port {port} failed to answer: {error}"),
-                Err(_) => format!("the broker on port {port} did not answer in time"),
-            };
+            failure =
+                match tokio::time::timeout(timeout, ask_node(*port, self.secret, request, version)).await {
+                    Ok(Ok(response)) => return Ok(response),
+                    Ok(Err(error)) => format!("the broker on port {port} failed to answer: {error}"),
+                    Err(_) => format!("the broker on port {port} did not answer in time"),
+                };
         }
         Err(failure)
     }
+}
 
-    async fn ask_one(&self, port: u16, request: &RequestKind, version: i16) -> io::Result<ResponseKind> {
-        let mut stream = kr_os::tcp::connect((Ipv4Addr::LOCALHOST, port).into()).await?;
-        stream.set_nodelay(true)?;
-        if let Some(secret) = self.secret {
-            stream.write_all(&secret.frame().concat()).await?;
-            // The login has no response, and only small frames are accepted until it is complete.
-            exchange(&mut stream, &ApiVersionsRequest::default().into(), 0).await?;
-        }
-        exchange(&mut stream, request, version).await
+/// Connects to a node, logs in with the secret if there is one, and returns the response to a request.
+pub(crate) async fn ask_node(
+    port: u16,
+    secret: Option<&NodeSecret>,
+    request: &RequestKind,
+    version: i16,
+) -> io::Result<ResponseKind> {
+    let mut stream = kr_os::tcp::connect((Ipv4Addr::LOCALHOST, port).into()).await?;
+    stream.set_nodelay(true)?;
+    if let Some(secret) = secret {
+        stream.write_all(&secret.frame().concat()).await?;
+        // The login has no response, and only small frames are accepted until it is complete.
+        exchange(&mut stream, &ApiVersionsRequest::default().into(), 0).await?;
     }
+    exchange(&mut stream, request, version).await
 }
 
 /// Sends a request and reads its response.

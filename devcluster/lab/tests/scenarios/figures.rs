@@ -2,16 +2,21 @@
 
 use std::path::PathBuf;
 
+use bytes::Buf;
 use kr_lab::{TOPIC, scenario};
-use kr_monitor::lab::scenario::{ControllerState, ScenarioId};
+use kr_monitor::lab::scenario::{PicturePane, ScenarioId};
 use kr_text::duration::parse_duration;
 use regex::Regex;
 
+use crate::bars;
 use crate::files::{self, Entry, Fact, Ledger};
-use crate::player::{DoneStep, User};
+use crate::player::{self, DoneStep};
 
 /// Largest error of a displayed duration, which is rounded to tenths of a second.
 const ROUNDING_MS: i64 = 100;
+
+/// Length of a caption that leaves a screen of 80x24 to the picture.
+const CAPTION_MAX: usize = 230;
 
 /// Finished scenario, before it cleans up.
 struct Played {
@@ -26,21 +31,14 @@ struct Played {
 async fn play(id: ScenarioId, judge: impl Fn(&Played)) {
     let seeds = std::env::var("KR_TEST_SEEDS").unwrap_or_else(|_| "0..1".to_owned());
     let (first, end) = seeds.split_once("..").expect("a range such as 0..20");
-    let user = User::start().await;
     let scenario = scenario(id);
 
     for _ in first.parse::<u64>().unwrap()..end.parse().unwrap() {
-        user.play(&scenario, async |player| {
+        player::play(&scenario, async |player| {
             let steps = player.play_steps(scenario.steps.len()).await;
-            let progress = player.progress();
-            assert_eq!(progress.temporary_because.as_deref(), scenario.temporary_because);
-
-            let active = progress
-                .controllers
-                .iter()
-                .find(|voter| voter.states.last() == Some(&ControllerState::Active));
             let directory = player.directory();
-            let log = files::metadata_log(&directory, active.unwrap().id.0, TOPIC);
+            let logs = [101, 102, 103].map(|voter| files::metadata_log(&directory, voter, TOPIC));
+            let log = logs.into_iter().max_by_key(Vec::len).unwrap();
             let start =
                 log.iter().rposition(|entry| entry.fact == Fact::Topic { name: TOPIC.to_owned() }).unwrap();
             judge(&Played { steps, directory, log, start });
@@ -98,6 +96,7 @@ impl Played {
     fn says(&self, step: usize, fragments: &[&str]) -> Vec<String> {
         let mut rest = self.steps[step].caption.clone();
         assert!(rest.matches(". ").count() < 2, "more than two sentences: {rest}");
+        assert!(rest.len() <= CAPTION_MAX, "{} characters: {rest}", rest.len());
 
         let mut values = Vec::new();
         for fragment in fragments {
@@ -115,7 +114,7 @@ impl Played {
         values
     }
 
-    /// Checks that a displayed duration is no longer than the time from the start of a step to an event.
+    /// Checks that a displayed duration is no longer than the time from the key of a step to an event.
     fn assert_took(&self, step: usize, shown: &str, event_ms: i64) {
         let took = event_ms - self.steps[step].began_ms;
         assert!(millis(shown) <= took + ROUNDING_MS, "{shown} for {took} ms: {:?}", self.steps[step]);
@@ -124,17 +123,28 @@ impl Played {
     /// Checks the caption of a step that kills the leader.
     fn assert_follower_leads(&self, step: usize) {
         let (old, new, _) = self.failover();
-        let removal = format!("removed broker {}", old.node);
+        let removal = format!("fenced broker {}", old.node);
         let election = format!("made broker {} the leader in leader epoch {}", new.node, new.epoch);
         let shown = self.says(step, &["After *", &removal, &election, "no record is lost"]);
 
         self.assert_took(step, &shown[0], new.time_ms);
+        assert!(millis(&shown[0]) >= 1_000, "Kafka does not count a closed connection");
         assert_eq!(self.ledger(new.node, "acks=all").missing(), 0);
     }
 
     fn assert_first_controller(&self, more: &str) {
         let first = &self.controllers()[0];
         self.says(0, &[&format!("Controller {} is active in epoch {}", first.node, first.epoch), more]);
+    }
+
+    /// Returns the rows of the first table in the picture of a step, with blanks between the cells.
+    fn table(&self, step: usize) -> Vec<String> {
+        let tables = self.steps[step].picture.panes.iter().filter_map(|pane| match pane {
+            PicturePane::Table(table) => Some(table),
+            PicturePane::Log(_) => None,
+        });
+        let line = |row: &Vec<(String, _)>| Vec::from_iter(row.iter().map(|(text, _)| text.trim())).join(" ");
+        tables.take(1).flat_map(|table| table.rows.iter().map(line)).collect()
     }
 
     fn ledger(&self, node: i32, acks: &str) -> Ledger {
@@ -156,12 +166,11 @@ async fn partition_leader_dies() {
         let (old, new, rejoined) = played.failover();
         let rejoined = rejoined.unwrap();
         assert_eq!(played.partition()[0].1, [1, 2, 3]);
-        played.says(0, &[&format!("Broker {} leads", old.node), "leader epoch 0", "Brokers 1, 2 and 3"]);
+        played.says(0, &[&format!("Broker {} leads", old.node), "brokers 1, 2 and 3"]);
         played.assert_follower_leads(1);
 
         let leader = format!("Broker {} leads in leader epoch {}", rejoined.node, rejoined.epoch);
-        let shown = played.says(2, &[&format!("Broker {} copied", old.node), "after *", &leader]);
-        played.assert_took(2, &shown[0], rejoined.time_ms);
+        played.says(2, &[&format!("Broker {} copied", old.node), &leader]);
 
         let copy = played.ledger(old.node, "acks=all").records;
         assert!(copy.last().unwrap().1 >= new.time_ms, "it has records that were written while it was down");
@@ -175,7 +184,7 @@ async fn active_controller_dies() {
     play(ScenarioId::ControllerDies, |played| {
         let controllers = played.controllers();
         let [old, new, ..] = &controllers[..] else { panic!("there was no election") };
-        let standbys: Vec<i32> = [1, 2, 3].into_iter().filter(|id| *id != old.node).collect();
+        let standbys: Vec<i32> = [101, 102, 103].into_iter().filter(|id| *id != old.node).collect();
         played.assert_first_controller(&format!("controllers {} and {}", standbys[0], standbys[1]));
 
         let election = format!("elected controller {} in epoch {}", new.node, new.epoch);
@@ -199,29 +208,33 @@ async fn active_controller_dies() {
 async fn zombie_controller() {
     play(ScenarioId::ZombieController, |played| {
         let controllers = played.controllers();
-        let [old, new] = &controllers[..] else {
-            panic!("there was not exactly one election: {:#?}", played.log)
-        };
+        let [old, new, ..] = &controllers[..] else { panic!("there was no election") };
+        let last = controllers.last().unwrap();
         played.assert_first_controller("2 of the 3 controllers");
 
+        let zombie = format!("Controller {}", old.node);
         let election = format!("elected controller {} in epoch {}", new.node, new.epoch);
-        let zombie =
-            format!("Controller {} missed the election, and is still in epoch {}", old.node, old.epoch);
-        played.assert_took(1, &played.says(1, &["after *", &election, &zombie])[0], new.time_ms);
+        played.assert_took(1, &played.says(1, &[&zombie, "2 records", "After *", &election])[0], new.time_ms);
 
-        let change = played
-            .log
-            .iter()
-            .rfind(|entry| entry.fact == Fact::Config { resource: TOPIC.to_owned() })
-            .unwrap();
-        let commit = format!("Controller {} committed the change at offset {}", new.node, change.offset);
-        let epoch = format!("epoch {}", new.epoch);
-        played.says(2, &[&commit, &format!("need controller {}", old.node), "2 of the 3", &epoch]);
-        assert!(change.offset > new.offset);
+        let epoch = format!("epoch {}", last.epoch);
+        played.says(2, &[&format!("Controller {} committed", last.node), &epoch, "2 of the 3", &zombie]);
+        played.says(3, &[&zombie, &epoch, "truncated its 2 records", &format!("controller {}", last.node)]);
 
-        played.says(3, &[&epoch, &format!("from controller {}", new.node), &epoch]);
-        let zombie_log = files::metadata_log(&played.directory, old.node, TOPIC);
-        assert!(zombie_log.iter().any(|entry| (entry.offset, &entry.fact) == (change.offset, &change.fact)));
+        // The bars have been compared with the files, in which the zombie had these records.
+        let index = (old.node - 101) as usize;
+        let [diverged, healed] = [2, 3].map(|step| bars::logs(&played.steps[step].picture)[0]);
+        let tail = diverged.diverged(&diverged.replicas[index]).unwrap();
+        assert_eq!((tail.start.0, tail.end.0), (new.offset, new.offset + 2));
+        assert_eq!(healed.replicas[index].truncated, Some(tail));
+        let row = format!("{} {} new topic lost never committed: truncated", new.offset, old.epoch);
+        assert!(played.table(3).contains(&row), "{:#?}", played.table(3));
+
+        for voter in [101, 102, 103] {
+            let log = files::metadata_log(&played.directory, voter, TOPIC);
+            let has =
+                |name: &str| log.iter().any(|entry| entry.fact == Fact::Topic { name: name.to_owned() });
+            assert_eq!((has("lost"), has("kept")), (false, true), "on controller {voter}");
+        }
     })
     .await;
 }
@@ -241,20 +254,20 @@ async fn quorum_loses_its_majority() {
             ledger.records.iter().filter(|(_, sent)| (step.began_ms - 1_000..=step.seen_ms).contains(sent));
         assert!((100..=written.count() as u64).contains(&continued), "{continued}");
 
-        let waited = &played.says(2, &["timed out after *"])[0];
+        let waited = &played.says(2, &["gave up after *"])[0];
         played.assert_took(2, waited, played.steps[2].seen_ms);
 
         // The last acknowledgement precedes the start of the step.
         let pause = &played.says(3, &[&format!("Broker {} is down", old.node), "acknowledged for *"])[0];
         assert!(
-            (2_000..=played.steps[3].seen_ms - played.steps[2].began_ms).contains(&millis(pause)),
+            (10_000..=played.steps[3].seen_ms - played.steps[2].began_ms).contains(&millis(pause)),
             "{pause}"
         );
 
         let active = format!("controller {} became active in epoch {}", election.node, election.epoch);
         played.says(
             4,
-            &["2 of the 3", &active, &format!("made broker {} the leader", new.node), "no record is lost"],
+            &["2 of the 3", &active, &format!("broker {} the leader", new.node), "no record is lost"],
         );
         assert_eq!(ledger.missing(), 0);
 
@@ -262,6 +275,13 @@ async fn quorum_loses_its_majority() {
         let outage = played.steps[1].seen_ms..played.steps[4].began_ms;
         assert!(played.log.iter().all(|entry| !outage.contains(&entry.time_ms)), "{:#?}", played.log);
         assert!(new.offset > election.offset);
+
+        played.says(5, &[]);
+        let tolerated =
+            played.table(5).into_iter().map(|row| (row[..3].to_owned(), row.matches("(--)").count()));
+        assert!(
+            tolerated.eq([("3 2", 1), ("4 3", 1), ("5 3", 2)].map(|(sizes, lost)| (sizes.to_owned(), lost)))
+        );
     })
     .await;
 }
@@ -272,22 +292,31 @@ async fn acks_one_against_acks_all() {
         let (old, new, rejoined) = played.failover();
         played.says(0, &[&format!("Broker {} leads", old.node), "brokers 1, 2 and 3"]);
 
-        let election = format!("Broker {} became the leader in leader epoch {}", new.node, new.epoch);
-        let unaware = format!("broker {} did not know", old.node);
-        let pause = played.says(
-            1,
-            &[&election, &unaware, "acknowledgement for *", &format!("again to broker {}", new.node)],
-        );
-        played.assert_took(0, &pause[0], played.steps[1].seen_ms);
+        let election = format!("broker {} became the leader", new.node);
+        let unaware = format!("broker {} did not hear", old.node);
+        let shown =
+            played.says(1, &["After *", &election, &unaware, &format!("again to broker {}", new.node)]);
+        played.assert_took(1, &shown[0], new.time_ms);
 
         let truncation = format!("Broker {} truncated", old.node);
         let lost =
             played.says(2, &[&truncation, "* acknowledged acks=1 records", "With acks=all, none is lost"]);
         assert!(rejoined.is_some());
+
+        let acknowledged = played.steps[2].picture.probes[0].report.counts.acknowledged;
         for node in [old.node, new.node] {
-            assert_eq!(played.ledger(node, "acks=1").missing(), number(&lost[0]), "on node {node}");
+            let kept = played.ledger(node, "acks=1").records.len() as u64;
+            assert_eq!(acknowledged - kept, number(&lost[0]), "on node {node}");
             assert_eq!(played.ledger(node, "acks=all").missing(), 0, "on node {node}");
         }
+
+        let rows = played.table(2);
+        assert_eq!(rows.last().unwrap(), &format!("acks=1 {} yes, without a copy lost", lost[0]));
+        let [grown, cut] = [1, 2].map(|step| bars::logs(&played.steps[step].picture)[0]);
+        let tail = grown.diverged(&grown.replicas[0]).unwrap();
+        let truncated = cut.replicas[0].truncated.clone().unwrap();
+        let in_table: u64 = rows.iter().map(|row| number(row.split(' ').nth(1).unwrap())).sum();
+        assert_eq!((truncated.start, (truncated.end - truncated.start) as u64), (tail.start, in_table));
     })
     .await;
 }
@@ -295,26 +324,106 @@ async fn acks_one_against_acks_all() {
 #[tokio::test]
 async fn broker_returns_with_an_empty_disk() {
     play(ScenarioId::EmptyDisk, |played| {
-        let (old, new, rejoined) = played.failover();
+        let (old, new, _) = played.failover();
         let registration = |entry: &Entry| match entry.fact {
-            Fact::Registration { broker, epoch } if broker == old.node => Some((epoch, entry.time_ms)),
+            Fact::Registration { broker, epoch } if broker == old.node => Some(epoch),
             _ => None,
         };
         let (before, after) = played.log.split_at(played.start);
-        let (first_epoch, _) = before.iter().rev().find_map(registration).unwrap();
-        let (epoch, registered_ms) = after.iter().find_map(registration).unwrap();
+        let first_epoch = before.iter().rev().find_map(registration).unwrap();
+        let epoch = after.iter().find_map(registration).unwrap();
 
         let broker = format!("Broker {}", old.node);
-        played.says(0, &[&broker, "brokers 1, 2 and 3", &format!("broker epoch {first_epoch}")]);
-        played.assert_follower_leads(1);
-        played.says(2, &[&broker, &format!("broker epoch {epoch} in place of {first_epoch}")]);
+        played.says(0, &[&broker, &format!("broker epoch {first_epoch}")]);
+        played.says(1, &["DUPLICATE_BROKER_REGISTRATION", &broker.to_lowercase()]);
+        played.assert_follower_leads(2);
+        played.says(3, &[&broker, &format!("broker epoch {epoch} in place of {first_epoch}")]);
+        played.says(4, &[&broker, &format!("from broker {}", new.node), "no record is lost"]);
 
-        let shown =
-            played.says(3, &[&broker, &format!("from broker {}", new.node), "* after", "no record is lost"]);
-        assert!((millis(&shown[0]) - (rejoined.unwrap().time_ms - registered_ms)).abs() <= ROUNDING_MS);
+        let end_at = |step: usize| {
+            bars::logs(&played.steps[step].picture)[0].replicas[0].offsets.clone().unwrap().end.0
+        };
+        assert!(end_at(3) < end_at(4) / 2, "the disk is to fill in the last step: {:#?}", played.steps);
         let copy = played.ledger(old.node, "acks=all").records;
         assert!(copy.last().unwrap().1 >= new.time_ms);
         assert!(played.ledger(new.node, "acks=all").records.starts_with(&copy));
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn topic_is_created() {
+    play(ScenarioId::TopicCreated, |played| {
+        let active = played.controllers()[0].node;
+        let standby = if active == 101 { 102 } else { 101 };
+        let first = played.log[played.start].offset;
+        played.says(0, &["brokers 1, 2 and 3", &format!("controller {active}")]);
+        played
+            .says(1, &[&format!("Controller {active} appended 2 records"), "brokers 1 and 2", "2 of the 3"]);
+        played.says(2, &[&format!("Controller {standby}"), "brokers 1 and 2"]);
+        played.says(3, &["Broker 3"]);
+
+        // Numbers of the nodes that have the records, and of the records that are committed.
+        let stage = |step: usize| {
+            let log = bars::logs(&played.steps[step].picture)[0];
+            let holders =
+                log.replicas.iter().filter(|replica| replica.offsets.clone().unwrap().end.0 == first + 2);
+            (holders.count(), log.high_watermark.unwrap().0 - first)
+        };
+        assert_eq!([1, 2].map(stage), [(3, 0), (4, 2)]);
+
+        for (step, state) in [(1, "not committed: on 1 of 3"), (2, "unknown to 3"), (3, "applied by all")] {
+            assert!(played.table(step).last().unwrap().ends_with(state), "{:#?}", played.table(step));
+        }
+        assert_eq!(files::metadata_log(&played.directory, 3, TOPIC).last().unwrap().offset, first + 1);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn consumer_dies() {
+    play(ScenarioId::ConsumerDies, |played| {
+        let [partition, offsets] = bars::logs(&played.steps[2].picture)[..] else { panic!("two logs") };
+        let coordinator = offsets.replicas.iter().position(|replica| replica.is_leader).unwrap() as i32 + 1;
+        played.says(0, &["every 5s", &offsets.name, &format!("broker {coordinator}")]);
+        played.says(1, &[]);
+        let shown = played.says(2, &["timeout of 6s", "default is 45s", "offset *", "* records again"]);
+
+        // The keys of commits have the versions 0 and 1. Their values start with a version and the offset.
+        let records = files::records(&played.directory, coordinator, &offsets.name).into_iter();
+        let commits = records.filter(|record| record.key.as_ref().unwrap()[1] < 2);
+        let commits = Vec::from_iter(commits.map(|record| (&record.value.unwrap()[2..]).get_u64()));
+
+        let [first, second] = [0, 1].map(|index| partition.readers[index].read.clone().unwrap());
+        let before_death = commits.iter().rfind(|offset| **offset <= first.end.0 as u64).unwrap();
+        assert_eq!([number(&shown[0]), second.start.0 as u64], [*before_death; 2]);
+        assert_eq!(number(&shown[1]), first.end.0 as u64 - before_death);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn log_is_cleaned() {
+    play(ScenarioId::LogCleaned, |played| {
+        played.says(0, &["5 segments"]);
+        played.says(1, &["3.4 MB", "offset 5", "5 minutes"]);
+        played.says(2, &["removed 9 records", "15s"]);
+
+        let expected = [
+            "00000000000000000000.log deleted 0 - 1 - 2 - 3 - 4 -",
+            "00000000000000000005.log compacted 5 - 6 - 7 f 8 - 9 -",
+            "00000000000000000010.log compacted 10 - 11 e 12 - 13 c 14 -",
+            "00000000000000000015.log compacted 15 - 16 - 17 d 18 a 19 b",
+            "00000000000000000020.log active 20 c 21 a",
+        ];
+        assert_eq!(played.table(2), expected);
+        assert_eq!(played.table(0)[1], "00000000000000000005.log closed 5 c 6 a 7 f 8 d 9 a");
+
+        for broker in [1, 2, 3] {
+            let records = files::records(&played.directory, broker, "kr-lab-0").into_iter();
+            let kept = records.map(|record| format!("{}{}", record.offset, record.key.unwrap()[0] as char));
+            assert_eq!(Vec::from_iter(kept).join(" "), "7f 11e 13c 17d 18a 19b 20c 21a");
+        }
     })
     .await;
 }

@@ -1,6 +1,7 @@
 //! Reads the log files of a node with the crate `kafka-protocol` and a few lines of its own, and none of `kr`'s code.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 
 use bytes::{Buf, Bytes};
 use kafka_protocol::records::{Record, RecordBatchDecoder};
@@ -40,16 +41,21 @@ pub struct Entry {
     pub fact: Fact,
 }
 
-/// Returns the records in the first segment of a partition. The last batch may be incomplete, and is then left out.
-pub fn segment(cluster: &Path, node: i32, partition: &str) -> Vec<Record> {
-    let path = cluster.join(format!("node-{node}/{partition}/00000000000000000000.log"));
-    let mut bytes = Bytes::from(std::fs::read(&path).unwrap_or_else(|error| panic!("{path:?}: {error}")));
+/// Returns the base offset and the records of each segment of a partition. An incomplete last batch is left out.
+pub fn segments(cluster: &Path, node: i32, partition: &str) -> BTreeMap<i64, Vec<Record>> {
+    let read = |path: PathBuf| {
+        let base = path.file_name()?.to_str()?.strip_suffix(".log")?.parse().unwrap();
+        let mut bytes = Bytes::from(std::fs::read(&path).unwrap());
+        let batches = std::iter::from_fn(|| RecordBatchDecoder::decode(&mut bytes).ok());
+        Some((base, batches.flat_map(|batch| batch.records).collect()))
+    };
+    let entries = std::fs::read_dir(cluster.join(format!("node-{node}/{partition}"))).into_iter().flatten();
+    entries.filter_map(|entry| read(entry.unwrap().path())).collect()
+}
 
-    let mut records = Vec::new();
-    while let Ok(batch) = RecordBatchDecoder::decode(&mut bytes) {
-        records.extend(batch.records);
-    }
-    records
+/// Returns the records of a partition.
+pub fn records(cluster: &Path, node: i32, partition: &str) -> Vec<Record> {
+    segments(cluster, node, partition).into_values().flatten().collect()
 }
 
 /// Returns the facts in the metadata log of a node. `topic` is the name of the topic whose partition is followed.
@@ -58,7 +64,7 @@ pub fn metadata_log(cluster: &Path, node: i32, topic: &str) -> Vec<Entry> {
     let entry = |record: Record| {
         Some(Entry { offset: record.offset, time_ms: record.timestamp, fact: reader.read(record)? })
     };
-    segment(cluster, node, "__cluster_metadata-0").into_iter().filter_map(entry).collect()
+    records(cluster, node, "__cluster_metadata-0").into_iter().filter_map(entry).collect()
 }
 
 #[derive(Default)]
@@ -174,7 +180,7 @@ impl Ledger {
             (std::str::from_utf8(&record.value.unwrap()).unwrap().parse().unwrap(), record.timestamp)
         };
         let records: Vec<_> =
-            segment(cluster, node, "kr-lab-0").into_iter().filter(is_own).map(parse).collect();
+            records(cluster, node, "kr-lab-0").into_iter().filter(is_own).map(parse).collect();
         assert!(!records.is_empty(), "node {node} has no records with {acks}");
         Self { records }
     }

@@ -1,73 +1,48 @@
-//! User with a dev cluster, who plays scenarios.
+//! User who plays scenarios.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use kr_client::Options;
-use kr_devcluster::{Cluster, ClusterDir, Profile, Spec, Up, up};
-use kr_lab::{Scenario, UserCluster};
+use kr_devcluster::{ClusterDir, Remote};
+use kr_lab::{LabError, Scenario};
 use kr_monitor::clock::system_time;
-use kr_monitor::lab::scenario::{ScenarioProgress, StepState};
-use tempfile::TempDir;
+use kr_monitor::lab::scenario::{Picture, ScenarioProgress, StepState};
 use tokio::sync::{mpsc, watch};
 
-/// Deadline that only a hang can reach.
-pub const TIMEOUT: Duration = Duration::from_secs(120);
+use crate::bars;
 
-pub struct User {
-    pub cluster: Cluster,
-    root: TempDir,
+/// Deadline that only a hang can reach.
+const TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Runs a script while the scenario plays, and leaves it afterwards.
+pub async fn play(scenario: &Scenario, script: impl AsyncFnOnce(&mut Player)) {
+    try_to_play(scenario, script).await.unwrap();
 }
 
-impl User {
-    /// Starts a cluster with three combined nodes, as `kr dev up` does.
-    pub async fn start() -> Self {
-        Self::with(Spec::default()).await
-    }
+/// Like [`play`], for a scenario that may fail. No cluster may remain.
+pub async fn try_to_play(scenario: &Scenario, script: impl AsyncFnOnce(&mut Player)) -> Result<(), LabError> {
+    kr_test_support::machine::raise_file_limit();
+    let root = tempfile::tempdir().unwrap();
+    let (next_step, requests) = mpsc::channel(1);
+    let (reports, progress) = watch::channel(None);
 
-    pub async fn with(spec: Spec) -> Self {
-        kr_test_support::machine::raise_file_limit();
-        let is_real = std::env::var("KR_TEST_PROFILE").is_ok_and(|profile| profile == "real");
-        let profile = is_real.then_some(Profile::Real);
-        let spec = Spec { name: "mine".to_owned(), port: Some(0), profile, ..spec };
+    let playing = async {
+        let report = move |progress| drop(reports.send_replace(Some(progress)));
+        kr_lab::play(scenario, root.path(), requests, &report).await
+    };
+    let mut player = Player { next_step, progress, root: root.path().to_owned(), pressed_ms: 0 };
+    let (result, ()) = tokio::join!(playing, async move { script(&mut player).await });
 
-        let root = tempfile::tempdir().unwrap();
-        let Up::Started(cluster) = up(root.path(), &spec).await.unwrap() else { panic!("it is new") };
-        cluster.ready(TIMEOUT).await.unwrap();
-        Self { cluster, root }
-    }
-
-    pub fn client_options(&self) -> Options {
-        let mut options = Options::unguarded();
-        options.set_bootstrap(&[self.cluster.bootstrap()]).unwrap();
-        options
-    }
-
-    /// Runs a script while the scenario plays, and leaves it afterwards. No temporary cluster may remain.
-    pub async fn play(&self, scenario: &Scenario, script: impl AsyncFnOnce(&mut Player)) {
-        let directory = self.cluster.cluster_dir().clone();
-        let cluster =
-            UserCluster { directory, client: self.client_options(), cli_options: "-c mine".to_owned() };
-        let (next_step, requests) = mpsc::channel(1);
-        let (reports, progress) = watch::channel(None);
-
-        let playing = async move {
-            let report = |progress| drop(reports.send_replace(Some(progress)));
-            kr_lab::play(scenario, &cluster, requests, &report).await.unwrap();
-        };
-        let root = self.root.path().to_owned();
-        let watching = async move { script(&mut Player { next_step, progress, root, pressed_ms: 0 }).await };
-        tokio::join!(playing, watching);
-
-        let names: Vec<String> = ClusterDir::all(self.root.path()).iter().map(ClusterDir::name).collect();
-        assert_eq!(names, ["mine"]);
-    }
+    assert!(ClusterDir::all(root.path()).is_empty());
+    result
 }
 
 /// Step that is done.
 #[derive(Debug)]
 pub struct DoneStep {
     pub caption: String,
+    /// Picture that has been compared with the files.
+    pub picture: Picture,
     /// Times at which the user began it and saw its caption, in milliseconds since 1970.
     pub began_ms: i64,
     pub seen_ms: i64,
@@ -92,6 +67,11 @@ impl Player {
         ClusterDir::of(&self.root, &self.progress().cluster).dir().to_owned()
     }
 
+    /// Returns the connection that `kr dev` would use for that cluster.
+    pub fn supervisor(&self) -> Remote {
+        Remote::new(ClusterDir::of(&self.root, &self.progress().cluster).control_socket())
+    }
+
     /// Begins the next step.
     pub async fn press_enter(&mut self) {
         let before = self.progress().current;
@@ -100,7 +80,7 @@ impl Player {
         self.wait(|progress| progress.current > before).await;
     }
 
-    /// Plays the first steps to their captions.
+    /// Plays the first steps to their captions, and checks their bars.
     pub async fn play_steps(&mut self, count: usize) -> Vec<DoneStep> {
         let mut steps = Vec::new();
         for index in 0..count {
@@ -109,9 +89,28 @@ impl Player {
             }
             let state = self.wait_for_state(|state| !matches!(state, StepState::Waiting { .. })).await;
             let StepState::Done(caption) = state else { panic!("{:#?}", self.progress()) };
-            steps.push(DoneStep { caption, began_ms: self.pressed_ms, seen_ms: system_time().0 });
+            let seen_ms = system_time().0;
+            let picture = self.checked_picture().await;
+            steps.push(DoneStep { caption, picture, began_ms: self.pressed_ms, seen_ms });
         }
         steps
+    }
+
+    /// Returns a new picture, after comparing it with the files before and after it.
+    async fn checked_picture(&mut self) -> Picture {
+        let directory = self.directory();
+        let before = bars::read(&directory, &self.progress().current_step().picture);
+        self.progress.mark_unchanged();
+        self.progress.changed().await.unwrap();
+
+        let picture = self.progress().current_step().picture.clone();
+        bars::check(&picture, &before, &bars::read(&directory, &picture));
+        picture
+    }
+
+    /// Waits until the scenario has ended by itself.
+    pub async fn wait_for_end(&self) {
+        tokio::time::timeout(TIMEOUT, self.next_step.closed()).await.unwrap();
     }
 
     /// Waits for a state of the current step, and returns it.
@@ -120,7 +119,8 @@ impl Player {
         self.progress().current_step().state.clone()
     }
 
-    async fn wait(&mut self, is_wanted: impl Fn(&ScenarioProgress) -> bool) {
+    /// Waits for a state of the scenario.
+    pub async fn wait(&mut self, is_wanted: impl Fn(&ScenarioProgress) -> bool) {
         let wanted = self.progress.wait_for(|progress| progress.as_ref().is_some_and(&is_wanted));
         let has_come = matches!(tokio::time::timeout(TIMEOUT, wanted).await, Ok(Ok(_)));
         assert!(has_come, "{:#?}", self.progress.borrow());

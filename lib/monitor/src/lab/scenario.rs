@@ -5,19 +5,21 @@
 use std::time::Duration;
 
 use kr_client::produce::Acks;
-use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId};
 
 use super::report::Report;
+use crate::replicated_log::ReplicatedLog;
 
 kr_text::named_enum! {
     /// Scenario, in the order of the list.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum ScenarioId {
+        /// A topic is created, one stage at a time.
+        TopicCreated = "A topic is created",
         /// The leader of a partition is killed, and returns.
         LeaderDies = "A partition leader dies",
         /// The active controller is killed, and returns.
         ControllerDies = "The active controller dies",
-        /// The active controller is frozen, and wakes after an election.
+        /// The active controller is cut off, and accepts a change.
         ZombieController = "The zombie controller",
         /// Two of three controllers are killed.
         LostMajority = "The quorum loses its majority",
@@ -25,6 +27,10 @@ kr_text::named_enum! {
         Acks = "acks=1 against acks=all",
         /// The disk of a broker is replaced.
         EmptyDisk = "A broker returns with an empty disk",
+        /// The consumer of a partition is killed, and another member of its group takes over.
+        ConsumerDies = "A consumer dies",
+        /// Segments roll, and retention and compaction remove records.
+        LogCleaned = "A log is cleaned",
     }
 
     /// Returns the title.
@@ -35,12 +41,15 @@ impl ScenarioId {
     /// Returns the question that the scenario answers.
     pub fn question(self) -> &'static str {
         match self {
+            Self::TopicCreated => "How do all brokers learn of it?",
             Self::LeaderDies => "Who takes over, and is data lost?",
-            Self::ControllerDies => "Why is the failover so fast?",
+            Self::ControllerDies => "Why is a standby ready at once?",
             Self::ZombieController => "Can two controllers both commit?",
             Self::LostMajority => "What still works without it?",
             Self::Acks => "Which records survive a failover?",
             Self::EmptyDisk => "How does it get its data back?",
+            Self::ConsumerDies => "Where does its successor resume?",
+            Self::LogCleaned => "Which records are removed?",
         }
     }
 }
@@ -48,20 +57,14 @@ impl ScenarioId {
 /// State of a scenario that is playing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScenarioProgress {
-    /// Name of the development cluster on which it runs.
+    /// Name of the temporary cluster on which it plays.
     pub cluster: String,
-    /// Reason why that is a temporary cluster, and not the user's.
-    pub temporary_because: Option<String>,
+    /// Addresses of that cluster's brokers, as in `bootstrap.servers`.
+    pub bootstrap: String,
     /// All steps.
     pub steps: Vec<StepProgress>,
     /// Index of the last step that has begun.
     pub current: usize,
-    /// Voters of the quorum.
-    pub controllers: Vec<ControllerView>,
-    /// Partition of the scenario, once the metadata log has it.
-    pub partition: Option<PartitionView>,
-    /// Latest report of each probe.
-    pub probes: Vec<(Acks, Report)>,
 }
 
 impl ScenarioProgress {
@@ -83,21 +86,12 @@ pub struct StepProgress {
     pub instruction: String,
     /// Command line that does the same.
     pub command: String,
-    /// Sentence about the difference to ZooKeeper mode, if there is one.
-    pub zookeeper: Option<&'static str>,
-    /// Part of the cluster in which the step takes effect.
-    pub subject: StepSubject,
+    /// Remark that follows the caption where there is room, such as the difference to ZooKeeper mode.
+    pub remark: Option<&'static str>,
     /// Progress.
     pub state: StepState,
-}
-
-/// Part of the cluster that a step is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StepSubject {
-    /// The quorum.
-    Controllers,
-    /// The replicas of the scenario's partition.
-    Partition,
+    /// State of the cluster: now for the current step, at its end for an earlier one, and empty for a later one.
+    pub picture: Picture,
 }
 
 /// Progress of a step.
@@ -122,59 +116,57 @@ pub enum StepState {
     Done(String),
 }
 
-/// Voter of the quorum, by its own account.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ControllerView {
-    /// `node.id`.
-    pub id: NodeId,
-    /// Last epoch that it has reported.
-    pub epoch: Option<LeaderEpoch>,
-    /// States since the start of the scenario, the current one last.
-    pub states: Vec<ControllerState>,
+/// Observed state of a scenario's cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Picture {
+    /// Panes, the most important one first. A small screen leaves out the last ones.
+    pub panes: Vec<PicturePane>,
+    /// Producers that write all the time.
+    pub probes: Vec<ProbeView>,
 }
 
-kr_text::named_enum! {
-    /// State of a voter.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum ControllerState {
-        /// It leads the quorum.
-        Active = "active",
-        /// It follows a leader.
-        Standby = "standby",
-        /// It runs, but knows no leader.
-        Electing = "electing",
-        /// It is paused.
-        Frozen = "frozen",
-        /// It does not run.
-        Down = "down",
-    }
-
-    /// Returns the word for it.
-    pub fn word;
+/// Part of a [`Picture`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PicturePane {
+    /// The replicas of a log.
+    Log(ReplicatedLog),
+    /// Records, segments or other facts.
+    Table(FactTable),
 }
 
-/// Partition according to the metadata log.
+/// Producer with a consumer that checks its records.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PartitionView {
-    /// `TOPIC-PARTITION`.
-    pub name: String,
-    /// Leader, if there is one.
-    pub leader: Option<NodeId>,
-    /// Leader epoch.
-    pub epoch: LeaderEpoch,
-    /// Replicas in the order of the assignment.
-    pub replicas: Vec<ReplicaView>,
+pub struct ProbeView {
+    /// `acks`.
+    pub acks: Acks,
+    /// True if the scenario has stopped the producer, so that its silence is no outage.
+    pub is_stopped: bool,
+    /// Latest report.
+    pub report: Report,
 }
 
-/// Replica of the scenario's partition.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReplicaView {
-    /// Id of its broker.
-    pub broker: NodeId,
-    /// True if it is in the ISR.
-    pub is_in_sync: bool,
-    /// Fault of the broker: `down`, `frozen` or `cut off`.
-    pub fault: Option<&'static str>,
-    /// First and current broker epoch, if the broker has registered again during the scenario.
-    pub broker_epochs: Option<(BrokerEpoch, BrokerEpoch)>,
+/// Table of ASCII text.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FactTable {
+    /// Title.
+    pub title: String,
+    /// Headings of the columns. A row may have more cells, or fewer.
+    pub headings: Vec<&'static str>,
+    /// Rows. A small screen leaves out the first ones.
+    pub rows: Vec<Vec<(String, Emphasis)>>,
+}
+
+/// Meaning of a cell. Its text is clear without it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Emphasis {
+    /// Ordinary.
+    Plain,
+    /// Safe or complete.
+    Good,
+    /// Not safe yet.
+    Pending,
+    /// Refused, diverged or lost.
+    Bad,
+    /// Removed as intended, or of little interest.
+    Faded,
 }

@@ -99,16 +99,21 @@ pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::S
     runtime.block_on(async {
         tokio::select! {
             _ = ended => {}
-            () = run(&options, load, &report) => {}
+            () = run(&options, load, &|| true, &report) => {}
         }
     });
 }
 
-/// Runs a probe until the future is dropped. After an error, it starts again.
-pub async fn run(options: &Options, load: Load, report: Reporter<'_>) {
+/// Runs a probe until the future is dropped. It writes while `is_sending` returns true. After an error, it starts again.
+pub async fn run(
+    options: &Options,
+    load: Load,
+    is_sending: &(dyn Fn() -> bool + Sync),
+    report: Reporter<'_>,
+) {
     loop {
         let error = match Probe::start(options, load).await {
-            Ok(mut probe) => probe.run(report).await,
+            Ok(mut probe) => probe.run(is_sending, report).await,
             Err(error) => error,
         };
         report(Report { as_of: system_time(), error: Some(chain(&error)), ..Report::default() });
@@ -219,14 +224,14 @@ impl Probe {
     }
 
     /// Runs until sending fails.
-    async fn run(&mut self, report: Reporter<'_>) -> Error {
+    async fn run(&mut self, is_sending: &(dyn Fn() -> bool + Sync), report: Reporter<'_>) -> Error {
         let mut pace = interval(PACE);
         pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut report_timer = interval(REPORT_INTERVAL);
         report_timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
             tokio::select! {
-                _ = pace.tick() => if self.in_flight.count() < IN_FLIGHT && let Err(error) = self.send().await {
+                _ = pace.tick() => if is_sending() && self.in_flight.count() < IN_FLIGHT && let Err(error) = self.send().await {
                     return error;
                 },
                 results = next_results(&mut self.in_flight) => results.into_iter().for_each(|result| self.learn(result)),
