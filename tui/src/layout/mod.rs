@@ -14,6 +14,7 @@
 
 pub mod map;
 pub mod overview;
+pub mod picture;
 pub mod records;
 mod tabs;
 
@@ -26,6 +27,7 @@ use ratatui::layout::{Layout, Margin, Rect};
 use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
 use overview::OverviewPanes;
+use picture::Density;
 
 /// Minimum width. Smaller screens show a few lines of text.
 pub const MIN_COLUMNS: u16 = 60;
@@ -51,6 +53,8 @@ const THREE_PANES: (u16, u16) = (140, 40);
 const TIMELINE_ROWS: u16 = 7;
 /// Rows that a table in a pane needs besides its data: two borders and the headings.
 const TABLE_FRAME_ROWS: u16 = 3;
+/// Number of replicas that the list of the quorum shows before the metadata log gets room, and that the log shows.
+const QUORUM_REPLICAS: usize = 8;
 /// Height of the pane of a migration: two lines and the borders.
 const MIGRATION_ROWS: u16 = 4;
 
@@ -69,6 +73,8 @@ pub struct Areas {
     pub overview: OverviewPanes,
     /// Detail beside or below the list.
     pub detail: Option<Rect>,
+    /// Replicas of the metadata log, below the list of the quorum.
+    pub metadata_log: Option<Rect>,
     /// Controller epochs, below the list of the quorum.
     pub terms: Option<Rect>,
     /// Newest events.
@@ -140,16 +146,35 @@ impl Areas {
         }
     }
 
-    /// Gives the controller epochs the rows that the replicas leave free, and at least three if there is room.
+    /// Gives the metadata log and the controller epochs the rows that the replicas leave free. The epochs get at least
+    /// three if there is room, or two beside the log.
     fn split_quorum(&mut self, model: &Model) {
-        let terms = model.cluster_state().terms.len();
+        let cluster = model.cluster_state();
+        let terms = cluster.terms.len();
         let list_for = |replicas: usize| list_head_rows(model) + table_rows(replicas);
-        let spare = self.main.height.saturating_sub(list_for(model.list().rows.len()));
-        let height = spare.max(table_rows(terms.min(3))).min(self.main.height.saturating_sub(list_for(3)));
-        if terms > 0 && height > TABLE_FRAME_ROWS {
-            let [list, terms] = rows(self.main, [Fill(1), Length(height)]);
-            (self.main, self.terms) = (list, Some(terms));
-        }
+
+        let replicas =
+            cluster.known_quorum().map_or(0, |quorum| quorum.voters.len() + quorum.observers.len());
+        let bars = replicas.min(QUORUM_REPLICAS);
+        let log_height = |density: Density, listed: usize, terms: usize| {
+            let height = density.height(bars as u16, 0);
+            (bars > 0 && list_for(listed) + height + table_rows(terms) <= self.main.height).then_some(height)
+        };
+        let log_rows = log_height(Density::Spaced, replicas, terms.min(3))
+            .or_else(|| log_height(Density::Regular, replicas, terms.min(3)))
+            .or_else(|| log_height(Density::Compact, bars, terms.min(2)))
+            .unwrap_or(0);
+
+        let room = self.main.height - log_rows;
+        let list_min = list_for(if log_rows > 0 { bars } else { 3 });
+        let spare = room.saturating_sub(list_for(model.list().rows.len()));
+        let term_rows = spare.max(table_rows(terms.min(3))).min(room.saturating_sub(list_min));
+        let term_rows = if terms > 0 && term_rows > TABLE_FRAME_ROWS { term_rows } else { 0 };
+
+        let [list, log, terms] = rows(self.main, [Fill(1), Length(log_rows), Length(term_rows)]);
+        self.main = list;
+        self.metadata_log = (log_rows > 0).then_some(log);
+        self.terms = (term_rows > 0).then_some(terms);
     }
 
     /// Returns the rows of the list, without the border of its pane and its column headings.
@@ -231,7 +256,7 @@ pub fn list_head_rows(model: &Model) -> u16 {
 /// Panes of the Lab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lab {
-    /// List of scenarios, or a single line with their keys.
+    /// List of scenarios, or one or two lines with their keys.
     pub scenarios: Rect,
     /// Nodes and their actions.
     pub nodes: Rect,
@@ -245,14 +270,22 @@ pub struct Lab {
 pub fn lab(model: &Model, body: Rect) -> Lab {
     const LIST_ROWS: u16 = ScenarioId::ALL.len() as u16 + 2 * PANE_MARGIN.vertical;
     /// Heights of the other panes together, before and after the user has begun to use them.
-    const UNUSED_ROWS: u16 = 10;
+    const UNUSED_ROWS: u16 = 9;
     const USED_ROWS: u16 = 20;
+    /// Width from which the keys of all scenarios fit into one line.
+    const ONE_LINE: u16 = 120;
 
     let lab = &model.cluster_state().lab;
     let has_probe = model.has_probe || lab.probe.is_some();
     let other_rows = if has_probe || lab.last_fault().is_some() { USED_ROWS } else { UNUSED_ROWS };
-    let list_rows = if body.height >= LIST_ROWS + other_rows { LIST_ROWS } else { 1 };
-    let probe_rows = if has_probe && body.height >= 14 { 7 } else { 4 };
+    let probe_rows = match (has_probe, body.height) {
+        (true, 14..) => 7,
+        (true, _) => 4,
+        (false, _) => 3,
+    };
+    let is_crowded = has_probe && body.height < 16;
+    let key_rows = if body.width >= ONE_LINE || is_crowded { 1 } else { 2 };
+    let list_rows = if body.height >= LIST_ROWS + other_rows { LIST_ROWS } else { key_rows };
 
     let [scenarios, upper, probe] = rows(body, [Length(list_rows), Fill(1), Length(probe_rows)]);
     let [nodes, consequences] = columns(upper, [Length((body.width / 5 * 2).clamp(30, 64)), Fill(1)]);

@@ -11,6 +11,8 @@ use crate::theme::Tone;
 
 /// State of a replica that does not fetch, in exports and filters.
 const SILENT: &str = "SILENT !";
+/// State of a replica that fetches, but has not caught up.
+const BEHIND: &str = "BEHIND !";
 
 /// Table of the quorum.
 pub static QUORUM: Table = Table {
@@ -140,17 +142,26 @@ fn age(cluster_state: &ClusterState, row: RowId, of: fn(&QuorumReplica) -> Optio
     Field::Span(leader_now(cluster_state, quorum).since(at))
 }
 
+/// Returns the fault of the replica in a row, if it has one.
+pub fn fault(cluster_state: &ClusterState, row: RowId) -> Option<&'static str> {
+    let (replica, _) = replica_of(cluster_state, row)?;
+    match state(cluster_state, row).0 {
+        SILENT if cluster_state.is_broker_down(replica.id) => Some("down"),
+        SILENT if cluster_state.is_quorum_lost() => Some("no answer"),
+        SILENT => Some("no fetch"),
+        BEHIND => Some("behind"),
+        _ => None,
+    }
+}
+
 /// Returns the state in the words of the screen.
 fn label(cluster_state: &ClusterState, row: RowId) -> Option<String> {
-    let (replica, role) = replica_of(cluster_state, row)?;
-    let label = match state(cluster_state, row).0 {
-        SILENT if cluster_state.is_broker_down(replica.id) => "down !",
-        SILENT if cluster_state.is_quorum_lost() => "no answer !",
-        SILENT => "no fetch !",
-        _ if role == QuorumRole::Leader => "up",
-        word => word,
-    };
-    Some(label.to_lowercase())
+    let (_, role) = replica_of(cluster_state, row)?;
+    Some(match fault(cluster_state, row) {
+        Some(fault) => format!("{fault} !"),
+        None if role == QuorumRole::Leader => "up".to_owned(),
+        None => state(cluster_state, row).0.to_owned(),
+    })
 }
 
 fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
@@ -167,7 +178,7 @@ fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
 
     match replica_state(cluster_state, quorum, replica) {
         ReplicaState::Current => ("caught up", Tone::Good),
-        ReplicaState::Behind => ("BEHIND !", Tone::Warn),
+        ReplicaState::Behind => (BEHIND, Tone::Warn),
         ReplicaState::Silent => (SILENT, bad),
         ReplicaState::Unknown => ("?", Tone::Dim),
     }

@@ -133,6 +133,8 @@ struct Colours {
     leader: Color,
     dim: Option<Color>,
     title: Color,
+    /// Records of successive epochs. They must not look like a warning or a problem.
+    epochs: [Color; 3],
     /// Background and text of the selected row, as numbers of the 256 colours.
     cursor: (u8, u8),
 }
@@ -159,6 +161,12 @@ impl Theme {
             Tone::Bad => style.fg(colours.bad).add_modifier(Modifier::BOLD),
             Tone::Leader => style.fg(colours.leader).add_modifier(Modifier::BOLD),
         }
+    }
+
+    /// Returns the style of the records of an epoch, by its position among the epochs of a log.
+    pub fn epoch(&self, index: usize) -> Style {
+        let colour = self.colours().map(|colours| colours.epochs[index % colours.epochs.len()]);
+        colour.map_or(Style::new(), |colour| Style::new().fg(colour))
     }
 
     /// Returns the style of an element.
@@ -266,6 +274,7 @@ impl Theme {
                 leader: Color::LightCyan,
                 dim: Some(rich(246, Color::DarkGray)),
                 title: Color::LightBlue,
+                epochs: [rich(68, Color::Blue), rich(72, Color::Green), rich(140, Color::Magenta)],
                 cursor: (24, 231),
             },
             Palette::Light => Colours {
@@ -276,6 +285,7 @@ impl Theme {
                 leader: rich(25, Color::Blue),
                 dim: Some(rich(240, Color::DarkGray)),
                 title: rich(18, Color::Blue),
+                epochs: [rich(25, Color::Blue), rich(29, Color::Green), rich(97, Color::Cyan)],
                 cursor: (153, 16),
             },
             Palette::HighContrast => Colours {
@@ -286,6 +296,7 @@ impl Theme {
                 leader: rich(51, Color::LightCyan),
                 dim: None,
                 title: rich(231, Color::White),
+                epochs: [rich(75, Color::LightBlue), rich(46, Color::LightGreen), rich(231, Color::White)],
                 cursor: (231, 16),
             },
             Palette::Deuteranopia => Colours {
@@ -296,6 +307,7 @@ impl Theme {
                 leader: rich(117, Color::LightCyan),
                 dim: Some(rich(246, Color::DarkGray)),
                 title: rich(75, Color::LightBlue),
+                epochs: [rich(33, Color::LightBlue), rich(252, Color::White), rich(117, Color::Cyan)],
                 cursor: (25, 231),
             },
             Palette::Tritanopia => Colours {
@@ -306,6 +318,7 @@ impl Theme {
                 leader: rich(87, Color::LightCyan),
                 dim: Some(rich(246, Color::DarkGray)),
                 title: rich(51, Color::LightCyan),
+                epochs: [rich(37, Color::Cyan), rich(252, Color::White), rich(123, Color::LightCyan)],
                 cursor: (23, 231),
             },
         })

@@ -55,6 +55,35 @@ pub struct Symbols {
     pub unfolded: &'static str,
     /// Step of a scenario that is done.
     pub done: &'static str,
+    /// Bars and marks of a log.
+    pub log: LogSymbols,
+}
+
+/// Characters for the replicas of a log. Each kind of record has its own, so that colours are not needed.
+#[derive(Debug)]
+pub struct LogSymbols {
+    /// Records of successive epochs.
+    pub epochs: [&'static str; 3],
+    /// Records whose epoch is unknown.
+    pub unknown_epoch: &'static str,
+    /// Records beyond the high watermark.
+    pub uncommitted: &'static str,
+    /// Records that differ from those of the newest replica.
+    pub diverged: &'static str,
+    /// Place of records that were truncated.
+    pub truncated: &'static str,
+    /// Records that a consumer has read.
+    pub read: &'static str,
+    /// Records that another consumer had read before.
+    pub read_again: &'static str,
+    /// Vertical line at the high watermark.
+    pub guide: &'static str,
+    /// Offset on the axis.
+    pub tick: &'static str,
+    /// Arrow from a note to the records above it.
+    pub pointer: &'static str,
+    /// Mark of a group's committed offset.
+    pub group_offset: &'static str,
 }
 
 pub(super) static UNICODE: Symbols = Symbols {
@@ -83,6 +112,19 @@ pub(super) static UNICODE: Symbols = Symbols {
     folded: "▸",
     unfolded: "▾",
     done: "✓",
+    log: LogSymbols {
+        epochs: ["▇", "▓", "▅"],
+        unknown_epoch: "▃",
+        uncommitted: "░",
+        diverged: "▚",
+        truncated: "×",
+        read: "━",
+        read_again: "▒",
+        guide: "┊",
+        tick: "┴",
+        pointer: "↑",
+        group_offset: "△",
+    },
 };
 
 pub(super) static ASCII: Symbols = Symbols {
@@ -130,4 +172,17 @@ pub(super) static ASCII: Symbols = Symbols {
     folded: "+",
     unfolded: "-",
     done: "+",
+    log: LogSymbols {
+        epochs: ["#", "=", "%"],
+        unknown_epoch: "-",
+        uncommitted: ":",
+        diverged: "X",
+        truncated: ".",
+        read: ">",
+        read_again: "+",
+        guide: "|",
+        tick: "+",
+        pointer: "^",
+        group_offset: "^",
+    },
 };

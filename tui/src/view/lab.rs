@@ -9,7 +9,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
 use super::list;
-use super::text::{fit, wrap};
+use super::text::{TIE, wrap};
 use super::widgets::{Pane, paragraph, sparkline};
 use crate::commands::{COMMANDS, Command, CommandAction};
 use crate::layout;
@@ -26,20 +26,22 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     probe(frame, model, panes.probe);
 }
 
-/// Draws the scenarios with their keys: in a pane, or by their short names in one line.
+/// Draws the scenarios with their keys: in a pane, or by their short names in one or two lines.
 fn scenarios(frame: &mut Frame<'_>, theme: Theme, area: Rect) {
     let listed = COMMANDS.iter().filter_map(|command| match command.what {
         CommandAction::PlayScenario(id) => Some((id, command)),
         _ => None,
     });
 
-    if area.height == 1 {
+    if area.height <= 2 {
         let mut line = theme.line(" Scenarios:", Part::Title);
         for (_, command) in listed {
             line.push_span(theme.span(format!("  {}", command.keys[0]), Part::Key));
-            line.push_span(theme.plain(format!(" {}", command.name.trim_start_matches("play-"))));
+            line.push_span(theme.plain(format!("{TIE}{}", command.name.trim_start_matches("play-"))));
         }
-        return frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
+        // A single line is cut off instead.
+        let lines = wrap(line, if area.height == 1 { u16::MAX } else { area.width }, 1);
+        return paragraph(frame, theme, area, lines, 0);
     }
 
     let inner = Pane::new(theme, "Scenarios").tip("press a letter to play one").draw(frame, area);
@@ -123,9 +125,7 @@ fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         let text = match (is_past, model.has_probe) {
             (true, _) => "there was none at this moment",
             (false, true) => "connecting",
-            (false, false) => {
-                "L writes records and reads them back; lost, duplicated and reordered ones are counted here"
-            }
+            (false, false) => "L writes records, reads them back, and counts losses",
         };
         return paragraph(frame, theme, inner, wrap(theme.dim(text), inner.width, 0), 0);
     };

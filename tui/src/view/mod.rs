@@ -68,6 +68,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
     if let Some(area) = layout.events {
         events::draw(frame, model, area);
     }
+    if let Some(area) = layout.metadata_log {
+        quorum::draw_log(frame, model, area);
+    }
     if let Some(area) = layout.terms {
         epochs::draw_table(frame, model, area);
     }

@@ -1,18 +1,82 @@
 //! State of the quorum in a few lines: leader, epoch and its start, high watermark, and number of tolerated failures.
+//! Also the pane of the metadata log, as far as the active controller reports it.
 
+use kr_monitor::event::Change;
 use kr_monitor::format::words::{ids, text_or};
+use kr_monitor::replicated_log::{ReplicaLog, ReplicatedLog};
 use kr_monitor::snapshot::{Mode, Quorum};
+use kr_monitor::state::ClusterState;
 use kr_monitor::{explain, format};
+use kr_wire::ids::{LeaderEpoch, Offset};
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::migration;
 use super::text::{changed, wrap};
-use super::widgets::paragraph;
+use super::widgets::{LogPane, paragraph};
 use crate::model::Model;
+use crate::model::page_age::page_age;
+use crate::tables::RowId;
+use crate::tables::quorum::fault;
 use crate::tables::recent::{self, known_time};
 use crate::theme::{Theme, Tone};
+
+/// Number of epochs that the pane of the metadata log tells apart.
+const EPOCHS_MAX: usize = 3;
+
+/// Draws the pane of the metadata log. The active controller knows neither the start of a replica's log, nor whether it
+/// has diverged.
+pub fn draw_log(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let cluster = model.cluster_state();
+    let Some(quorum) = cluster.known_quorum() else { return };
+    let is_current = cluster.working_quorum().is_some() && page_age(model).is_none();
+    let epochs = epoch_starts(cluster, quorum);
+
+    let mut replicas = Vec::new();
+    for (index, replica) in quorum.voters.iter().chain(&quorum.observers).enumerate() {
+        let is_leader = is_current && quorum.leader == Some(replica.id);
+        let role = if index < quorum.voters.len() { "voter" } else { "observer" };
+        replicas.push(ReplicaLog {
+            node: format!("node {}", replica.id),
+            role: if is_leader { "active" } else { role },
+            is_leader,
+            fault: fault(cluster, RowId(index as u64)),
+            offsets: replica.end.map(|end| Offset::ZERO..end),
+            epochs: epochs.iter().copied().filter(|(_, start)| Some(*start) < replica.end).collect(),
+            truncated: None,
+        });
+    }
+
+    let name = "Metadata log".to_owned();
+    let log =
+        ReplicatedLog { name, high_watermark: quorum.high_watermark, replicas, ..ReplicatedLog::default() };
+    LogPane::new(model.theme, &log).without_start().current(is_current).draw(frame, area);
+}
+
+/// Returns the first offsets of the newest epochs, ascending. They come from the elections that were read in the
+/// metadata log, and count only if they lead to the current epoch without a gap.
+fn epoch_starts(cluster: &ClusterState, quorum: &Quorum) -> Vec<(LeaderEpoch, Offset)> {
+    let elections = cluster.events.iter().rev().filter_map(|event| match event.change {
+        Change::Controller { from_epoch, to_epoch, .. } => Some((from_epoch, to_epoch?, event.offset?)),
+        _ => None,
+    });
+
+    let mut starts = Vec::new();
+    let mut expected = quorum.epoch;
+    for (previous, epoch, start) in elections.take(EPOCHS_MAX) {
+        if expected != Some(epoch) {
+            break;
+        }
+        starts.insert(0, (epoch, start));
+        expected = previous;
+    }
+
+    // The end offsets may have been read before the last election.
+    let leader = quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader);
+    starts.retain(|(_, start)| Some(*start) < leader.and_then(|leader| leader.end));
+    starts
+}
 
 /// Draws the lines above the table of replicas.
 pub fn draw_head(frame: &mut Frame<'_>, model: &Model, area: Rect) {

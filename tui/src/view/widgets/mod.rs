@@ -4,9 +4,11 @@
 //! a selected row reach into the padding and the border of that pane.
 
 mod chart;
+mod log;
 mod pane;
 mod table;
 
 pub use chart::{progress, sparkline, trend_chart};
+pub use log::LogPane;
 pub use pane::{Pane, input_line, menu, paragraph, scrollbar, window};
 pub use table::{DataTable, Heading, fitting_columns};
