@@ -12,10 +12,13 @@ use crate::model::{Model, Page, Screen};
 use crate::tables::{Entity, TransactionKey, groups};
 use crate::theme::Tone;
 
-/// Returns the command line for the page, or for the current step of a scenario.
+/// Returns the command line for the page, or for the shown step of a scenario. It is empty while the temporary cluster
+/// starts or ends, because no command can select it then.
 pub fn of(model: &Model) -> String {
-    match model.shown_scenario().and_then(ScenarioRun::progress) {
-        Some(progress) => progress.current_step().command.clone(),
+    let is_playing = model.scenario.as_ref().and_then(ScenarioRun::progress).is_some();
+    match model.shown_scenario().and_then(ScenarioRun::shown_step) {
+        Some(step) => step.command.clone(),
+        None if model.is_temporary() && !is_playing => String::new(),
         None => format!("{} {}", program(model), command_of_page(model)),
     }
 }

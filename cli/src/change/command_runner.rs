@@ -12,8 +12,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use kr_client::Options;
 use kr_connect::Connect;
-use kr_devcluster::{ActiveFault, NodeView, Remote};
-use kr_lab::UserCluster;
+use kr_devcluster::{ActiveFault, ClusterDir, NodeView, Remote};
 use kr_monitor::lab::scenario::{ScenarioId, ScenarioProgress};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::Adviser;
@@ -30,6 +29,7 @@ use super::written_record;
 use crate::args::GlobalArgs;
 use crate::config::Config;
 use crate::context::Context;
+use crate::context::dev_clusters::remove_leftovers;
 use crate::context::program::Program;
 use crate::context::review_dialog::ReviewDialog;
 use crate::error::Exit;
@@ -58,7 +58,7 @@ pub struct CommandRunner {
     /// Source of the hints for a failed connection.
     pub adviser: Adviser,
     /// The cluster, if it is one of `kr dev`.
-    pub dev_cluster: Option<UserCluster>,
+    pub dev_cluster: Option<ClusterDir>,
     /// Latest dry run. Only one dialog is open at a time.
     pub latest_preview: Mutex<Preview>,
 }
@@ -86,7 +86,7 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
     }
 
     fn nodes(&self) -> Result<Vec<Node>, String> {
-        let supervisor = Remote::new(self.dev_cluster()?.directory.control_socket());
+        let supervisor = Remote::new(self.dev_cluster()?.control_socket());
         let status = new_runtime()?.block_on(supervisor.status()).map_err(|error| error.to_string())?;
         Ok(status.nodes.iter().map(|view| node(view, &status.faults)).collect())
     }
@@ -98,8 +98,12 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
         report: &dyn Fn(ScenarioProgress),
     ) -> Result<(), String> {
         let scenario = kr_lab::scenario(scenario);
-        let playing = kr_lab::play(&scenario, self.dev_cluster()?, next_step, report);
-        new_runtime()?.block_on(playing).map_err(|error| error.to_string())
+        let root = self.dev_cluster()?.root();
+        new_runtime()?.block_on(async {
+            // The cluster of a killed process is still on the disk. It does not keep this one from starting.
+            let _ = remove_leftovers(&mut self.context(&[], Io::behind_screen())).await;
+            kr_lab::play(&scenario, root, next_step, report).await.map_err(|error| error.to_string())
+        })
     }
 
     fn schemas(&self, topic: &str) -> RecordSchemas {
@@ -120,7 +124,7 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
 }
 
 impl CommandRunner {
-    fn dev_cluster(&self) -> Result<&UserCluster, String> {
+    fn dev_cluster(&self) -> Result<&ClusterDir, String> {
         self.dev_cluster.as_ref().ok_or_else(|| "not a cluster of `kr dev`".to_owned())
     }
 

@@ -52,9 +52,7 @@ impl Screen {
         let config = Config::load(&global, &environment).expect("the configuration is valid");
         let mut client = Options::default();
         client.set_bootstrap(&[cluster.bootstrap()]).expect("the addresses are valid");
-        let directory = cluster.cluster_dir().clone();
-        let dev_cluster =
-            Some(kr_lab::UserCluster { directory, client: client.clone(), cli_options: String::new() });
+        let dev_cluster = Some(cluster.cluster_dir().clone());
         let runner = Arc::new(CommandRunner {
             connect: None,
             migration: None,

@@ -44,7 +44,7 @@ pub(crate) fn command_line(stage: &Stage, actions: &[StepAction], cast: Cast, co
             StepAction::Heal => dev("heal"),
             StepAction::ReplaceDisk(role) => dev(&format!("node replace-disk {}", cast.node(role))),
             StepAction::AllowCopy => client(&format!("broker config set --default {THROTTLE}={copy_rate}")),
-            StepAction::StartConsumer(_) => client(&format!("consume {TOPIC} --group {GROUP}")),
+            StepAction::StartConsumer(_) => client(&format!("consume {TOPIC} --group {GROUP} --commit")),
             StepAction::KillConsumer => client(&format!("group describe {GROUP}")),
             StepAction::HoldCopy
             | StepAction::StartProbes

@@ -114,6 +114,8 @@ impl LogFiles {
             }
         }
         epochs.dedup_by_key(|(epoch, _)| *epoch);
+        // Compaction may have removed the first records.
+        epochs.iter_mut().take(1).for_each(|(_, start)| *start = self.offsets().start);
         epochs
     }
 

@@ -207,8 +207,13 @@ impl Observed {
         self.hindrance = replayed.err();
     }
 
+    /// Returns the highest high watermark that was reported. That of a dead leader may have risen after its last report.
     pub(crate) fn high_watermark(&self, log: Log) -> Option<Offset> {
-        self.high_watermarks.get(&log).copied()
+        let leader = self.partition(log).and_then(|partition| partition.leader);
+        self.high_watermarks
+            .get(&log)
+            .copied()
+            .filter(|_| leader.is_none_or(|leader| self.is_running(leader)))
     }
 
     /// Returns the replica of a node. Controllers have only the metadata log.
@@ -283,6 +288,7 @@ impl Observed {
                 None => ("", false),
                 Some(_) if !VOTERS.contains(&id) => ("observer", false),
                 Some("leader") => ("active", true),
+                Some(_) if self.active_controller().is_none() => ("no leader", false),
                 Some("follower") => ("standby", false),
                 Some(_) => ("electing", false),
             };

@@ -88,7 +88,7 @@ const TOPIC_CREATED: &[Step] = &[
         remark: None,
     },
     Step {
-        instruction: "Freeze both standbys, cut broker {follower} off, and create the topic kr-lab.",
+        instruction: "Freeze both standbys, cut broker {follower} off, and create a topic.",
         actions: &[Process(Pause, &[Standby, OtherStandby]), CutOff(Follower), SubmitTopic(TOPIC)],
         subjects: &[AllNodes, MetadataRecords],
         awaited: "controller {controller} to append the topic to its log",

@@ -44,8 +44,8 @@ pub trait CommandRunner: Send + Sync + 'static {
     /// Returns the state of the nodes of the development cluster, or the reason for a failure.
     fn nodes(&self) -> Result<Vec<Node>, String>;
 
-    /// Plays a scenario until the sender of `next_step` is dropped, and then undoes its faults. The error is a message for
-    /// the user.
+    /// Plays a scenario on a temporary cluster until the sender of `next_step` is dropped, and then deletes that
+    /// cluster. The error is a message for the user.
     fn play(
         &self,
         scenario: ScenarioId,

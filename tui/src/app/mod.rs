@@ -13,6 +13,7 @@ pub mod record_loader;
 pub mod record_search;
 mod scenario_player;
 pub mod session;
+mod temporary_cluster;
 pub mod terminal;
 
 use std::io;
@@ -23,7 +24,8 @@ use std::time::Duration;
 use kr_monitor::clock::system_time;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::format::Zone;
-use kr_monitor::recording::{RecordingBuffer, RecordingStore};
+use kr_monitor::recording::input::{Key, KeyCode};
+use kr_monitor::recording::{RecordedMessage, RecordingBuffer, RecordingStore};
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 use kr_os::signal::{ScreenSignal, ScreenSignals};
@@ -34,7 +36,8 @@ use crate::export;
 use crate::model::contexts::ContextSummary;
 use crate::model::export_format::ExportFormat;
 use crate::model::msg::{Cmd, Msg};
-use crate::model::{Model, Settings};
+use crate::model::scenario::{ScenarioRequest, ScenarioRun};
+use crate::model::{Model, Overlay, Settings};
 use crate::theme::Theme;
 use crate::update::private_input::PrivateState;
 use crate::update::{self, context_switch, typed_ahead};
@@ -53,12 +56,14 @@ const GAP_REMOTE: Duration = Duration::from_millis(100);
 /// Time for which the terminal's reply about its background is awaited before the program ends. The shell would read it.
 const REPLY_TIME: Duration = Duration::from_millis(250);
 
+const RECORDING_ENDED: &str = "the recording ended: the disk does not keep up";
+
 /// Reason why the terminal UI has failed.
 #[derive(Debug)]
 pub enum AppError {
     /// The terminal cannot be used.
     Terminal(io::Error),
-    /// A scenario could not clean up when the user quit. The message says what to do.
+    /// A scenario has failed after the user quit.
     Scenario(String),
 }
 
@@ -156,6 +161,7 @@ async fn run_session(options: AppOptions) -> io::Result<Session> {
         renderer,
         clipboard,
         session,
+        temporary: None,
         contexts,
         store,
         results,
@@ -177,7 +183,10 @@ struct Core {
     model: Model,
     renderer: Renderer,
     clipboard: Clipboard,
+    /// Session of the user's cluster, which goes on during a scenario.
     session: Session,
+    /// Session of the temporary cluster, while a scenario is at one of its steps.
+    temporary: Option<Session>,
     /// Absent in a replay.
     contexts: Option<Arc<dyn Contexts>>,
     store: Option<RecordingStore>,
@@ -191,6 +200,17 @@ struct Core {
     resume_input: std::sync::mpsc::Sender<()>,
     /// Time until which the terminal may still report its background.
     reply_due: Option<Instant>,
+}
+
+/// Sender of a message.
+#[derive(Clone, Copy)]
+enum Origin {
+    /// The terminal or the clock.
+    Terminal,
+    /// The session of the user's cluster, with the player of scenarios.
+    Session,
+    /// The session of the temporary cluster.
+    Temporary,
 }
 
 /// Result of work that is too slow for the event loop.
@@ -218,7 +238,7 @@ impl Core {
         let mut drawn_revision = None;
         let mut commands = Vec::new();
         loop {
-            commands.extend(update::update_lists(&mut self.model));
+            commands.extend(self.update_lists());
             for cmd in commands {
                 if cmd == Cmd::Quit {
                     self.await_reply(&mut inputs).await;
@@ -234,10 +254,13 @@ impl Core {
             }
 
             commands = tokio::select! {
-                Some(msg) = inputs.recv() => self.fold(msg, &mut inputs),
-                Some(msg) = self.session.inbox.recv() => self.fold(msg, &mut inputs),
+                Some(msg) = inputs.recv() => self.fold(Origin::Terminal, msg, &mut inputs),
+                Some(msg) = self.session.inbox.recv() => self.fold(Origin::Session, msg, &mut inputs),
+                Some(msg) = async { self.temporary.as_mut()?.inbox.recv().await } => {
+                    self.fold(Origin::Temporary, msg, &mut inputs)
+                }
                 Some(result) = finished.recv() => self.finish(result),
-                _ = clock.tick() => self.take(Msg::Tick(system_time())),
+                _ = clock.tick() => self.deliver(Origin::Terminal, Msg::Tick(system_time())),
                 Some(text) = async { Some(self.editor.as_mut()?.finish().await) } => self.end_edit(text),
                 signal = signals.next() => match signal {
                     ScreenSignal::Interrupt | ScreenSignal::Resume if self.editor.is_some() => Vec::new(),
@@ -258,17 +281,72 @@ impl Core {
     }
 
     /// Processes a message and those queued behind it, so that many messages cause only one frame.
-    fn fold(&mut self, first: Msg, inputs: &mut mpsc::Receiver<Msg>) -> Vec<Cmd> {
-        let mut wanted = self.take(first);
+    fn fold(&mut self, origin: Origin, first: Msg, inputs: &mut mpsc::Receiver<Msg>) -> Vec<Cmd> {
+        let mut wanted = self.deliver(origin, first);
         for _ in 1..BATCH {
-            let Some(msg) = inputs.try_recv().ok().or_else(|| self.session.inbox.try_recv()) else { break };
+            let Some((origin, msg)) = self.next_queued(inputs) else { break };
             // Keys refer to the lists on the screen, so update the lists first.
             if matches!(msg, Msg::Typed(_) | Msg::Mouse(_)) {
-                wanted.extend(update::update_lists(&mut self.model));
+                wanted.extend(self.update_lists());
             }
-            wanted.extend(self.take(msg));
+            wanted.extend(self.deliver(origin, msg));
         }
         wanted
+    }
+
+    fn next_queued(&mut self, inputs: &mut mpsc::Receiver<Msg>) -> Option<(Origin, Msg)> {
+        let input = inputs.try_recv().ok().map(|msg| (Origin::Terminal, msg));
+        input
+            .or_else(|| Some((Origin::Session, self.session.inbox.try_recv()?)))
+            .or_else(|| Some((Origin::Temporary, self.temporary.as_mut()?.inbox.try_recv()?)))
+    }
+
+    /// Passes a message to the models that it concerns. There are two during a scenario.
+    fn deliver(&mut self, origin: Origin, msg: Msg) -> Vec<Cmd> {
+        match (origin, &msg) {
+            (Origin::Session, Msg::Scenario(_)) => {
+                let wanted = self.take(msg);
+                self.follow_scenario();
+                wanted
+            }
+            (Origin::Session, _) => self.take_for_user(msg),
+            (Origin::Terminal, Msg::Tick(_) | Msg::Resize { .. }) if self.model.is_temporary() => {
+                [self.take_for_user(msg.clone()), self.take(msg)].concat()
+            }
+            (Origin::Terminal | Origin::Temporary, _) => self.take(msg),
+        }
+    }
+
+    /// Like [`Core::take`], for the model of the user's cluster, even while it is not shown.
+    fn take_for_user(&mut self, msg: Msg) -> Vec<Cmd> {
+        let Some(user_model) = self.model.user_model.take() else { return self.take(msg) };
+        let temporary = std::mem::replace(&mut self.model, Arc::unwrap_or_clone(user_model));
+
+        let mut wanted = self.take(msg);
+        wanted.extend(self.update_lists());
+
+        let user_model = std::mem::replace(&mut self.model, temporary);
+        self.model.user_model = Some(Arc::new(user_model));
+        wanted
+    }
+
+    /// Starts to observe the temporary cluster once it runs, and stops when the scenario has ended.
+    fn follow_scenario(&mut self) {
+        match self.model.scenario.as_ref().and_then(ScenarioRun::progress) {
+            None => self.temporary = None,
+            Some(_) if self.temporary.is_some() => {}
+            Some(progress) => match temporary_cluster::observe(&self.model, &progress.bootstrap) {
+                Ok(session) => self.temporary = Some(session),
+                Err(error) => {
+                    self.model.show_notice(format!("cannot observe the temporary cluster: {error}"))
+                }
+            },
+        }
+    }
+
+    /// Returns the session that belongs to the model. A temporary cluster has none while it starts and ends.
+    fn shown_session(&mut self) -> Option<&mut Session> {
+        if self.model.is_temporary() { self.temporary.as_mut() } else { Some(&mut self.session) }
     }
 
     /// Processes and records one message.
@@ -277,23 +355,41 @@ impl Core {
             terminal::panic_if_wanted("core");
         }
         match &mut msg {
-            Msg::Cluster(ClusterUpdate::Traffic(traffic)) => traffic.recorded = self.session.recorder.bytes(),
+            Msg::Cluster(ClusterUpdate::Traffic(traffic)) => {
+                traffic.recorded = self.shown_session().and_then(|session| session.recorder.bytes());
+            }
             Msg::Background { .. } => self.reply_due = None,
             _ => {}
         }
 
-        if !matches!(msg, Msg::Typed(_) | Msg::Mouse(_) | Msg::Paste(_)) {
+        let wanted = if matches!(msg, Msg::Typed(_) | Msg::Mouse(_) | Msg::Paste(_)) {
+            self.take_input(&msg)
+        } else {
             self.record(&msg);
-            return update::fold(&mut self.model, msg);
-        }
+            update::fold(&mut self.model, msg)
+        };
+        self.send_to_session(wanted)
+    }
+
+    fn take_input(&mut self, msg: &Msg) -> Vec<Cmd> {
         let before = PrivateState::of(&self.model);
+        let is_in_user_palette =
+            matches!(self.model.overlay, Some(Overlay::Palette { .. })) && !self.model.is_temporary();
         // A replay would not ignore the key.
-        let is_ignored = matches!(msg, Msg::Typed(typed) if typed_ahead::ignores(&self.model, typed));
+        let is_ignored = matches!(msg, Msg::Typed(typed) if typed_ahead::ignores(&self.model, *typed));
+
         let wanted = update::fold(&mut self.model, msg.clone());
-        if !is_ignored && !before.hides_input(&msg, PrivateState::of(&self.model)) {
-            self.record(&msg);
+
+        // The key that starts a scenario finds no session, and is not recorded. A replay must still close the palette.
+        if is_in_user_palette && self.model.is_temporary() {
+            let close = RecordedMessage::Key(Key { code: KeyCode::Esc, ctrl: false, alt: false });
+            if !self.session.recorder.record_message(system_time(), close) {
+                self.model.show_notice(RECORDING_ENDED);
+            }
+        } else if !is_ignored && !before.hides_input(msg, PrivateState::of(&self.model)) {
+            self.record(msg);
         }
-        if terminal::pauses_input(&msg) && !matches!(wanted[..], [Cmd::Edit(_)]) {
+        if terminal::pauses_input(msg) && !matches!(wanted[..], [Cmd::Edit(_)]) {
             let _ = self.resume_input.send(());
         }
         wanted
@@ -302,22 +398,46 @@ impl Core {
     fn record(&mut self, msg: &Msg) {
         if self.model.playback.replay.is_none()
             && let Some(msg) = msg.to_recorded()
-            && !self.session.recorder.record_message(system_time(), msg)
+            && let Some(session) = self.shown_session()
+            && !session.recorder.record_message(system_time(), msg)
         {
-            self.model.show_notice("the recording ended: the disk does not keep up");
+            self.model.show_notice(RECORDING_ENDED);
         }
+    }
+
+    fn update_lists(&mut self) -> Vec<Cmd> {
+        let wanted = update::update_lists(&mut self.model);
+        self.send_to_session(wanted)
+    }
+
+    /// Sends the requests that concern a cluster at once, because the next message may bring up the model of another one.
+    /// Returns the other requests.
+    fn send_to_session(&mut self, wanted: Vec<Cmd>) -> Vec<Cmd> {
+        let mut others = Vec::new();
+        for cmd in wanted {
+            match (cmd, self.shown_session()) {
+                // Sending fails only without a poller, which the growing ages on the screen show.
+                (Cmd::Poll(command), Some(session)) => _ = session.polls.send(command),
+                (Cmd::Task(task), Some(session)) => _ = session.tasks.send(task),
+                (Cmd::Playback(request), Some(session)) => session.recorder.request(request),
+                (Cmd::Poll(_) | Cmd::Task(_) | Cmd::Playback(_), None) => {}
+                (other, _) => others.push(other),
+            }
+        }
+        others
     }
 
     fn carry_out(&mut self, cmd: Cmd) {
         match cmd {
-            // Sending fails only without a poller, which the growing ages on the screen show.
-            Cmd::Poll(command) => _ = self.session.polls.send(command),
-            Cmd::Task(task) => _ = self.session.tasks.send(task),
+            Cmd::Poll(_) | Cmd::Task(_) | Cmd::Playback(_) => _ = self.send_to_session(vec![cmd]),
             Cmd::Scenario(request) => {
-                self.session.scenarios.iter_mut().for_each(|player| player.request(request))
+                // The pages must not take the deletion of the cluster for an outage.
+                if request == ScenarioRequest::Leave {
+                    self.temporary = None;
+                }
+                self.session.scenarios.iter_mut().for_each(|player| player.request(request));
             }
             Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(self.clipboard, text)),
-            Cmd::Playback(request) => self.session.recorder.request(request),
             Cmd::Edit(text) => self.edit(&text),
             Cmd::SaveColumns(topic, choice) => {
                 if let Some(file) = &self.columns_file
@@ -420,7 +540,7 @@ impl Core {
     fn take_terminal_back(&mut self) -> Vec<Cmd> {
         self.renderer.order(RendererMessage::Enter);
         let (columns, rows) = terminal::size().unwrap_or(self.model.size);
-        self.take(Msg::Resize { columns, rows })
+        self.deliver(Origin::Terminal, Msg::Resize { columns, rows })
     }
 }
 

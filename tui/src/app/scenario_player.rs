@@ -1,4 +1,4 @@
-//! Thread that plays a scenario of the Lab. The program does not end before the scenario has cleaned up.
+//! Thread that plays a scenario of the Lab. The program does not end before the cluster of the scenario is deleted.
 
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -54,7 +54,7 @@ impl ScenarioPlayer {
         }));
     }
 
-    /// Ends the scenario and waits until it has cleaned up. The receiver of the updates must have been dropped.
+    /// Ends the scenario and waits until its cluster is deleted. The receiver of the updates must have been dropped.
     pub fn finish(self) -> Result<(), String> {
         drop(self.next_step);
         let Some(thread) = self.thread else { return Ok(()) };

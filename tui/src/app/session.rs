@@ -1,7 +1,7 @@
 //! Everything that belongs to one cluster or recording on the screen: its recorder, its poller and their messages.
 //!
 //! `:ctx` replaces the whole session. Each one has its own channels, so that a late message about the old cluster
-//! cannot reach the model of the new one.
+//! cannot reach the model of the new one. The temporary cluster of a scenario has a second session.
 
 use std::io;
 use std::sync::Arc;
@@ -79,7 +79,7 @@ impl Session {
         Ok(Self { inbox, polls, tasks, recorder, scenarios })
     }
 
-    /// Ends the session after its scenario has cleaned up. The error says what is left of that.
+    /// Ends the session after the cluster of its scenario is deleted. The error says why the scenario has failed.
     pub fn end(self) -> Result<(), String> {
         drop(self.inbox);
         self.scenarios.map_or(Ok(()), ScenarioPlayer::finish)

@@ -86,10 +86,8 @@ pub enum CommandAction {
     Probe,
     /// Starts a scenario.
     PlayScenario(ScenarioId),
-    /// Begins the next step of the scenario.
-    NextStep,
-    /// Ends the scenario, and undoes its faults.
-    LeaveScenario,
+    /// Runs a command of the scenario that is playing.
+    Scenario(ScenarioAction),
     /// Opens the page of the selected topic.
     DescribeTopic,
     /// Opens the form for a new topic.
@@ -122,6 +120,19 @@ pub enum CommandAction {
     Suspend,
     /// Quits.
     Quit,
+}
+
+/// Action of a command while a scenario plays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum ScenarioAction {
+    /// Begins the next step, or shows it if it has begun.
+    NextStep,
+    /// Shows the step before.
+    Back,
+    /// Shows the next step, if it has begun.
+    Forward,
+    /// Ends the scenario, and returns to the user's cluster.
+    Leave,
 }
 
 /// Action of a command on the records page.

@@ -4,13 +4,14 @@
 mod actions;
 pub mod key_names;
 
-pub use actions::{CommandAction, InspectAction, RecordAction};
+pub use actions::{CommandAction, InspectAction, RecordAction, ScenarioAction};
 pub use key_names::parse_key;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::lab::Fault;
 use kr_monitor::lab::scenario::ScenarioId;
 use kr_monitor::recording::input::Key;
 
+use crate::model::scenario::ScenarioRun;
 use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
 
@@ -115,6 +116,17 @@ const fn play_scenario(
     Command { hint: None, ..of_lab(CommandAction::PlayScenario(id), name, keys, "", title) }
 }
 
+/// Creates a command of the scenario that is playing.
+const fn in_scenario(
+    action: ScenarioAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    command(CommandAction::Scenario(action), name, keys, LAB, title)
+        .when(|model| model.shown_scenario().is_some())
+}
+
 /// Creates a command of the list of records.
 const fn of_records(
     action: RecordAction,
@@ -161,10 +173,7 @@ impl Command {
 
     /// Returns true if the command starts, advances or ends a scenario.
     pub fn is_of_scenario(&self) -> bool {
-        matches!(
-            self.what,
-            CommandAction::PlayScenario(_) | CommandAction::NextStep | CommandAction::LeaveScenario
-        )
+        matches!(self.what, CommandAction::PlayScenario(_) | CommandAction::Scenario(_))
     }
 
     /// Returns the keys, without those that another command takes on a page that has both.
@@ -294,7 +303,8 @@ pub static COMMANDS: &[Command] = &[
         &["w"],
         TIME,
         "show, start or stop the recording of this session",
-    ),
+    )
+    .when(|model| !model.is_temporary()),
     command(CommandAction::Move(1), "down", &["down", "j"], MOVE, "next row"),
     command(CommandAction::Move(-1), "up", &["up", "k"], MOVE, "previous row"),
     command(CommandAction::MovePage(1), "page-down", &["pagedown", "ctrl-d"], MOVE, "next page"),
@@ -492,6 +502,8 @@ pub static COMMANDS: &[Command] = &[
         .when(|model| model.subject_topic().is_some()),
     open_form(CommandAction::EditConfig, "edit-config", &["="], "set or remove a config of the topic")
         .when(|model| model.subject_topic().is_some()),
+    play_scenario(ScenarioId::TopicCreated, "play-topic", &["t"], "scenario: a topic is created")
+        .when(is_in_live_lab),
     play_scenario(ScenarioId::LeaderDies, "play-leader", &["p"], "scenario: a partition leader dies"),
     play_scenario(
         ScenarioId::ControllerDies,
@@ -513,17 +525,30 @@ pub static COMMANDS: &[Command] = &[
         &["d"],
         "scenario: a broker returns with an empty disk",
     ),
-    of_lab(
-        CommandAction::NextStep,
-        "next-step",
-        &["enter"],
-        "next step",
-        "begin the next step of the scenario",
-    )
-    .when(|model| model.shown_scenario().is_some()),
-    command(CommandAction::LeaveScenario, "leave", &["esc"], LAB, "end the scenario, and undo its faults")
-        .hint("undo and leave")
-        .when(|model| model.shown_scenario().is_some()),
+    play_scenario(ScenarioId::ConsumerDies, "play-consumer", &["o"], "scenario: a consumer dies")
+        .when(is_in_live_lab),
+    play_scenario(ScenarioId::LogCleaned, "play-segments", &["s"], "scenario: a log is cleaned")
+        .when(is_in_live_lab),
+    Command {
+        danger: CommandRisk::Lab,
+        ..in_scenario(
+            ScenarioAction::NextStep,
+            "next-step",
+            &["enter"],
+            "go to the next step of the scenario",
+        )
+        .hint("next step")
+    },
+    in_scenario(ScenarioAction::Leave, "leave", &["esc"], "end the scenario, and return to your cluster")
+        .hint("leave"),
+    in_scenario(ScenarioAction::Back, "step-back", &["left"], "show the step before, with its picture")
+        .hint("back")
+        .when(|model| {
+            model.shown_scenario().and_then(ScenarioRun::shown_index).is_some_and(|index| index > 0)
+        }),
+    in_scenario(ScenarioAction::Forward, "step-forward", &["right"], "show the later step again")
+        .hint("forward")
+        .when(|model| model.shown_scenario().is_some_and(|run| run.earlier_step.is_some())),
     inject_fault(Fault::Kill, "kill", &["K"], "kill", "kill the node (SIGKILL)"),
     inject_fault(Fault::Pause, "freeze", &["P"], "pause", "pause the node (SIGSTOP)"),
     inject_fault(Fault::Partition, "cut-off", &["C"], "isolate", "isolate the node from all other nodes"),
@@ -622,6 +647,12 @@ fn is_held(model: &Model) -> bool {
 fn is_in_lab(model: &Model) -> bool {
     let is_open = matches!(model.page(), Page::List { screen: Screen::Lab, .. });
     is_open && model.settings.has_lab && !model.settings.is_read_only && model.scenario.is_none()
+}
+
+/// Like [`is_in_lab`], for keys that had no function up to release 0.10. Only those releases record the keys that start
+/// scenarios.
+fn is_in_live_lab(model: &Model) -> bool {
+    is_in_lab(model) && !model.replays_keys
 }
 
 /// Returns true if the page has a table that can be filtered and sorted.

@@ -80,6 +80,7 @@ fn begin(recorded_state: RecordedState, still: &FrameOptions) -> Model {
     let expectations = cluster.external.expectations.clone();
     let mut model =
         Model::new(Settings { expectations, ..recorded_state.settings.into() }, still.theme, cluster);
+    model.replays_keys = true;
     // Lists are filtered and scrolled as after any other message.
     update(&mut model, Msg::Resize { columns, rows });
     model.clock = now;

@@ -356,6 +356,10 @@ pub struct Model {
     pub has_probe: bool,
     /// Scenario of the Lab. It continues while other pages are open.
     pub scenario: Option<ScenarioRun>,
+    /// Model of the user's cluster, which waits on the Lab page while this one shows the temporary cluster of a scenario.
+    pub user_model: Option<Arc<Model>>,
+    /// True if the keys come from a recording or from `--press`, so that nothing plays a scenario.
+    pub replays_keys: bool,
     /// Counter of changes. Two models with the same revision look the same.
     pub revision: u64,
     /// True if totals and lists must be updated.
@@ -399,9 +403,38 @@ impl Model {
             under_way: 0,
             has_probe: false,
             scenario: None,
+            user_model: None,
+            replays_keys: false,
             revision: 0,
             is_stale: true,
         }
+    }
+
+    /// Creates the model for another cluster. Only the properties of the terminal and the user's choices are kept.
+    pub fn for_other_cluster(&self, settings: Settings) -> Self {
+        let cluster =
+            ClusterState { zone: self.live.zone.clone(), now: self.clock, ..ClusterState::default() };
+        let mut model = Self::new(settings, self.theme, cluster);
+        model.continue_from(self);
+        model
+    }
+
+    /// Takes over the properties of the terminal and the user's choices from the model that was shown before.
+    pub fn continue_from(&mut self, shown: &Self) {
+        (self.size, self.theme) = (shown.size, shown.theme);
+        (self.clock, self.arrived) = (shown.clock, shown.clock);
+        self.column_choices = Arc::clone(&shown.column_choices);
+        self.record_inputs = Arc::clone(&shown.record_inputs);
+
+        self.revision = shown.revision + 1;
+        // Keys that were typed for the other cluster must not answer a question about this one.
+        self.question = None;
+        self.is_stale = true;
+    }
+
+    /// Returns true if the cluster is the temporary one of a scenario.
+    pub fn is_temporary(&self) -> bool {
+        self.user_model.is_some()
     }
 
     /// Returns the state with which a recording of this session starts.

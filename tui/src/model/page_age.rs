@@ -49,6 +49,7 @@ pub fn oldest_data_time(model: &Model) -> Option<Time> {
             Screen::Topics | Screen::Partitions => oldest_visible_topic_time(model).or(topics_at),
             Screen::Transactions => state.unrecorded.transactions.as_ref().map(|(as_of, _)| *as_of),
             Screen::Acls => state.unrecorded.acls.as_ref().map(|(as_of, _)| *as_of),
+            Screen::Lab if model.is_temporary() => brokers_at,
             Screen::Lab => state.lab.as_of,
             Screen::Groups => state.groups.as_ref().map(|seen| seen.as_of),
             Screen::Events => quorum_at.or(topics_at).or(brokers_at),

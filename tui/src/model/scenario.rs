@@ -2,25 +2,30 @@
 
 use std::sync::Arc;
 
-use kr_monitor::lab::scenario::{ScenarioId, ScenarioProgress};
+use kr_monitor::lab::scenario::{ScenarioId, ScenarioProgress, StepProgress};
 
-/// Scenario from its start until it has cleaned up.
+/// Name that the screen gives to the cluster of a scenario.
+pub const TEMPORARY_CLUSTER: &str = "temporary cluster of the Lab";
+
+/// Scenario from its start until its cluster is deleted and its error, if any, is closed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScenarioRun {
     /// Scenario.
     pub id: ScenarioId,
     /// Phase.
     pub phase: ScenarioPhase,
+    /// Index of the finished step to which the user has gone back; `None` while the current one is shown.
+    pub earlier_step: Option<usize>,
 }
 
 /// Phase of a [`ScenarioRun`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ScenarioPhase {
-    /// Its cluster is being checked or started.
+    /// Its cluster is starting.
     Preparing,
     /// It is at one of its steps.
     Playing(Arc<ScenarioProgress>),
-    /// Its faults are being undone.
+    /// Its cluster is being deleted.
     Leaving,
     /// It has ended with this error, which stays until the user closes it.
     Failed(String),
@@ -34,6 +39,16 @@ impl ScenarioRun {
             _ => None,
         }
     }
+
+    /// Returns the index of the step on the page.
+    pub fn shown_index(&self) -> Option<usize> {
+        self.progress().map(|progress| self.earlier_step.unwrap_or(progress.current))
+    }
+
+    /// Returns the step on the page.
+    pub fn shown_step(&self) -> Option<&StepProgress> {
+        self.progress()?.steps.get(self.shown_index()?)
+    }
 }
 
 /// Request to the player.
@@ -43,7 +58,7 @@ pub enum ScenarioRequest {
     Start(ScenarioId),
     /// Begins the next step.
     NextStep,
-    /// Undoes the faults, and ends the scenario.
+    /// Ends the scenario, and deletes its cluster.
     Leave,
 }
 
@@ -52,6 +67,6 @@ pub enum ScenarioRequest {
 pub enum ScenarioUpdate {
     /// Current state.
     Progress(Arc<ScenarioProgress>),
-    /// The scenario has cleaned up, or has failed with this message.
+    /// The cluster is deleted. The error says why the scenario has failed.
     Ended(Result<(), String>),
 }

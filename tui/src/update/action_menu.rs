@@ -14,6 +14,9 @@ use crate::model::Model;
 use crate::tables::transactions::Transaction;
 use crate::tables::{Entity, TransactionKey};
 
+/// Reason why nothing can be changed while an earlier moment is shown.
+pub const SHOWS_THE_PAST: &str = "you are looking at the past: press end to return to the present first";
+
 /// Returns the actions for the selected row, least risky first.
 pub fn offers(model: &Model) -> Vec<ActionEntry> {
     let mut offers = Vec::new();
@@ -48,12 +51,15 @@ pub fn forbidden(model: &Model, level: RiskLevel) -> Option<String> {
     if model.playback.replay.is_some() {
         return Some("this is a recording: nothing can be changed".to_owned());
     }
+    if model.is_temporary() {
+        return Some("only the scenario changes this cluster; esc on page 8 returns to yours".to_owned());
+    }
     if settings.is_read_only {
         return Some("this cluster is opened read-only".to_owned());
     }
     if model.frozen.is_some() {
         // Warnings are based on the displayed state, which may be outdated.
-        return Some("you are looking at the past: press end to return to the present first".to_owned());
+        return Some(SHOWS_THE_PAST.to_owned());
     }
     // The supervisor undoes faults, so no broker is needed.
     if level != RiskLevel::Lab && model.live.lost_since().is_some() {

@@ -4,7 +4,6 @@
 //! state carries over.
 
 use kr_monitor::recording::input::{Key, KeyCode};
-use kr_monitor::state::ClusterState;
 
 use crate::model::contexts::{ContextPicker, ContextSummary};
 use crate::model::msg::Cmd;
@@ -91,12 +90,7 @@ pub fn failed(model: &mut Model, reason: &str) {
 
 /// Returns the model for another cluster. Only the properties of the terminal are kept.
 pub fn switched(old: &Model, settings: Settings) -> Model {
-    let cluster = ClusterState { zone: old.live.zone.clone(), now: old.clock, ..ClusterState::default() };
-    let mut model = Model::new(settings, old.theme, cluster);
-    (model.size, model.clock, model.arrived) = (old.size, old.clock, old.clock);
-    model.column_choices = old.column_choices.clone();
-    model.record_inputs = old.record_inputs.clone();
-    model.revision = old.revision + 1;
+    let mut model = old.for_other_cluster(settings);
     model.show_notice(format!("switched to {}", model.settings.cluster));
     stray_text::expect(&mut model);
     model

@@ -333,9 +333,8 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::InjectFault(_)
         | CommandAction::BringBack
         | CommandAction::Probe => return run_change_command(model, what),
+        CommandAction::Scenario(action) => return scenario::run(model, action),
         CommandAction::PlayScenario(id) => return scenario::start(model, id),
-        CommandAction::NextStep => return scenario::next_step(model),
-        CommandAction::LeaveScenario => return scenario::leave(model),
         CommandAction::Refresh => {
             model.show_notice("refreshing");
             return vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Everything))];
@@ -618,6 +617,9 @@ fn copy_name(model: &mut Model) -> Vec<Cmd> {
 }
 
 fn copy(model: &mut Model, text: String) -> Vec<Cmd> {
+    if text.is_empty() {
+        return model.notify("nothing to copy");
+    }
     model.show_notice(format!("copied: {text}"));
     vec![Cmd::Copy(text)]
 }

@@ -1,12 +1,22 @@
 //! Keys and messages of the Lab's scenarios. The player decides when a step is done; this only passes requests on.
+//!
+//! A scenario gets a new, read-only model for its temporary cluster. The model of the user's cluster waits inside it,
+//! where no key reaches it, and returns when the scenario has ended.
+
+use std::sync::Arc;
 
 use kr_monitor::lab::scenario::{ScenarioId, StepState};
+use kr_monitor::poller::displayed::DisplayedContent;
+use kr_text::shell::option;
 
-use super::action_menu;
+use super::action_menu::{self, SHOWS_THE_PAST};
 use crate::change::RiskLevel;
-use crate::model::Model;
+use crate::commands::ScenarioAction;
 use crate::model::msg::Cmd;
-use crate::model::scenario::{ScenarioPhase, ScenarioRequest, ScenarioRun, ScenarioUpdate};
+use crate::model::scenario::{
+    ScenarioPhase, ScenarioRequest, ScenarioRun, ScenarioUpdate, TEMPORARY_CLUSTER,
+};
+use crate::model::{Model, Page, Screen, Settings};
 
 /// Starts a scenario, if faults are allowed.
 pub fn start(model: &mut Model, id: ScenarioId) -> Vec<Cmd> {
@@ -14,14 +24,48 @@ pub fn start(model: &mut Model, id: ScenarioId) -> Vec<Cmd> {
         return model.notify(obstacle);
     }
     model.notice = None;
-    model.scenario = Some(ScenarioRun { id, phase: ScenarioPhase::Preparing });
+
+    // A recording goes on with the messages of the user's cluster.
+    if !model.replays_keys {
+        // The result of the change would never be shown.
+        if model.under_way > 0 {
+            return model.notify("a change is still running: wait for its result");
+        }
+        show_temporary_cluster(model);
+    }
+    model.scenario = Some(ScenarioRun { id, phase: ScenarioPhase::Preparing, earlier_step: None });
     vec![Cmd::Scenario(ScenarioRequest::Start(id))]
 }
 
+fn show_temporary_cluster(model: &mut Model) {
+    let cluster = TEMPORARY_CLUSTER.to_owned();
+    let settings = Settings { cluster, is_read_only: true, has_lab: true, ..Settings::default() };
+    let mut temporary = model.for_other_cluster(settings);
+    temporary.path = vec![Page::whole(Screen::Lab)];
+
+    let user_model = std::mem::replace(model, temporary);
+    model.user_model = Some(Arc::new(user_model));
+}
+
+/// Runs a command of the scenario that is playing.
+pub fn run(model: &mut Model, action: ScenarioAction) -> Vec<Cmd> {
+    let Some(run) = &mut model.scenario else { return Vec::new() };
+    match action {
+        ScenarioAction::Back => run.earlier_step = run.shown_index().and_then(|index| index.checked_sub(1)),
+        ScenarioAction::NextStep if run.earlier_step.is_none() => return next_step(model),
+        ScenarioAction::NextStep | ScenarioAction::Forward => {
+            let current = run.progress().map_or(0, |progress| progress.current);
+            run.earlier_step = run.earlier_step.map(|index| index + 1).filter(|index| *index < current);
+        }
+        ScenarioAction::Leave => return leave(model),
+    }
+    Vec::new()
+}
+
 /// Begins the next step, or leaves after the last one.
-pub fn next_step(model: &mut Model) -> Vec<Cmd> {
-    if let Some(obstacle) = action_menu::forbidden(model, RiskLevel::Lab) {
-        return model.notify(obstacle);
+fn next_step(model: &mut Model) -> Vec<Cmd> {
+    if model.frozen.is_some() {
+        return model.notify(SHOWS_THE_PAST);
     }
     let Some(progress) = model.scenario.as_ref().and_then(ScenarioRun::progress) else { return Vec::new() };
 
@@ -34,11 +78,12 @@ pub fn next_step(model: &mut Model) -> Vec<Cmd> {
 }
 
 /// Ends the scenario, or closes its error.
-pub fn leave(model: &mut Model) -> Vec<Cmd> {
+fn leave(model: &mut Model) -> Vec<Cmd> {
     let Some(run) = &mut model.scenario else { return Vec::new() };
     match run.phase {
         ScenarioPhase::Preparing | ScenarioPhase::Playing(_) => {
             run.phase = ScenarioPhase::Leaving;
+            run.earlier_step = None;
             return vec![Cmd::Scenario(ScenarioRequest::Leave)];
         }
         ScenarioPhase::Leaving => {}
@@ -53,11 +98,31 @@ pub fn apply_update(model: &mut Model, update: ScenarioUpdate) {
     match update {
         // Reports are still on their way when the user leaves.
         ScenarioUpdate::Progress(_) if run.phase == ScenarioPhase::Leaving => {}
-        ScenarioUpdate::Progress(progress) => run.phase = ScenarioPhase::Playing(progress),
-        ScenarioUpdate::Ended(Err(error)) => run.phase = ScenarioPhase::Failed(error),
-        ScenarioUpdate::Ended(Ok(())) => {
-            model.scenario = None;
-            model.show_notice("the scenario has ended: its faults are undone, and its topic is deleted");
+        ScenarioUpdate::Progress(progress) => {
+            if run.phase == ScenarioPhase::Preparing {
+                model.settings.cli_options = option("-b", &progress.bootstrap);
+                model.settings.dev_name.clone_from(&progress.cluster);
+                // The poller starts only now, and has missed the requests of the page.
+                model.focus = DisplayedContent::default();
+            }
+            run.phase = ScenarioPhase::Playing(progress);
+        }
+        ScenarioUpdate::Ended(result) => {
+            let id = run.id;
+            show_user_cluster(model);
+            match result {
+                Ok(()) => model.show_notice("the scenario has ended, and its cluster is deleted"),
+                Err(error) => {
+                    let phase = ScenarioPhase::Failed(error);
+                    model.scenario = Some(ScenarioRun { id, phase, earlier_step: None });
+                }
+            }
         }
     }
+}
+
+fn show_user_cluster(model: &mut Model) {
+    let Some(user_model) = model.user_model.take() else { return };
+    let temporary = std::mem::replace(model, Arc::unwrap_or_clone(user_model));
+    model.continue_from(&temporary);
 }

@@ -5,16 +5,17 @@
 //!  enter open  e explain  space pause  / filter  s sort  ? help  q quit
 //! ```
 
+use kr_monitor::lab::scenario::StepState;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use crate::cli_equivalent;
-use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk, RecordAction};
+use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk, RecordAction, ScenarioAction};
+use crate::model::scenario::ScenarioRun;
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::theme::{Part, Tone};
 
-use super::scenario;
 use super::text::fit;
 
 /// Draws the equivalent command, or the latest failure.
@@ -32,7 +33,10 @@ pub fn cli_equivalent(frame: &mut Frame<'_>, model: &Model, area: Rect) {
             let at = failure.node.map_or(String::new(), |id| format!(" of node {id}"));
             theme.line(format!(" ! {}{at}: {}{more}", failure.purpose, failure.error), Tone::Warn)
         }
-        None => theme.span(" $ ", Part::Key) + theme.dim(cli_equivalent::of(model)),
+        None => match cli_equivalent::of(model) {
+            command if command.is_empty() => return,
+            command => theme.span(" $ ", Part::Key) + theme.dim(command),
+        },
     };
     frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
 }
@@ -75,7 +79,10 @@ fn deserves_room(model: &Model, command: &Command) -> bool {
         CommandAction::Records => !model.shows_records(),
         CommandAction::Pause => !model.shows_records() || model.frozen.is_some(),
         CommandAction::WriteRecord => model.lists_records() && !model.settings.is_read_only,
-        CommandAction::NextStep => scenario::is_step_done(model),
+        CommandAction::Scenario(ScenarioAction::NextStep) => {
+            let step = model.shown_scenario().and_then(ScenarioRun::shown_step);
+            step.is_some_and(|step| matches!(step.state, StepState::Done(_)))
+        }
         CommandAction::EditRecord => !model.settings.is_read_only,
         _ => true,
     }
@@ -84,8 +91,8 @@ fn deserves_room(model: &Model, command: &Command) -> bool {
 /// Returns the keys of the page with their hints, as far as they fit.
 fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     // In the Lab, only its own keys are shown, because there is little room.
-    let is_lab =
-        matches!(model.page(), Page::List { screen: Screen::Lab, .. }) && !model.settings.is_read_only;
+    let has_lab_keys = !model.settings.is_read_only || model.is_temporary();
+    let is_lab = matches!(model.page(), Page::List { screen: Screen::Lab, .. }) && has_lab_keys;
     let is_here = |command: &&Command| {
         !is_lab
             || command.danger == CommandRisk::Lab

@@ -21,6 +21,7 @@ use crate::layout::{MIN_COLUMNS, MIN_ROWS};
 use crate::model::Model;
 use crate::model::contexts::ReplacedService;
 use crate::model::page_age::{oldest_data_time, page_age};
+use crate::model::scenario::TEMPORARY_CLUSTER;
 use crate::theme::{Part, Tone};
 
 /// Maximum time for the data of a newly opened page.
@@ -84,9 +85,12 @@ impl HeaderTexts {
         let mut room = Room(usize::from(width) - logo(model).len() - 1);
 
         // The essential parts get room first: the start of the name, the short form of the alarm, and the state.
-        let mut name_width = room.grow(columns_of(&full_name).min(NAME_WIDTH_MIN));
-        let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, alarms, false)));
+        let name_width_min = if model.is_temporary() { TEMPORARY_CLUSTER.len() } else { NAME_WIDTH_MIN };
+        let mut name_width = room.grow(columns_of(&full_name).min(name_width_min));
         let (state_forms, state_tone) = state(model);
+        let kept_for_state = room.grow(state_forms.last().map_or(0, |shortest| columns_of(shortest) + 2));
+        let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, alarms, false)));
+        room.0 += kept_for_state;
         let state = room.take(state_forms).unwrap_or_default();
 
         // Then more of the name, the shortest clock, and the restrictions.
@@ -170,6 +174,10 @@ pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
         }
     }
 
+    if model.is_temporary() {
+        lines.push(theme.line(TEMPORARY_CLUSTER, Part::Title));
+    }
+
     let text = format!("terminal too small: {MIN_COLUMNS}x{MIN_ROWS} needed; ctrl-c quits");
     lines.push(theme.line(text, Tone::Plain));
     let alarms = model.current_alarms();
@@ -226,7 +234,8 @@ fn service_texts(ReplacedService { noun, address, source }: &ReplacedService) ->
 fn restrictions(model: &Model) -> Vec<String> {
     let throttled = model.live.traffic.throttled;
     let throttled = (!throttled.is_zero()).then(|| format!("throttled for {}", format::span(throttled)));
-    model.settings.is_read_only.then(|| "read-only".to_owned()).into_iter().chain(throttled).collect()
+    let is_read_only = model.settings.is_read_only && !model.is_temporary();
+    is_read_only.then(|| "read-only".to_owned()).into_iter().chain(throttled).collect()
 }
 
 /// Returns true if the moment of an event is shown, which requires milliseconds.
@@ -236,6 +245,10 @@ fn is_event(model: &Model) -> bool {
 
 fn name(model: &Model) -> String {
     let mut name = model.settings.cluster.clone();
+    if model.is_temporary() {
+        return name;
+    }
+
     if let Some(source) = &model.settings.cluster_source {
         name.push_str(&format!(" (from {source})"));
     }

@@ -132,7 +132,7 @@ fn a_change_is_sent_only_by_the_key_that_the_screen_names() {
     }
     let letter = |letter| Key { code: KeyCode::Char(letter), ctrl: false, alt: false };
     let mut named: HashSet<_> =
-        FAULTS.into_iter().chain("Lpczmad".chars()).map(|key| ("lab", letter(key))).collect();
+        FAULTS.into_iter().chain("Ltpczmados".chars()).map(|key| ("lab", letter(key))).collect();
     named.extend([("question", letter('y')), ("question", letter('Y'))]);
     assert_eq!(sent, named);
 }

@@ -8,6 +8,7 @@ use kr_tui::export::{self, still};
 use kr_tui::model::export_format::ExportFormat;
 use kr_tui::model::msg::{Cmd, Msg};
 use kr_tui::theme::Palette;
+use kr_tui::update::update;
 
 use crate::fixture::{NOW, Robot, events, script, theme};
 use crate::noise::Noise;
@@ -30,7 +31,13 @@ fn replay_shows_identical_frames() {
         for step in 1..=60_i64 {
             robot.send(Msg::Tick(Time(NOW.0 + step * 1000)));
             for _ in 0..3 {
-                robot.send(noise.msg(&script));
+                let msg = noise.msg(&script);
+                // Scenarios are not recorded.
+                let mut after = robot.model.clone();
+                update(&mut after, msg.clone());
+                if !after.is_temporary() {
+                    robot.send(msg);
+                }
             }
             // Notices about unrecorded messages and the log of requests are not part of a recording.
             robot.press("esc");

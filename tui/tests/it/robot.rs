@@ -95,8 +95,13 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("play-majority", "8 m", "- The quorum loses its majority -"),
     ("play-acks", "8 a", "- acks=1 against acks=all -"),
     ("play-disk", "8 d", "- A broker returns with an empty disk -"),
-    ("next-step", "enter", "enter: Wake controller 1."),
-    ("leave", "esc", "Cleaning up"),
+    ("play-topic", "8 t", "- A topic is created -"),
+    ("play-consumer", "8 o", "- A consumer dies -"),
+    ("play-segments", "8 s", "- A log is cleaned -"),
+    ("next-step", "left left enter", "$ kr step 1"),
+    ("step-back", "left", "$ kr step 1"),
+    ("step-forward", "left right", "$ kr step 2"),
+    ("leave", "esc", "esc leave  : commands"),
     ("kill", "8 K", "Nodes"),
     ("freeze", "8 P", "Nodes"),
     ("cut-off", "8 C", "Nodes"),
@@ -132,8 +137,8 @@ const RECORD_ROADS: [(&str, &str, &str); 8] = [
 
 /// Returns a robot on the page where the road of a command begins.
 fn robot_for(command: &str) -> Robot {
-    if ["next-step", "leave"].contains(&command) {
-        return Robot::in_scenario(120, 40, StepState::Done("It is frozen.".to_owned()));
+    if ["next-step", "step-back", "step-forward", "leave"].contains(&command) {
+        return Robot::at_step(2, StepState::Done(String::new()));
     }
     if RECORD_ROADS.iter().all(|(name, ..)| *name != command) {
         return Robot::new(120, 40, Palette::Mono);

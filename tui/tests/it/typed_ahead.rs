@@ -152,7 +152,7 @@ fn preview_of_an_edited_record_needs_an_answer_that_was_typed_after_it() {
 fn every_command_of_the_lab_must_be_typed_after_the_lab_was_drawn() {
     for command in COMMANDS.iter().filter(|command| command.danger == CommandRisk::Lab) {
         let in_lab = || match command.what {
-            CommandAction::NextStep => Robot::in_scenario(120, 40, StepState::Done(String::new())),
+            CommandAction::Scenario(_) => Robot::at_step(1, StepState::Done(String::new())),
             _ => robot("8"),
         };
         assert_only_a_typed_answer_counts(&mut in_lab(), command.keys[0], command.name);

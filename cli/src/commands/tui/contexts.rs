@@ -10,7 +10,6 @@ use kr_client::Client;
 use kr_client::options::service::Service;
 use kr_client::safety::Guard;
 use kr_devcluster::ClusterDir;
-use kr_lab::UserCluster;
 use kr_ops::error::Kind;
 use kr_text::causes::with_causes;
 use kr_text::shell::option;
@@ -159,11 +158,7 @@ fn access(
         expectations: Arc::clone(&config.expectations),
     };
 
-    let dev_cluster = config.dev_cluster.clone().map(|directory| UserCluster {
-        directory,
-        client: client.clone(),
-        cli_options: settings.cli_options.clone(),
-    });
+    let dev_cluster = config.dev_cluster.clone();
     let environment = context.environment.clone();
     // An invalid registry setting is kept as an error message, so that the UI still starts.
     let registry = context.registry().map_err(|error| with_causes(&error).into());

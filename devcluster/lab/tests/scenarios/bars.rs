@@ -73,7 +73,10 @@ pub fn check(picture: &Picture, before: &Copies, after: &Copies) {
         }
 
         // A majority of the voters has what is committed, and so have two replicas of a partition.
-        let mark = log.high_watermark.unwrap().0;
+        let has_dead_leader =
+            log.replicas.iter().any(|replica| replica.is_leader && replica.fault == Some("down"));
+        assert_eq!(log.high_watermark.is_none(), has_dead_leader, "{log:#?}");
+        let mark = log.high_watermark.unwrap_or_default().0;
         let has_it =
             |copy: &&&Copy| copy.epochs.range(..mark).eq(newest.epochs.range(..mark)) && copy.end() >= mark;
         assert!(copies[..3].iter().filter(has_it).count() >= 2, "{log:#?}");
