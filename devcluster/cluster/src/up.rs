@@ -325,7 +325,7 @@ pub(crate) async fn start(
     let control_socket = publish(&cluster_dir, &mut state)?;
 
     // The site has everything from which nodes are started, now and after a fault.
-    let fault_rules = kr_node::FaultRules::default();
+    let (fault_rules, node_secret) = (kr_node::FaultRules::default(), random_secret());
     let replication_defaults = properties::replication_defaults(&state);
     let traffic = Arc::new(Traffic::with_log(logs::sink(&cluster_dir.logs(), REQUESTS_LOG)));
     let site = Site {
@@ -337,7 +337,7 @@ pub(crate) async fn start(
         syncs: syncs(&state),
         shares: file_shares,
         seed,
-        node_secret: random_secret(),
+        node_secret: node_secret.clone(),
         fault_rules: fault_rules.clone(),
         traffic: Arc::clone(&traffic),
         settings,
@@ -348,7 +348,6 @@ pub(crate) async fn start(
         site.format_with_voters()?;
     }
 
-    let node_secret = site.node_secret.clone();
     let state = watch::Sender::new(Arc::new(state));
     let start_registry = |sockets| registry::start(sockets, &site, state.subscribe(), &listeners);
     let registry = registry_sockets.map(start_registry).transpose()?;

@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// Time for which a step may stay. The probes would fill the disk under a forgotten scenario.
 const IDLE_LIMIT: Duration = Duration::from_secs(3600);
 /// Time in which an empty replica is to catch up.
-const COPY_SECONDS: u64 = 6;
+const COPY_SECONDS: u64 = 8;
 /// Bytes that a probe writes per second, rounded up.
 const PROBE_RATE: u64 = 10_000;
 

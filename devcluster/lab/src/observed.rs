@@ -160,10 +160,7 @@ impl Observed {
             Observation::Nodes(nodes, marks) => {
                 let committed =
                     nodes.iter().filter_map(|node| Some((Log::Metadata, Offset(node.high_watermark?))));
-                for (log, mark) in committed.chain(marks) {
-                    let known = self.high_watermarks.entry(log).or_insert(mark);
-                    *known = mark.max(*known);
-                }
+                committed.chain(marks).for_each(|(log, mark)| self.raise_high_watermark(log, mark));
                 self.nodes = nodes;
                 self.read_files();
             }
@@ -179,13 +176,22 @@ impl Observed {
             Observation::ProducerStopped(acks) => {
                 self.probes.iter_mut().for_each(|probe| probe.is_stopped |= probe.acks == acks);
             }
-            Observation::Consumer(index, state) => drop(self.consumers.insert(index, state)),
+            Observation::Consumer(index, state) => {
+                // A consumer gets only committed records.
+                state.read.iter().for_each(|read| self.raise_high_watermark(Log::Partition, read.end));
+                self.consumers.insert(index, state);
+            }
             Observation::Committed(offset) => self.group_offset = Some(offset),
             Observation::Brokers(brokers) => self.brokers = brokers,
             Observation::TwinRefused(code) => self.twin_refusal = Some(code),
             Observation::TimedOut(waited) => self.timed_out = Some(waited),
             Observation::Failed(error) => self.failure = Some(error),
         }
+    }
+
+    fn raise_high_watermark(&mut self, log: Log, mark: Offset) {
+        let known = self.high_watermarks.entry(log).or_insert(mark);
+        *known = mark.max(*known);
     }
 
     /// Reads the logs. They are read after the high watermarks, so that the newest replica has all committed records.
@@ -288,7 +294,7 @@ impl Observed {
                 None => ("", false),
                 Some(_) if !VOTERS.contains(&id) => ("observer", false),
                 Some("leader") => ("active", true),
-                Some(_) if self.active_controller().is_none() => ("no leader", false),
+                Some(_) if self.active_controller().is_none() => ("leaderless", false),
                 Some("follower") => ("standby", false),
                 Some(_) => ("electing", false),
             };

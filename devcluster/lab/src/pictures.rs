@@ -55,7 +55,7 @@ pub(crate) fn picture(seen: &Observed, subjects: &[Subject]) -> Picture {
         Subject::AllNodes => {
             Some(PicturePane::Log(seen.replicas(Log::Metadata, &[VOTERS, BROKERS].concat())))
         }
-        Subject::MetadataRecords => table(metadata_records(seen, subjects.contains(&Subject::AllNodes))),
+        Subject::MetadataRecords => table(metadata_records(seen, subjects)),
         Subject::Partition => replicas(Log::Partition),
         Subject::Offsets => replicas(Log::Offsets),
         Subject::Tail => table(tail(seen)),
@@ -72,7 +72,8 @@ fn row<const N: usize>(cells: [String; N], emphasis: Emphasis) -> Row {
 }
 
 /// Returns the newest records. Those that have diverged come last, so that a small screen has them.
-fn metadata_records(seen: &Observed, names_brokers: bool) -> FactTable {
+fn metadata_records(seen: &Observed, subjects: &[Subject]) -> FactTable {
+    let names_brokers = subjects.contains(&Subject::AllNodes);
     let mut records: Vec<(&Record, String, Emphasis)> = Vec::new();
     let newest = seen.newest(Log::Metadata).map(|node| seen.files(Log::Metadata, node));
     for record in newest.iter().flat_map(|files| files.records_from(Offset::ZERO)) {
@@ -99,18 +100,25 @@ fn metadata_records(seen: &Observed, names_brokers: bool) -> FactTable {
         cells.push((state.clone(), *emphasis));
         cells
     };
-    FactTable {
+    let mut table = FactTable {
         title: "Newest records of the metadata log".to_owned(),
         headings: vec!["offset", "epoch", "record", "state"],
         rows: records[records.len().saturating_sub(NEWEST_RECORDS)..].iter().map(cells).collect(),
+    };
+
+    // Below the bars of a partition alone, the epochs of controllers would be taken for those of its leaders.
+    if !names_brokers && !subjects.contains(&Subject::Controllers) {
+        table.headings.remove(1);
+        table.rows.iter_mut().for_each(|cells| drop(cells.remove(1)));
     }
+    table
 }
 
 /// Says how far a record of the newest metadata log has come.
 fn state_of(seen: &Observed, record: &Record, names_brokers: bool) -> (String, Emphasis) {
     if seen.high_watermark(Log::Metadata) <= Some(record.offset) {
         let holders = VOTERS.iter().filter(|voter| seen.files(Log::Metadata, **voter).has(record)).count();
-        return (format!("not committed: on {holders} of {}", VOTERS.len()), Pending);
+        return (format!("not committed: {holders} of {} controllers", VOTERS.len()), Pending);
     }
 
     let behind =
@@ -144,7 +152,8 @@ fn describe(record: &Record, topics: &BTreeMap<TopicId, &str>) -> String {
             let facts = Vec::from_iter(
                 leader.into_iter().chain(change.isr.as_ref().map(|isr| format!("ISR {}", ids(isr)))),
             );
-            let facts = if facts.is_empty() { "changed".to_owned() } else { facts.join(", ") };
+            let other = if change.directories.is_some() { "new log directory" } else { "changed" };
+            let facts = if facts.is_empty() { other.to_owned() } else { facts.join(", ") };
             format!("{}-{}: {facts}", name(change.topic_id), change.partition_id)
         }
         MetadataRecord::Config(config) => format!("config {}", config.name),
@@ -155,6 +164,9 @@ fn describe(record: &Record, topics: &BTreeMap<TopicId, &str>) -> String {
         MetadataRecord::BrokerRegistrationChange(change) => match change.fenced {
             FencedChange::Fence => format!("broker {} is fenced", change.broker_id),
             FencedChange::Unfence => format!("broker {} is unfenced", change.broker_id),
+            FencedChange::Keep if change.in_controlled_shutdown => {
+                format!("broker {} shuts down", change.broker_id)
+            }
             FencedChange::Keep => format!("broker {} changes", change.broker_id),
         },
         MetadataRecord::FeatureLevel(feature) => format!("feature {}", feature.name),
@@ -169,15 +181,14 @@ fn tail(seen: &Observed) -> FactTable {
     let truncated = seen.truncated(Log::Partition, broker);
     let (verb, records) = match truncated.is_empty() {
         true => ("alone has", seen.diverged(Log::Partition, broker)),
-        false => ("has truncated", truncated.clone()),
+        false => ("has truncated", truncated),
     };
 
     let cells = |acks: Acks| {
         let own = records.iter().filter(|record| record.key() == Some(acks_setting(acks))).count();
         let (answer, outcome, emphasis) = match acks {
             Acks::All => ("no: it waited for copies", "sent again to the new leader", Good),
-            _ if truncated.is_empty() => ("yes, without a copy", "never sent again", Pending),
-            _ => ("yes, without a copy", "lost", Bad),
+            _ => ("yes, without a copy", "lost: never sent again", Bad),
         };
         let cells = [acks_setting(acks).to_owned(), count(own as i64), answer.to_owned(), outcome.to_owned()];
         (own > 0).then(|| row(cells, emphasis))
@@ -258,7 +269,7 @@ fn majorities() -> FactTable {
         let majority = voters / 2 + 1;
         let tolerated = voters - majority;
         let (gain, emphasis) = match voters % 2 {
-            0 => (format!("no more than {} do", voters - 1), Pending),
+            0 => (format!("no gain over {}", voters - 1), Pending),
             _ => (String::new(), Good),
         };
         let drawing = [vec!["(up)"; majority], vec!["(--)"; tolerated]].concat().join("");

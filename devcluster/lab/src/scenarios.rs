@@ -1,7 +1,7 @@
 //! Table of the scenarios. `captions` has the sentences that depend on what is observed.
 
 use kr_client::produce::Acks;
-use kr_devcluster::Action::{Kill, Pause, Resume, Start};
+use kr_devcluster::Action::{Kill, Pause, Resume, Start, Stop};
 use kr_monitor::lab::scenario::ScenarioId;
 
 use crate::action::Configs;
@@ -135,7 +135,7 @@ const CONTROLLER_DIES: &[Step] = &[
     Step {
         instruction: "Kill controller {controller}, the active one.",
         actions: &[Process(Kill, &[Controller])],
-        awaited: "the standbys to miss it for 2s, and to elect another",
+        awaited: "the standbys to miss it, which takes about 2s, and to elect another",
         caption: quorum::standby_takes_over,
         remark: Some(
             "In ZooKeeper mode, a new controller first loaded all metadata, which could take minutes.",
@@ -156,7 +156,7 @@ const ZOMBIE_CONTROLLER: &[Step] = &[
     Step {
         instruction: "Cut controller {controller} off, and ask it to create the topic \"lost\".",
         actions: &[CutOff(Controller), SubmitTopic(LOST_TOPIC)],
-        awaited: "the standbys to miss it for 2s, and to elect another",
+        awaited: "the standbys to miss it, which takes about 2s, and to elect another",
         caption: quorum::zombie_appends,
         remark: Some("An active controller resigns when no majority has fetched from it for 3s."),
         ..PREPARE_QUORUM
@@ -262,7 +262,14 @@ const EMPTY_DISK: &[Step] = &[
         caption: partition::twin_refused,
         remark: None,
     },
-    KILL_LEADER,
+    // After a crash, the producer would send its backlog in one batch, and the replica would fill in one jump.
+    Step {
+        instruction: "Shut broker {leader} down, as for maintenance.",
+        actions: &[Process(Stop, &[Leader])],
+        awaited: "a new leader",
+        caption: partition::leader_hands_over,
+        ..PREPARE
+    },
     Step {
         instruction: "Start broker {leader} with an empty disk, and throttle its copying.",
         actions: &[HoldCopy, ReplaceDisk(Leader)],
@@ -338,6 +345,6 @@ const LOG_CLEANED: &[Step] = &[
         subjects: &[Segments, Partition],
         awaited: "every replica to be compacted",
         caption: cleaning::compaction_keeps_keys,
-        remark: Some("Offsets are never used again, so a consumer skips the gaps."),
+        remark: Some("The active segment is never cleaned. A consumer skips the gaps."),
     },
 ];

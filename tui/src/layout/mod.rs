@@ -12,6 +12,7 @@
 //!  key hints
 //! ```
 
+mod frame;
 pub mod map;
 pub mod overview;
 pub mod picture;
@@ -26,6 +27,9 @@ use ratatui::layout::{Layout, Margin, Rect};
 
 use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
+pub use frame::PANE_MARGIN;
+use frame::TABLE_FRAME_ROWS;
+use frame::table_rows;
 use overview::OverviewPanes;
 use picture::Density;
 
@@ -33,8 +37,6 @@ use picture::Density;
 pub const MIN_COLUMNS: u16 = 60;
 /// Minimum height. Smaller screens show a few lines of text.
 pub const MIN_ROWS: u16 = 15;
-/// Space that the border and the padding of a pane take on each side.
-pub const PANE_MARGIN: Margin = Margin::new(2, 1);
 /// Width of the names of the timeline's lanes.
 pub const LANE_NAME_WIDTH: u16 = 15;
 /// Width of the totals of the timeline's lanes.
@@ -51,8 +53,6 @@ const PARTITIONS_WIDTH: u16 = 82;
 const THREE_PANES: (u16, u16) = (140, 40);
 /// Height of the timeline with all its lanes, and of the events beside it.
 const TIMELINE_ROWS: u16 = 7;
-/// Rows that a table in a pane needs besides its data: two borders and the headings.
-const TABLE_FRAME_ROWS: u16 = 3;
 /// Number of replicas that the list of the quorum shows before the metadata log gets room, and that the log shows.
 const QUORUM_REPLICAS: usize = 8;
 /// Height of the pane of a migration: two lines and the borders.
@@ -215,11 +215,6 @@ fn rows<const N: usize>(area: Rect, heights: [Constraint; N]) -> [Rect; N] {
 
 fn columns<const N: usize>(area: Rect, widths: [Constraint; N]) -> [Rect; N] {
     Layout::horizontal(widths).areas(area)
-}
-
-/// Returns the height of a pane with a table of this many rows.
-fn table_rows(rows: usize) -> u16 {
-    TABLE_FRAME_ROWS + rows.min(200) as u16
 }
 
 /// Returns an area without its first rows.

@@ -3,7 +3,7 @@
 use kr_monitor::lab::scenario::{Picture, PicturePane};
 use kr_monitor::replicated_log::ReplicatedLog;
 
-use super::{PANE_MARGIN, table_rows};
+use super::frame::{PANE_MARGIN, table_rows};
 
 /// Rows of the two borders of a pane.
 const BORDER_ROWS: u16 = 2 * PANE_MARGIN.vertical;

@@ -113,8 +113,8 @@ pub(super) static UNICODE: Symbols = Symbols {
     unfolded: "▾",
     done: "✓",
     log: LogSymbols {
-        epochs: ["▇", "▓", "▅"],
-        unknown_epoch: "▃",
+        epochs: ["▇", "▄", "▆"],
+        unknown_epoch: "▂",
         uncommitted: "░",
         diverged: "▚",
         truncated: "×",

@@ -1,9 +1,11 @@
 //! State of the quorum in a few lines: leader, epoch and its start, high watermark, and number of tolerated failures.
 //! Also the pane of the metadata log, as far as the active controller reports it.
 
-use kr_monitor::event::Change;
+use std::collections::BTreeSet;
+
 use kr_monitor::format::words::{ids, text_or};
 use kr_monitor::replicated_log::{ReplicaLog, ReplicatedLog};
+use kr_monitor::snapshot::unrecorded::EpochStart;
 use kr_monitor::snapshot::{Mode, Quorum};
 use kr_monitor::state::ClusterState;
 use kr_monitor::{explain, format};
@@ -57,18 +59,16 @@ pub fn draw_log(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 /// Returns the first offsets of the newest epochs, ascending. They come from the elections that were read in the
 /// metadata log, and count only if they lead to the current epoch without a gap.
 fn epoch_starts(cluster: &ClusterState, quorum: &Quorum) -> Vec<(LeaderEpoch, Offset)> {
-    let elections = cluster.events.iter().rev().filter_map(|event| match event.change {
-        Change::Controller { from_epoch, to_epoch, .. } => Some((from_epoch, to_epoch?, event.offset?)),
-        _ => None,
-    });
+    let logged = cluster.events.iter().filter_map(|event| event.epoch_start());
+    let elections = BTreeSet::from_iter(logged.chain(cluster.unrecorded.late_epochs.iter().copied()));
 
     let mut starts = Vec::new();
     let mut expected = quorum.epoch;
-    for (previous, epoch, start) in elections.take(EPOCHS_MAX) {
+    for EpochStart { offset, epoch, previous } in elections.into_iter().rev().take(EPOCHS_MAX) {
         if expected != Some(epoch) {
             break;
         }
-        starts.insert(0, (epoch, start));
+        starts.insert(0, (epoch, offset));
         expected = previous;
     }
 

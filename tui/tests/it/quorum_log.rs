@@ -1,10 +1,11 @@
 //! Tests of the metadata log on the page of the quorum: it shows only what was read.
 
 use kr_monitor::cluster_update::ClusterUpdate;
+use kr_monitor::snapshot::unrecorded::{EpochStart, UnrecordedObservation};
 use kr_monitor::snapshot::{Observation, Quorum, QuorumReplica, Time};
 use kr_tui::model::msg::Msg;
 use kr_tui::theme::Palette;
-use kr_wire::ids::{LeaderEpoch, NodeId};
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
 use crate::fixture::{NOW, Robot};
 
@@ -22,7 +23,12 @@ fn page_after(change: impl FnOnce(&mut Quorum)) -> Robot {
 fn epoch_is_drawn_only_if_its_start_was_read() {
     page_after(|_| {}).expect("| epoch 42 |");
 
-    page_after(|quorum| quorum.epoch = Some(LeaderEpoch(43))).expect("epoch unknown");
+    let mut polled = page_after(|quorum| quorum.epoch = Some(LeaderEpoch(43)));
+    polled.expect("epoch unknown");
+
+    let start = EpochStart { offset: Offset(900), epoch: LeaderEpoch(43), previous: Some(LeaderEpoch(42)) };
+    polled.send(Msg::Cluster(ClusterUpdate::Unrecorded(Time(0), UnrecordedObservation::LateEpoch(start))));
+    polled.expect("| epoch 43 |");
 }
 
 #[test]

@@ -44,7 +44,7 @@ pub(crate) fn compaction_keeps_keys(seen: &Observed) -> Option<String> {
     let removed = files.removed.iter().filter(|(_, record)| record.offset >= files.offsets().start).count();
     (removed > 0).then(|| {
         format!(
-            "Compaction removed {}, and kept the newest of each key at its offset; it never reads the active segment. \
+            "Compaction removed {} from the closed segments, and kept each key's newest one among them at its offset. \
              Here the cleaner looks for work every second; Kafka's default is 15s.",
             counted(removed as i64, "record"),
         )

@@ -21,8 +21,8 @@ pub(crate) fn follower_leads(seen: &Observed) -> Option<String> {
     let change = seen.new_leader()?;
     let probe = seen.probe_after(change.time)?;
     Some(format!(
-        "{}the controller fenced broker {} for its missing heartbeats, and made broker {} the leader in leader epoch {}. \
-         It was in the ISR, so it had every committed record: {}.",
+        "{}the controller fenced broker {}, whose heartbeats had stopped: it may no longer lead. Broker {} leads in leader \
+         epoch {}, and as an in-sync replica it has every committed record; {}.",
         after(seen, change),
         seen.cast.leader,
         change.node,
@@ -99,10 +99,22 @@ pub(crate) fn registration_at_start(seen: &Observed) -> Option<String> {
 pub(crate) fn twin_refused(seen: &Observed) -> Option<String> {
     let code = seen.twin_refusal?;
     Some(format!(
-        "The controller refused it with {}, because broker {} still sends heartbeats. An id is free only after the session \
-         of its broker has expired.",
+        "The controller refused it with {}, because broker {} still sends heartbeats. An id is free only after its \
+         broker has shut down, or its session has expired.",
         code.name(),
         seen.cast.leader,
+    ))
+}
+
+pub(crate) fn leader_hands_over(seen: &Observed) -> Option<String> {
+    let change = seen.new_leader().filter(|_| !seen.is_running(seen.cast.leader))?;
+    Some(format!(
+        "Broker {} first asked the controller to move its partition, so nobody waited for its session to expire. Broker {} \
+         leads in leader epoch {}, and {}.",
+        seen.cast.leader,
+        change.node,
+        change.epoch,
+        losses(seen.probe_after(change.time)?),
     ))
 }
 
@@ -115,7 +127,7 @@ pub(crate) fn broker_registers(seen: &Observed) -> Option<String> {
 
     Some(format!(
         "Broker {broker} registered with the same id, and got broker epoch {epoch} in place of {first}, so the controller \
-         cannot mistake it for the one that had the data. It stays outside the ISR, and cannot lead.",
+         cannot mistake it for the one that had the data. It stays outside the in-sync replicas (ISR), and cannot lead.",
     ))
 }
 

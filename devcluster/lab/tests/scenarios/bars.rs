@@ -29,8 +29,11 @@ impl Copy {
 pub type Copies = BTreeMap<(String, String), Copy>;
 
 pub fn logs(picture: &Picture) -> Vec<&ReplicatedLog> {
-    let log = |pane| if let &PicturePane::Log(ref log) = pane { Some(log) } else { None };
-    picture.panes.iter().filter_map(log).collect()
+    let logs = picture.panes.iter().filter_map(|pane| match pane {
+        PicturePane::Log(log) => Some(log),
+        PicturePane::Table(_) => None,
+    });
+    logs.collect()
 }
 
 /// Reads the replicas that a picture shows.
@@ -77,6 +80,10 @@ pub fn check(picture: &Picture, before: &Copies, after: &Copies) {
             log.replicas.iter().any(|replica| replica.is_leader && replica.fault == Some("down"));
         assert_eq!(log.high_watermark.is_none(), has_dead_leader, "{log:#?}");
         let mark = log.high_watermark.unwrap_or_default().0;
+        assert!(
+            log.readers.iter().flat_map(|reader| &reader.read).all(|read| read.end.0 <= mark),
+            "{log:#?}"
+        );
         let has_it =
             |copy: &&&Copy| copy.epochs.range(..mark).eq(newest.epochs.range(..mark)) && copy.end() >= mark;
         assert!(copies[..3].iter().filter(has_it).count() >= 2, "{log:#?}");

@@ -124,7 +124,7 @@ impl Played {
     fn assert_follower_leads(&self, step: usize) {
         let (old, new, _) = self.failover();
         let removal = format!("fenced broker {}", old.node);
-        let election = format!("made broker {} the leader in leader epoch {}", new.node, new.epoch);
+        let election = format!("Broker {} leads in leader epoch {}", new.node, new.epoch);
         let shown = self.says(step, &["After *", &removal, &election, "no record is lost"]);
 
         self.assert_took(step, &shown[0], new.time_ms);
@@ -311,7 +311,10 @@ async fn acks_one_against_acks_all() {
         }
 
         let rows = played.table(2);
-        assert_eq!(rows.last().unwrap(), &format!("acks=1 {} yes, without a copy lost", lost[0]));
+        assert_eq!(
+            rows.last().unwrap(),
+            &format!("acks=1 {} yes, without a copy lost: never sent again", lost[0])
+        );
         let [grown, cut] = [1, 2].map(|step| bars::logs(&played.steps[step].picture)[0]);
         let tail = grown.diverged(&grown.replicas[0]).unwrap();
         let truncated = cut.replicas[0].truncated.clone().unwrap();
@@ -336,7 +339,9 @@ async fn broker_returns_with_an_empty_disk() {
         let broker = format!("Broker {}", old.node);
         played.says(0, &[&broker, &format!("broker epoch {first_epoch}")]);
         played.says(1, &["DUPLICATE_BROKER_REGISTRATION", &broker.to_lowercase()]);
-        played.assert_follower_leads(2);
+        let election = format!("Broker {} leads in leader epoch {}", new.node, new.epoch);
+        played.says(2, &[&broker, &election, "no record is lost"]);
+        assert_eq!(played.ledger(new.node, "acks=all").missing(), 0);
         played.says(3, &[&broker, &format!("broker epoch {epoch} in place of {first_epoch}")]);
         played.says(4, &[&broker, &format!("from broker {}", new.node), "no record is lost"]);
 
@@ -372,7 +377,9 @@ async fn topic_is_created() {
         };
         assert_eq!([1, 2].map(stage), [(3, 0), (4, 2)]);
 
-        for (step, state) in [(1, "not committed: on 1 of 3"), (2, "unknown to 3"), (3, "applied by all")] {
+        for (step, state) in
+            [(1, "not committed: 1 of 3 controllers"), (2, "unknown to 3"), (3, "applied by all")]
+        {
             assert!(played.table(step).last().unwrap().ends_with(state), "{:#?}", played.table(step));
         }
         assert_eq!(files::metadata_log(&played.directory, 3, TOPIC).last().unwrap().offset, first + 1);

@@ -17,6 +17,7 @@ use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 use serde::{Deserialize, Serialize};
 use serde_with::As;
 
+use crate::snapshot::unrecorded::EpochStart;
 use crate::snapshot::{Source, Time};
 use crate::stored_as::Micros;
 
@@ -36,6 +37,12 @@ pub struct Event {
 }
 
 impl Event {
+    /// Returns the epoch that begins here, if this is an election in the metadata log.
+    pub fn epoch_start(&self) -> Option<EpochStart> {
+        let Change::Controller { from_epoch, to_epoch, .. } = self.change else { return None };
+        Some(EpochStart { offset: self.offset?, epoch: to_epoch?, previous: from_epoch })
+    }
+
     /// Returns true if a lost quorum has answered again without an election.
     pub fn is_resumed_term(&self) -> bool {
         self.source == Source::Quorum

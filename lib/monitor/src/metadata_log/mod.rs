@@ -67,6 +67,8 @@ pub struct LogState {
     /// new topics.
     grown: BTreeMap<TopicId, (Option<u32>, RecordPosition)>,
     last_at: Option<Time>,
+    /// True if controllers were seen to write records while they are idle (KIP-835).
+    has_idle_records: bool,
     reassignments: Reassignments,
     changed: BTreeSet<TopicId>,
     gone: BTreeSet<Arc<str>>,
@@ -252,8 +254,9 @@ impl LogState {
                 }
 
                 let from = self.controller.replace((change.leader_id, epoch));
-                // The quorum may have been without a leader since the previous record.
-                let without = self.last_at.map(|last| position.at.since(last));
+                // A pause in the log is a time without a leader only if an idle one writes too.
+                let without =
+                    self.last_at.filter(|_| self.has_idle_records).map(|last| position.at.since(last));
                 // If the same leader is elected again, there is an event as well, because the epoch changed.
                 let change = Change::Controller {
                     from: from.map(|(node, _)| node),
@@ -279,6 +282,7 @@ impl LogState {
 
     fn record(&mut self, record: MetadataRecord, position: RecordPosition, events: &mut Vec<Event>) {
         match (record, &mut self.transaction) {
+            (MetadataRecord::NoOp(_), _) => self.has_idle_records = true,
             (MetadataRecord::BeginTransaction(_), _) => self.transaction = Some(Vec::new()),
             (MetadataRecord::AbortTransaction(_), _) => self.transaction = None,
             (MetadataRecord::EndTransaction(_), _) => {

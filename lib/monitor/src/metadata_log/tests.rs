@@ -1,11 +1,13 @@
 //! Tests of the events that follow from records of the metadata log.
 
+use std::time::Duration;
+
 use kr_wire::batch::BatchBuilder;
 use kr_wire::control::{self, LeaderChange as NewLeader};
 use kr_wire::ids::Uuid;
 use kr_wire::metadata_records::{
-    BeginTransactionRecord, EndTransactionRecord, LeaderChange, LeaderRecoveryState, RemoveTopicRecord,
-    TopicRecord,
+    BeginTransactionRecord, EndTransactionRecord, LeaderChange, LeaderRecoveryState, NoOpRecord,
+    RemoveTopicRecord, TopicRecord,
 };
 use proptest::prelude::*;
 
@@ -195,20 +197,28 @@ fn metadata_transaction_takes_effect_at_its_end() {
 }
 
 #[test]
-fn controller_change_includes_time_without_controller() {
-    let mut state = LogState::default();
+fn pause_before_an_election_counts_only_if_idle_controllers_write_records() {
     let leader =
         |id| ControlRecord::LeaderChange(NewLeader { leader_id: NodeId(id), ..NewLeader::default() });
-    take(&mut state, control::control_batch(Offset(0), LeaderEpoch(41), 1000, &[leader(1)]));
-    let events = take(&mut state, control::control_batch(Offset(1), LeaderEpoch(42), 4100, &[leader(3)]));
-    let expected = Change::Controller {
-        from: Some(NodeId(1)),
-        to: Some(NodeId(3)),
-        from_epoch: Some(LeaderEpoch(41)),
-        to_epoch: Some(LeaderEpoch(42)),
-        without: Some(std::time::Duration::from_millis(3100)),
-    };
-    assert_eq!(events[0].change, expected);
+    let idle = MetadataRecord::from(NoOpRecord::default());
+
+    for (last, without) in [(idle, Some(Duration::from_millis(3100))), (new_topic(1, "t", 1).remove(0), None)]
+    {
+        let mut state = LogState::default();
+        take(&mut state, control::control_batch(Offset(0), LeaderEpoch(41), 500, &[leader(1)]));
+        play(&mut state, 1, 1000, &[last]);
+
+        let events = take(&mut state, control::control_batch(Offset(2), LeaderEpoch(42), 4100, &[leader(3)]));
+
+        let expected = Change::Controller {
+            from: Some(NodeId(1)),
+            to: Some(NodeId(3)),
+            from_epoch: Some(LeaderEpoch(41)),
+            to_epoch: Some(LeaderEpoch(42)),
+            without,
+        };
+        assert_eq!(events[0].change, expected);
+    }
 }
 
 #[test]

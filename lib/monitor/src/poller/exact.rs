@@ -14,6 +14,7 @@ use crate::cluster_update::ClusterUpdate;
 use crate::event::{Change, Event};
 use crate::poller::schedule::PollTask;
 use crate::requests::{Failure, Purpose};
+use crate::snapshot::unrecorded::UnrecordedObservation;
 use crate::snapshot::{
     Broker, Cluster, Mode, Observation, ObservedValue, PartitionElr, Source, Topics, UnknownReason,
 };
@@ -89,6 +90,12 @@ impl Poller {
             |event: &&Event| epoch(event).is_some_and(|epoch| Some(epoch) <= self.reported_controller_epoch);
         let mut news: Vec<ClusterUpdate> =
             events.iter().filter(was_reported).filter_map(term).map(ClusterUpdate::Observed).collect();
+        let late = events.iter().filter(was_reported).filter_map(Event::epoch_start);
+        news.extend(
+            late.map(|start| {
+                ClusterUpdate::Unrecorded(system_time(), UnrecordedObservation::LateEpoch(start))
+            }),
+        );
         self.compare_controllers(&mut events);
         news.extend((!events.is_empty()).then_some(ClusterUpdate::Events(events)));
         news

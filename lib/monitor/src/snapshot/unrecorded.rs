@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, ConfigSource, TransactionDescription, TransactionListing};
+use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::move_sizes::{MoveProgress, MoveSizes};
 use super::shared::Shared;
@@ -26,6 +27,19 @@ pub enum UnrecordedObservation {
     Acls(Known<AclList>),
     /// Sizes of all partitions that are being reassigned.
     MoveSizes(Known<Vec<MoveProgress>>),
+    /// Epoch that the metadata log shows only after a poll has reported its election.
+    LateEpoch(EpochStart),
+}
+
+/// Start of an epoch in the metadata log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct EpochStart {
+    /// Offset of its first record.
+    pub offset: Offset,
+    /// Epoch.
+    pub epoch: LeaderEpoch,
+    /// Epoch of the record before it.
+    pub previous: Option<LeaderEpoch>,
 }
 
 /// Groups that read each topic or have committed offsets in it.
@@ -91,6 +105,8 @@ pub struct Unrecorded {
     pub transactions: Polled<Known<TransactionList>>,
     /// ACLs.
     pub acls: Polled<Known<AclList>>,
+    /// Epochs whose events have no offset.
+    pub late_epochs: Shared<Vec<EpochStart>>,
     pub(crate) move_sizes: Shared<MoveSizes>,
 }
 
@@ -111,6 +127,7 @@ impl Unrecorded {
             UnrecordedObservation::Configs(configs) => self.configs = Some((at, Arc::new(configs))),
             UnrecordedObservation::Transactions(list) => self.transactions = Some((at, Arc::new(list))),
             UnrecordedObservation::MoveSizes(rows) => self.move_sizes.observe(at, rows),
+            UnrecordedObservation::LateEpoch(start) => self.late_epochs.push(start),
             UnrecordedObservation::Acls(list) => self.acls = Some((at, Arc::new(list))),
         }
     }

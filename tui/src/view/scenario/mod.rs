@@ -7,7 +7,7 @@
 //! ╰─ enter: Connect it again. ──────────────────────────────────────╯
 //! ╭─ Metadata log ─────────────── epoch 1 ──────── epoch 2 ─────────╮
 //! │ controller 1  active, cut off ▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇  112    ┊       │
-//! │ controller 2  active          ▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▓▓▓▓▓▓▓▓▓┊ 141   │
+//! │ controller 2  active          ▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▄▄▄▄▄▄▄▄▄┊ 141   │
 //! ╰───────────────────────────────┴ 0 ── high watermark 141 ▲───────╯
 //!  probe with acks=all  412 acknowledged  0 lost
 //! ```

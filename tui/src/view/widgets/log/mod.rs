@@ -4,7 +4,7 @@
 //! ╭─ Metadata log ─────────────── epoch 1 ──────── epoch 2 ─────────╮
 //! │ controller 1  active, cut off ▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▚▚▚  115 ┊       │
 //! │                          3 diverged: only here ↑        ┊       │
-//! │ controller 2  active          ▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▓▓▓▓▓▓▓▓▓░░  143 │
+//! │ controller 2  active          ▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▇▄▄▄▄▄▄▄▄▄░░  143 │
 //! ╰───────────────────────────────┴ 0 ── high watermark 141 ▲───────╯
 //! ```
 //! This file places the rows. `bars` draws them, `axis` draws the labels above and below them, and `scale` finds the columns.
