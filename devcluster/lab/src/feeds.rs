@@ -85,7 +85,9 @@ pub(crate) async fn run_probe(
             switch.send_replace(Sending::Stopped);
         }
     };
-    probe::run(&options, Load { topic: TOPIC, partitions: 1, acks }, &is_sending, &report).await;
+    // A replica copies whole batches, so a large one would fill its bar in one jump.
+    let load = Load { topic: TOPIC, partitions: 1, acks, is_unbatched: true };
+    probe::run(&options, load, &is_sending, &report).await;
 }
 
 /// Runs a member of the group, which commits as Kafka's consumer does. Once it is doomed, it dies between two commits.

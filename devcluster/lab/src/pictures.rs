@@ -164,9 +164,6 @@ fn describe(record: &Record, topics: &BTreeMap<TopicId, &str>) -> String {
         MetadataRecord::BrokerRegistrationChange(change) => match change.fenced {
             FencedChange::Fence => format!("broker {} is fenced", change.broker_id),
             FencedChange::Unfence => format!("broker {} is unfenced", change.broker_id),
-            FencedChange::Keep if change.in_controlled_shutdown => {
-                format!("broker {} shuts down", change.broker_id)
-            }
             FencedChange::Keep => format!("broker {} changes", change.broker_id),
         },
         MetadataRecord::FeatureLevel(feature) => format!("feature {}", feature.name),

@@ -1,7 +1,7 @@
 //! Table of the scenarios. `captions` has the sentences that depend on what is observed.
 
 use kr_client::produce::Acks;
-use kr_devcluster::Action::{Kill, Pause, Resume, Start, Stop};
+use kr_devcluster::Action::{Kill, Pause, Resume, Start};
 use kr_monitor::lab::scenario::ScenarioId;
 
 use crate::action::Configs;
@@ -262,14 +262,7 @@ const EMPTY_DISK: &[Step] = &[
         caption: partition::twin_refused,
         remark: None,
     },
-    // After a crash, the producer would send its backlog in one batch, and the replica would fill in one jump.
-    Step {
-        instruction: "Shut broker {leader} down, as for maintenance.",
-        actions: &[Process(Stop, &[Leader])],
-        awaited: "a new leader",
-        caption: partition::leader_hands_over,
-        ..PREPARE
-    },
+    KILL_LEADER,
     Step {
         instruction: "Start broker {leader} with an empty disk, and throttle its copying.",
         actions: &[HoldCopy, ReplaceDisk(Leader)],

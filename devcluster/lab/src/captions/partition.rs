@@ -106,18 +106,6 @@ pub(crate) fn twin_refused(seen: &Observed) -> Option<String> {
     ))
 }
 
-pub(crate) fn leader_hands_over(seen: &Observed) -> Option<String> {
-    let change = seen.new_leader().filter(|_| !seen.is_running(seen.cast.leader))?;
-    Some(format!(
-        "Broker {} first asked the controller to move its partition, so nobody waited for its session to expire. Broker {} \
-         leads in leader epoch {}, and {}.",
-        seen.cast.leader,
-        change.node,
-        change.epoch,
-        losses(seen.probe_after(change.time)?),
-    ))
-}
-
 pub(crate) fn broker_registers(seen: &Observed) -> Option<String> {
     let broker = seen.cast.leader;
     let [first, .., epoch] = seen.history.broker_epochs(broker)[..] else { return None };

@@ -339,9 +339,7 @@ async fn broker_returns_with_an_empty_disk() {
         let broker = format!("Broker {}", old.node);
         played.says(0, &[&broker, &format!("broker epoch {first_epoch}")]);
         played.says(1, &["DUPLICATE_BROKER_REGISTRATION", &broker.to_lowercase()]);
-        let election = format!("Broker {} leads in leader epoch {}", new.node, new.epoch);
-        played.says(2, &[&broker, &election, "no record is lost"]);
-        assert_eq!(played.ledger(new.node, "acks=all").missing(), 0);
+        played.assert_follower_leads(2);
         played.says(3, &[&broker, &format!("broker epoch {epoch} in place of {first_epoch}")]);
         played.says(4, &[&broker, &format!("from broker {}", new.node), "no record is lost"]);
 

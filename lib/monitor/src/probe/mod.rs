@@ -58,6 +58,8 @@ pub struct Load {
     pub partitions: i32,
     /// `acks`. Probes with different values can share a partition.
     pub acks: Acks,
+    /// True if each record has its own batch, also in the backlog after a pause.
+    pub is_unbatched: bool,
 }
 
 impl Load {
@@ -95,7 +97,7 @@ pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::S
         }
     };
 
-    let load = Load { topic: TOPIC, partitions: PARTITIONS, acks: Acks::All };
+    let load = Load { topic: TOPIC, partitions: PARTITIONS, acks: Acks::All, is_unbatched: false };
     runtime.block_on(async {
         tokio::select! {
             _ = ended => {}
@@ -180,13 +182,14 @@ impl Probe {
         }
         consumer.assign(spans);
 
-        let idempotent = load.acks == Acks::All;
+        let mut producing =
+            ProducerOptions { acks: load.acks, idempotent: load.acks == Acks::All, ..Default::default() };
+        if load.is_unbatched {
+            producing.batch_max_bytes = 1;
+        }
         Ok(Self {
             load,
-            producer: Producer::new(
-                &writer,
-                ProducerOptions { acks: load.acks, idempotent, ..Default::default() },
-            ),
+            producer: Producer::new(&writer, producing),
             reader,
             consumer,
             numbers: vec![Self::first_record_number(); ledgers.len()],
