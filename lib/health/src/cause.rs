@@ -41,6 +41,11 @@ impl Effects {
         self.offline + self.silent_leader + self.under_min_isr > 0
     }
 
+    /// Returns true if some partition is affected.
+    pub(crate) fn concerns_partitions(self) -> bool {
+        Self { blocked_groups: 0, ..self } != Self::default()
+    }
+
     /// Describes the effects that occur, the worst first.
     pub fn describe(self) -> Vec<String> {
         let all = [
@@ -125,6 +130,19 @@ pub struct Cause {
     pub proposal: Option<Proposal>,
     /// Objects that it concerns.
     pub scope: Scope,
+    /// Statement that it shares with other causes.
+    pub joint: Option<Arc<JointCause>>,
+}
+
+/// Several causes that say the same about different objects.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct JointCause {
+    /// Short statement, such as `brokers 2 and 5 are down`.
+    pub title: String,
+    /// Numbers of the objects that any of them affects.
+    pub effects: Effects,
+    /// Number of causes.
+    pub size: usize,
 }
 
 impl Cause {
@@ -142,6 +160,7 @@ impl Cause {
             next: Vec::new(),
             proposal: None,
             scope: Scope::default(),
+            joint: None,
         }
     }
 
@@ -185,6 +204,11 @@ impl Cause {
             || self.delay.is_some()
             || self.kind == CauseKind::BrokerDown
             || self.effects != Effects::default()
+    }
+
+    /// Returns true if another cause says the same about another object.
+    pub fn is_joined_with(&self, other: &Self) -> bool {
+        self.joint.is_some() && self.joint == other.joint
     }
 
     /// Returns the title with the effects.

@@ -82,8 +82,14 @@ impl Verdict {
 
         let (delays, further): (Vec<&Cause>, Vec<&Cause>) =
             rest.iter().partition(|cause| cause.delay.is_some());
-        let unnamed = further.len() + others.len();
-        let effects = first.effects.describe();
+        // The causes of one object may be only some of those that are joined.
+        let alike = further.iter().filter(|cause| cause.is_joined_with(first)).count();
+        let (title, effects, named) = match first.joint.as_deref().filter(|joint| joint.size == alike + 1) {
+            Some(joint) => (&joint.title, joint.effects.describe(), alike),
+            None => (&first.title, first.effects.describe(), 0),
+        };
+
+        let unnamed = further.len() - named + others.len();
         match &first.delay {
             Some(delay) => Self {
                 outcome,
@@ -95,7 +101,7 @@ impl Verdict {
             None => {
                 let delay = delays.first().and_then(|cause| cause.delay.as_deref());
                 let delayed = delay.map(|delay| with_others(delay, delays.len() - 1));
-                Self { outcome, worst: Some(first.title.clone()), effects, delayed, unnamed }
+                Self { outcome, worst: Some(title.clone()), effects, delayed, unnamed }
             }
         }
     }

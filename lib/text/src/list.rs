@@ -15,6 +15,15 @@ fn push_item(text: &mut String, item: &dyn Display) {
     let _ = write!(text, "{item},");
 }
 
+/// Returns the items as in a sentence: `1, 2 and 3`.
+pub fn enumeration<T: Display>(items: impl IntoIterator<Item = T>) -> String {
+    let items = Vec::from_iter(items.into_iter().map(|item| item.to_string()));
+    match items.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => items.concat(),
+    }
+}
+
 /// Names the first `max` items, and counts the others: `a, b and 3 more`. A shorter list is `a, b`.
 pub fn first_few<T: Display>(items: impl IntoIterator<Item = T>, max: usize) -> String {
     first_few_with(items, max, ", ")

@@ -75,7 +75,8 @@ impl Verdict {
             counts.push((format::counted(notes.len() as i64, "note"), Tone::Dim));
         }
 
-        let further = alarms.iter().skip(1).take(FURTHER_ALARMS_MAX);
+        let further =
+            alarms.iter().skip(1).filter(|alarm| !alarm.is_joined_with(&alarms[0])).take(FURTHER_ALARMS_MAX);
         let mut remarks: Vec<Phrase> =
             further.map(|alarm| (format!("! {}", alarm.title), alarm.severity.into())).collect();
         let note = if alarms.is_empty() {

@@ -9,8 +9,11 @@ pub(crate) mod partition;
 pub(crate) mod quorum;
 pub(crate) mod topic;
 
+use std::collections::BTreeSet;
+
 use kr_monitor::format::{counted, span};
 use kr_monitor::lab::report::Report;
+use kr_text::list::enumeration;
 use kr_wire::ids::NodeId;
 
 use crate::cast::VOTERS;
@@ -41,13 +44,7 @@ fn losses(probe: &Report) -> String {
 
 /// Returns ids in ascending order, as in `1, 2 and 3`.
 fn listed(nodes: &[NodeId]) -> String {
-    let mut nodes = nodes.to_vec();
-    nodes.sort();
-    let ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-    match ids.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => ids.concat(),
-    }
+    enumeration(BTreeSet::from_iter(nodes))
 }
 
 /// Returns the number of some records, as in `2 records`, if there are any.

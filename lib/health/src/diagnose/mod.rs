@@ -6,6 +6,7 @@ mod group_findings;
 mod group_summary;
 mod groups;
 mod ignored;
+mod joint;
 mod replicas;
 mod subject;
 #[cfg(test)]
@@ -35,6 +36,7 @@ pub fn diagnose(facts: &Facts) -> Vec<Cause> {
         cause.scope.checks.extend(cause.kind.problem().checks);
     }
     causes.sort_by_key(urgency);
+    joint::add(facts, &mut causes);
     causes
 }
 

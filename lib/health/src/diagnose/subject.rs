@@ -28,7 +28,7 @@ fn restrict(cluster_cause: &Cause, object_causes: &[Cause]) -> Cause {
         return cluster_cause.clone();
     }
     let Some(object_cause) = counterpart(cluster_cause, object_causes) else {
-        return Cause { effects: Effects::default(), ..cluster_cause.clone() };
+        return Cause { effects: Effects::default(), joint: None, ..cluster_cause.clone() };
     };
 
     // Only the cluster's cause compares all links, so its title and its evidence stay.
@@ -36,6 +36,7 @@ fn restrict(cluster_cause: &Cause, object_causes: &[Cause]) -> Cause {
         return Cause {
             effects: object_cause.effects,
             next: object_cause.next.clone(),
+            joint: None,
             ..cluster_cause.clone()
         };
     }
