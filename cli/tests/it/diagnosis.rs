@@ -178,3 +178,24 @@ fn verify_fails_if_a_replica_was_not_compared() {
     let ran = kr_on(&cluster, &["partition", "verify", "orders-0"]);
     assert!(ran.code == 1 && ran.stdout.contains("not compared"), "{}", ran.page());
 }
+
+#[test]
+fn move_that_ends_during_the_reading_is_no_alarm_but_a_lagging_replica_is() {
+    const LIST_REASSIGNMENTS: i16 = 46;
+    for (command, ends) in [("doctor", true), ("pulse", true), ("doctor", false), ("pulse", false)] {
+        let cluster = FakeCluster::start(3);
+        cluster.state().add_topic("orders", 1);
+        cluster.state().partition("orders", 0).isr = vec![1, 2];
+        cluster.script(move |seen, state| {
+            if ends && seen.header.api_key == LIST_REASSIGNMENTS {
+                let partition = state.partition("orders", 0);
+                (partition.replicas, partition.isr) = (vec![1, 3], vec![1, 3]);
+            }
+            None
+        });
+
+        let ran = kr_on(&cluster, &[command, "--fail-on", "alarm"]);
+
+        assert_eq!(ran.code == 3, !ends, "{}", ran.page());
+    }
+}

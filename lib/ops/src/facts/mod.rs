@@ -3,6 +3,7 @@
 mod gaps;
 mod group_list;
 mod nodes;
+mod second_look;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -241,6 +242,7 @@ impl Reading {
             connectors(client, wanted, of_connectors),
         );
         gaps.into_iter().for_each(|gaps| self.gaps.merge(gaps));
+        second_look::confirm_lag(client, &mut self.facts).await;
         Ok(())
     }
 }
