@@ -54,7 +54,7 @@ fn voter_counts_only_if_it_fetches_during_the_check() {
     });
     assert_eq!(
         kr_on(&cluster, &["broker", "can-stop", "2"]).page(),
-        "[exit 3]\nno: without node 2, the quorum would have 1 healthy voter but needs 2\n"
+        "[exit 3]\nno: controller 3 does not follow the quorum; without node 2, the quorum would have 1 healthy voter but needs 2\n"
     );
 }
 
@@ -66,12 +66,35 @@ fn partitions_and_quorum_that_would_suffer_are_named() {
     assert_eq!(can_stop("3"), "[exit 0]\nyes: node 3 can be stopped\n");
     insta::assert_snapshot!(can_stop("1,2"), @r"
     [exit 3]
+    no: broker 3 is out of sync; without nodes 1,2, 1 partition would be offline; 1 partition would reject writes with acks=all; the quorum would have 1 healthy voter but needs 2
+
     TOPIC               PARTITION  REPLICAS  ISR AFTER  MIN ISR  EFFECT
     __consumer_offsets          0  1,2,3     3                2  under-min-isr
     __consumer_offsets          1  1,2,3                      2  offline
-
-    no: without nodes 1,2, 1 partition would be offline; 1 partition would reject writes with acks=all; the quorum would have 1 healthy voter but needs 2
     ");
+}
+
+#[test]
+fn broker_that_is_down_is_named_and_many_partitions_are_summed_up() {
+    let cluster = cluster();
+    cluster.state().add_topic("orders", 40);
+    for index in 0..40 {
+        let mut state = cluster.state();
+        let partition = state.partition("orders", index);
+        (partition.replicas, partition.isr, partition.leader) = (vec![1, 2, 4], vec![1, 2], 1);
+    }
+
+    insta::assert_snapshot!(kr_on(&cluster, &["broker", "can-stop", "1"]).page(), @r"
+    [exit 3]
+    no: broker 4 is already down; without node 1, 40 partitions would reject writes with acks=all
+
+    TOPIC   PARTITIONS  MIN ISR  EFFECT
+    orders          40        2  under-min-isr
+    `-o wide` lists each partition
+    ");
+    let wide = kr_on(&cluster, &["broker", "can-stop", "1", "-o", "wide"]);
+    assert_eq!(wide.stdout.matches("under-min-isr").count(), 40);
+    assert_eq!(kr_on(&cluster, &["broker", "can-stop", "3"]).code, 0);
 }
 
 #[test]
@@ -88,7 +111,8 @@ fn wait_ends_when_the_replica_has_caught_up() {
     let ran = kr_on(&cluster, &["broker", "can-stop", "1", "--wait", "2m"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     assert!(
-        ran.stderr.starts_with("waiting; no: without node 1, 1 partition would reject"),
+        ran.stderr
+            .starts_with("waiting; no: broker 3 is out of sync; without node 1, 1 partition would reject"),
         "{}",
         ran.stderr
     );

@@ -38,6 +38,10 @@ pub struct Evidence {
     pub nodes: BTreeSet<NodeId>,
     /// Partitions with a replica on a node to stop. Their ISR lacks the other brokers that do not answer.
     pub partitions: BTreeMap<TopicPartition, Partition>,
+    /// Brokers that are not fenced, and have confirmed the state of their replicas.
+    pub working: BTreeSet<NodeId>,
+    /// Brokers that the cluster lists as in service.
+    pub in_service: BTreeSet<NodeId>,
     /// `min.insync.replicas` of their topics, if known.
     pub min_isr: BTreeMap<String, MinIsr>,
     /// State of the quorum; `None` with ZooKeeper or if it is unknown.
@@ -54,13 +58,13 @@ impl Evidence {
 
         // The request for versions only finds the brokers that answer.
         let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
+        evidence.in_service.extend(&brokers);
         let wait = client.patience(NODE_WAIT);
         let (quorum, answers) =
             tokio::join!(confirmed_quorum(client, stopped), unconfirmed::versions(client, brokers, wait));
         evidence.set_quorum(quorum);
 
         let committed = evidence.quorum.as_ref().and_then(|quorum| quorum.status.high_watermark);
-        let mut confirming_brokers = BTreeSet::new();
         for (id, answer) in answers {
             // Nothing depends on a broker that is about to stop, so it may lag or fail to answer.
             let keeps_running = !stopped.contains(&id);
@@ -72,7 +76,7 @@ impl Evidence {
 
             match topics {
                 Ok(topics) => {
-                    confirming_brokers.insert(id);
+                    evidence.working.insert(id);
                     evidence.add(topics, stopped);
                 }
                 Err(why) if keeps_running => {
@@ -85,7 +89,7 @@ impl Evidence {
 
         // A broker that keeps running counts as in sync only if it has confirmed its state.
         for partition in evidence.partitions.values_mut() {
-            partition.isr.retain(|id| stopped.contains(id) || confirming_brokers.contains(id));
+            partition.isr.retain(|id| stopped.contains(id) || evidence.working.contains(id));
         }
         evidence.read_min_isr(client).await;
         Ok(evidence)

@@ -3,14 +3,14 @@
 //! [`kr_ops::cluster::stop_evidence`] reads the state, and [`StopEffect`] has the rules.
 //! If anything is unknown, the answer is never yes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_health::Data;
 use kr_health::StopEffect;
 use kr_ops::cluster::stop_evidence::Evidence;
 use kr_text::duration::parse_duration;
-use kr_text::list::comma_separated;
+use kr_text::list::{comma_separated, enumeration, first_lines};
 use kr_wire::ids::NodeId;
 use tokio::time::Instant;
 
@@ -27,6 +27,8 @@ Examples:
 
 /// Time between two checks of `--wait`.
 const INTERVAL: Duration = Duration::from_secs(1);
+/// Number of rows below the answer. More partitions are summed up by topic.
+const ROWS_MAX: usize = 10;
 
 /// Arguments of `kr broker can-stop`.
 #[derive(Debug, Args)]
@@ -54,7 +56,25 @@ struct StopVerdict {
     partitions: Vec<AffectedPartition>,
     /// Null unless the metadata quorum would lose its majority.
     quorum: Option<Shortage>,
+    /// Other nodes that these partitions or the quorum lack already.
+    missing_nodes: Vec<MissingNode>,
 }
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct MissingNode {
+    node: i32,
+    /// `down` for a broker that is fenced or not listed, `silent` for one that does not confirm its state, `out-of-sync`
+    /// for a working broker, and `lost-voter` for a controller that does not follow the quorum.
+    state: &'static str,
+}
+
+/// States of missing nodes, with the noun and the words for one and for several.
+const STATES: [(&str, &str, [&str; 2]); 4] = [
+    ("down", "broker", ["is already down", "are already down"]),
+    ("silent", "broker", ["does not answer", "do not answer"]),
+    ("out-of-sync", "broker", ["is out of sync", "are out of sync"]),
+    ("lost-voter", "controller", ["does not follow the quorum", "do not follow the quorum"]),
+];
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct AffectedPartition {
@@ -92,6 +112,29 @@ impl From<StopEffect> for Shortage {
     }
 }
 
+/// Returns the other nodes that the affected partitions lack, and the lost voters if the quorum is affected.
+fn missing_nodes(
+    evidence: &Evidence,
+    stopped: &BTreeSet<NodeId>,
+    partitions: &[AffectedPartition],
+    affects_quorum: bool,
+) -> Vec<MissingNode> {
+    let quorum = evidence.quorum.iter().filter(|_| affects_quorum);
+    let mut states =
+        BTreeMap::from_iter(quorum.flat_map(|quorum| &quorum.margin.lost).map(|id| (*id, "lost-voter")));
+    for partition in partitions {
+        let lacking = partition.replicas.iter().filter(|id| !partition.shortage.remaining.contains(id));
+        states.extend(lacking.copied().map(NodeId).map(|id| match evidence.in_service.contains(&id) {
+            false => (id, "down"),
+            true if evidence.working.contains(&id) => (id, "out-of-sync"),
+            true => (id, "silent"),
+        }));
+    }
+
+    let others = states.into_iter().filter(|(id, _)| !stopped.contains(id));
+    others.map(|(id, state)| MissingNode { node: id.0, state }).collect()
+}
+
 impl StopVerdict {
     fn of(evidence: &Evidence, stopped: &BTreeSet<NodeId>, allows_unavoidable: bool) -> Self {
         let partitions = evidence.partitions.iter().filter_map(|(name, partition)| {
@@ -109,7 +152,10 @@ impl StopVerdict {
             let voters: Vec<NodeId> = quorum.status.voters.iter().map(|voter| voter.id).collect();
             StopEffect::on_quorum(&voters, &quorum.margin, stopped).map(Shortage::from)
         });
-        let verdict = Self { nodes: ids(stopped), can_stop: None, partitions: partitions.collect(), quorum };
+        let partitions: Vec<AffectedPartition> = partitions.collect();
+        let missing_nodes = missing_nodes(evidence, stopped, &partitions, quorum.is_some());
+
+        let verdict = Self { nodes: ids(stopped), can_stop: None, partitions, quorum, missing_nodes };
         let is_blocked = verdict.shortages().any(|shortage| !(shortage.unavoidable && allows_unavoidable));
         Self { can_stop: (is_blocked || evidence.gaps.is_empty()).then_some(!is_blocked), ..verdict }
     }
@@ -118,7 +164,31 @@ impl StopVerdict {
         self.partitions.iter().map(|partition| &partition.shortage).chain(&self.quorum)
     }
 
-    /// Describes the answer and the effects in one line.
+    /// Names the missing nodes, as in `broker 2 is already down; `.
+    fn causes(&self) -> String {
+        let cause = |(state, noun, [one, several]): (&str, &str, [&str; 2])| {
+            let nodes = self.missing_nodes.iter().filter(|missing| missing.state == state);
+            match Vec::from_iter(nodes.map(|missing| missing.node))[..] {
+                [] => String::new(),
+                [node] => format!("{noun} {node} {one}; "),
+                ref nodes => format!("{noun}s {} {several}; ", enumeration(nodes)),
+            }
+        };
+        STATES.map(cause).concat()
+    }
+
+    /// Returns the affected partitions, those of one topic with the same effect and minimum together.
+    fn by_topic(&self) -> Vec<Vec<&AffectedPartition>> {
+        let mut rows: BTreeMap<_, Vec<&AffectedPartition>> = BTreeMap::new();
+        for partition in &self.partitions {
+            rows.entry((partition.effect, &partition.topic, partition.shortage.required))
+                .or_default()
+                .push(partition);
+        }
+        rows.into_values().collect()
+    }
+
+    /// Describes the answer, its causes and the effects in one line.
     fn summary(&self) -> String {
         let nodes = format!("{} {}", if self.nodes.len() == 1 { "node" } else { "nodes" }, self.name());
         let mut effects = Vec::new();
@@ -135,7 +205,7 @@ impl StopVerdict {
         match (self.can_stop, effects.join("; ")) {
             (Some(true), effects) if effects.is_empty() => format!("yes: {nodes} can be stopped"),
             (Some(true), effects) => format!("yes: {nodes} can be stopped, although {effects}"),
-            (Some(false), effects) => format!("no: without {nodes}, {effects}"),
+            (Some(false), effects) => format!("no: {}without {nodes}, {effects}", self.causes()),
             (None, _) => format!("unknown: cannot confirm that {nodes} can be stopped"),
         }
     }
@@ -146,22 +216,41 @@ impl Item for StopVerdict {
 
     fn write(items: &[Self], page: &mut Page) {
         for verdict in items {
-            let table = Table::of_items(
-                &verdict.partitions,
-                &[
-                    ("TOPIC", |row| Cell::text(&row.topic)),
-                    ("PARTITION", |row| Cell::number(row.partition)),
-                    ("REPLICAS", |row| Cell::text(comma_separated(&row.replicas))),
-                    ("ISR AFTER", |row| Cell::text(comma_separated(&row.shortage.remaining))),
-                    ("MIN ISR", |row| Cell::number(row.shortage.required)),
-                    ("EFFECT", |row| Cell::text(row.effect).styled(TextStyle::Bad)),
-                ],
-            );
-            if !table.is_empty() {
-                page.table(&table);
-                page.gap();
-            }
             page.line(&verdict.summary());
+            if verdict.partitions.is_empty() {
+                continue;
+            }
+
+            page.gap();
+            if page.shows_all() || verdict.partitions.len() <= ROWS_MAX {
+                page.table(&Table::of_items(
+                    &verdict.partitions,
+                    &[
+                        ("TOPIC", |row| Cell::text(&row.topic)),
+                        ("PARTITION", |row| Cell::number(row.partition)),
+                        ("REPLICAS", |row| Cell::text(comma_separated(&row.replicas))),
+                        ("ISR AFTER", |row| Cell::text(comma_separated(&row.shortage.remaining))),
+                        ("MIN ISR", |row| Cell::number(row.shortage.required)),
+                        ("EFFECT", |row| Cell::text(row.effect).styled(TextStyle::Bad)),
+                    ],
+                ));
+                continue;
+            }
+            let topics = verdict.by_topic();
+            let (shown, more) = first_lines(&topics, ROWS_MAX);
+            page.table(&Table::of_items(
+                shown,
+                &[
+                    ("TOPIC", |rows| Cell::text(&rows[0].topic)),
+                    ("PARTITIONS", |rows| Cell::number(rows.len())),
+                    ("MIN ISR", |rows| Cell::number(rows[0].shortage.required)),
+                    ("EFFECT", |rows| Cell::text(rows[0].effect).styled(TextStyle::Bad)),
+                ],
+            ));
+            page.line(&format!(
+                "{}`-o wide` lists each partition",
+                more.map(|more| more + "; ").unwrap_or_default()
+            ));
         }
     }
 
