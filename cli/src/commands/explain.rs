@@ -1,8 +1,11 @@
 //! `kr explain`: shows the causes of problems that concern one partition, topic, group, connector or broker, or all causes.
 
+use std::collections::BTreeSet;
+
 use kr_client::admin::TopicPartition;
 use kr_collect::GroupSurvey;
-use kr_health::{Cause, Checked, Data, Facts, GroupSummary, Subject, causes_of, diagnose};
+use kr_health::checks::{self, Finding};
+use kr_health::{Cause, Checked, Data, Facts, GroupSummary, Severity, Subject, Target, causes_of, diagnose};
 use kr_kafka::profile::MetadataStore;
 use kr_ops::advice::{self, advise};
 use kr_ops::facts::{Reading, Wanted};
@@ -88,6 +91,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     }
     let Reading { facts, gaps, excused, .. } = reading;
     let group = facts.groups.iter().find(|group| Some(&*group.id) == args.name.as_deref()).cloned();
+    let warnings = scope.topic_warnings(&facts, &wanted.data, context);
     let (causes, ignored) = scope.causes(facts, context);
     let failures = gaps.failures(&wanted.data);
     if let Scope::UnknownName(name) = scope {
@@ -98,7 +102,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         object: scope.describe(),
         examined,
         causes: &causes,
-        entries: causes.iter().map(DiagnosisEntry::from_cause).collect(),
+        entries: entries(&causes, &warnings),
         detail: match scope {
             _ if context.wants_details() => DiagnosisDetail::Full,
             Scope::Cluster => DiagnosisDetail::WithoutNotes("-v"),
@@ -124,6 +128,15 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     }
     excused.describe().iter().chain(&ignored).for_each(|sentence| context.note(sentence));
     Ok(exit.finish(context))
+}
+
+/// Returns an entry for each cause, and for each warning that no cause explains.
+fn entries(causes: &[Cause], warnings: &[Finding]) -> Vec<DiagnosisEntry> {
+    let unexplained = warnings.iter().filter(|finding| {
+        !causes.iter().any(|cause| cause.explains(finding.check.id, &finding.symptom.subject))
+    });
+    let of_causes = causes.iter().map(DiagnosisEntry::from_cause);
+    of_causes.chain(unexplained.map(|finding| DiagnosisEntry::from_findings(&[finding]))).collect()
 }
 
 /// Fails for a name that was not found, or only warns if an incident or a failed request can be the reason.
@@ -222,6 +235,23 @@ impl<'a> Scope<'a> {
             }
             _ => "run `kr doctor`, which also checks the settings.".to_owned(),
         }
+    }
+
+    /// Returns the warnings of `kr doctor` about a named topic, such as those about its replication factor.
+    fn topic_warnings(&self, facts: &Facts, read: &BTreeSet<Data>, context: &Context) -> Vec<Finding> {
+        let Self::Objects(subjects) = self else { return Vec::new() };
+        let mut watched = subjects.iter().filter(|subject| !context.config.expectations.ignores(subject));
+        let Some(Subject::Topic(name)) = watched.find(|subject| matches!(subject, Subject::Topic(_))) else {
+            return Vec::new();
+        };
+
+        let possible =
+            checks::checks().filter(|check| check.rule.needs.iter().all(|data| read.contains(data)));
+        let topic = Target::Topic(name.to_string());
+        let mut findings = checks::run(facts, &possible.collect::<Vec<_>>());
+        findings
+            .retain(|finding| finding.severity() == Severity::Warning && finding.symptom.subject == topic);
+        findings
     }
 
     /// Returns the causes that concern this part of the cluster, and a message if the context ignores some of it.

@@ -8,7 +8,7 @@ mod serve;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_health::{Cause, CauseKind, Data, FaultTolerance};
+use kr_health::{BrokerState, Cause, CauseKind, Data, FaultTolerance};
 use kr_monitor::explain;
 use kr_monitor::format::line;
 use kr_monitor::poller::{PollOptions, once};
@@ -143,9 +143,8 @@ struct Broker {
     fenced: bool,
     /// True if the broker does not respond to this client, although the controller has not fenced it.
     silent: bool,
-    /// True if the request to the broker has ended, so that `silent` is known.
     #[serde(skip)]
-    was_asked: bool,
+    state: BrokerState,
     leads: i64,
     replicas: i64,
     /// Its replicas that are not in the ISR.
@@ -315,11 +314,12 @@ fn voters(cluster: &ClusterState) -> Vec<Voter> {
 
 fn row_of(cluster: &ClusterState, id: NodeId, fenced: bool) -> Broker {
     let (leads, replicas, lagging) = cluster.loads.get(&id).copied().unwrap_or_default().for_metrics();
+    let state = cluster.broker_state(id).unknown_unless(cluster.pulses.contains_key(&id));
     Broker {
         id: id.0,
         fenced,
-        silent: cluster.broker_state(id).is_silent(),
-        was_asked: cluster.pulses.contains_key(&id),
+        silent: state.is_silent(),
+        state,
         leads,
         replicas,
         lagging,

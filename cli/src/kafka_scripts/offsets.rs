@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use kr_client::admin::{FoundOffset, OffsetSpec, TopicPartition};
 use kr_ops::topic::partition_set::PartitionSet;
-use serde::Deserialize;
+use kr_text::causes::with_causes;
+use kr_wire::fetch::IsolationLevel;
 
 use super::call::{Call, ScriptError, words};
 use super::options::ScriptOptions;
@@ -12,13 +14,6 @@ use super::topics::matching;
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= broker-list= command-config= topic= partitions= topic-partitions= time= exclude-internal-topics";
-
-#[derive(Deserialize)]
-struct ListedOffset {
-    topic: String,
-    partition: i32,
-    offset: Option<i64>,
-}
 
 const ALL_PARTITIONS: Range<i32> = 0..i32::MAX;
 
@@ -55,16 +50,13 @@ fn partition_numbers(options: &mut ScriptOptions) -> Result<Option<BTreeSet<i32>
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     let position = match options.value("time")?.as_deref() {
-        None | Some("-1" | "latest") => "latest".to_owned(),
-        Some("-2" | "earliest") => "earliest".to_owned(),
-        Some("-3" | "max-timestamp") => "max-timestamp".to_owned(),
-        Some(text) => {
-            let millis = text.parse::<i64>().ok().filter(|millis| *millis >= 0);
-            match millis.and_then(|millis| jiff::Timestamp::from_millisecond(millis).ok()) {
-                Some(time) => time.to_string(),
-                None => return Err(options.unsupported(&format!("--time {text}")).into()),
-            }
-        }
+        None | Some("-1" | "latest") => OffsetSpec::Latest,
+        Some("-2" | "earliest") => OffsetSpec::Earliest,
+        Some("-3" | "max-timestamp") => OffsetSpec::MaxTimestamp,
+        Some(text) => match text.parse() {
+            Ok(millis @ 0..) => OffsetSpec::Timestamp(millis),
+            _ => return Err(options.unsupported(&format!("--time {text}")).into()),
+        },
     };
     let partitions = partition_numbers(options)?;
     let pattern = options.value("topic")?;
@@ -92,20 +84,41 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         return Err(CliError::failed("no topic matches").into());
     }
 
-    let line = [&["offset", "list", "--at", &position, "--"], &words(&topics)[..]].concat();
-    let mut offsets: Vec<ListedOffset> = call.items(&line).await?;
-    offsets.retain(|row| {
-        selected.get(&row.topic).into_iter().flatten().any(|numbers| numbers.contains(&row.partition))
-    });
-    // A number that only some of the topics have is no error.
-    offsets.retain(|row| partitions.as_ref().is_none_or(|numbers| numbers.contains(&row.partition)));
-    if offsets.is_empty() {
+    let client = call.context.client().await?;
+    let mut asked = Vec::new();
+    for (_, topic) in client.describe_topics(&words(&topics)).await? {
+        let topic = topic?;
+        for partition in &topic.partitions {
+            let number = partition.id.0;
+            let has_rule =
+                selected.get(&topic.name).into_iter().flatten().any(|numbers| numbers.contains(&number));
+            // A number that only some of the topics have is no error.
+            if has_rule && partitions.as_ref().is_none_or(|numbers| numbers.contains(&number)) {
+                asked.push((TopicPartition::new(topic.name.as_str(), partition.id), position));
+            }
+        }
+    }
+    if asked.is_empty() {
         return Err(CliError::failed("no partition matches").into());
     }
+    print_offsets(call, client.offsets_now(&asked, IsolationLevel::ReadUncommitted).await)
+}
 
-    for ListedOffset { topic, partition, offset } in offsets {
-        if let Some(offset) = offset {
-            call.print_escaped(&format!("{topic}:{partition}:{offset}"))?;
+/// Prints the offsets that were found. Like Kafka's tool, it names the other partitions on stderr, and still succeeds.
+fn print_offsets(
+    call: &mut Call,
+    offsets: BTreeMap<TopicPartition, Result<FoundOffset, kr_client::Error>>,
+) -> Result<(), ScriptError> {
+    for (partition, found) in offsets {
+        match found.map(|found| found.offset) {
+            Ok(Some(offset)) => {
+                call.print_escaped(&format!("{}:{}:{offset}", partition.topic, partition.partition))?
+            }
+            Ok(None) => {}
+            Err(error) => call.context.warn(&format!(
+                "Skip getting offsets for topic-partition {partition} due to error: {}",
+                with_causes(&error)
+            )),
         }
     }
     Ok(())

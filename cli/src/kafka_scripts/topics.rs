@@ -35,7 +35,6 @@ struct CreatedTopic {
 struct DescribedTopic {
     name: String,
     id: Option<String>,
-    replication_factor: usize,
     partitions: Vec<DescribedPartition>,
     configs: Option<Vec<DescribedConfig>>,
 }
@@ -221,10 +220,6 @@ async fn add_reassignments(call: &mut Call, topics: &mut [DescribedTopic]) -> Re
             };
             partition.reassignment = Some(under_way.remove(&name).unwrap_or_else(ended));
         }
-        // Kafka's tool shows the replication factor from before the move.
-        if let Some(moving) = topic.partitions.first().and_then(|first| first.reassignment.as_ref()) {
-            topic.replication_factor = moving.origin().len();
-        }
     }
     Ok(())
 }
@@ -238,7 +233,11 @@ fn nodes_except(ids: &[i32], excluded: &[i32]) -> Vec<NodeId> {
 /// With filters, only the partitions that match one of them are printed. With `only_overrides`, only the summary is
 /// printed, and only if the topic has configs that are not defaults.
 fn description(topic: &DescribedTopic, filters: &[PartitionFilter], only_overrides: bool) -> Vec<String> {
-    let DescribedTopic { name, replication_factor, partitions, .. } = topic;
+    let DescribedTopic { name, partitions, .. } = topic;
+    // Kafka's tool shows the replicas of the first partition, without those that a reassignment is adding.
+    let replication_factor = partitions.first().map_or(0, |first| {
+        first.reassignment.as_ref().map_or(first.replicas.len(), |moving| moving.origin().len())
+    });
     let configs = topic.configs.iter().flatten().filter(|config| config.source != "default");
     let configs: Vec<String> = configs
         .map(|config| format!("{}={}", config.name, config.value.as_deref().unwrap_or("null")))

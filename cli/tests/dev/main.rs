@@ -23,6 +23,7 @@ mod kafka_scripts;
 mod lab;
 mod nodes;
 mod on_call;
+mod one_answer;
 mod other_clusters;
 mod own_prefix;
 mod partial_rights;

@@ -190,5 +190,10 @@ fn replicas_that_a_reassignment_adds_are_not_missing() {
     let is_full = |wait| kr_on(&cluster, &["wait", "--for", "isr-full", "--timeout", wait]).code;
     assert_eq!((reports(), is_full("2s")), ([1; 4], 3));
     cluster.state().adding.insert(("orders".to_owned(), 0), vec![3]);
-    assert_eq!((reports(), is_full("30s")), ([0; 4], 0));
+    assert_eq!((reports(), is_full("2s")), ([0; 4], 3), "the minimum is unknown");
+
+    for (min_isr, wait, code) in [("2", "30s", 0), ("3", "2s", 3)] {
+        cluster.state().config_defaults.insert("min.insync.replicas".to_owned(), min_isr.to_owned());
+        assert_eq!(is_full(wait), code, "min.insync.replicas={min_isr}");
+    }
 }

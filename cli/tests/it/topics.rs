@@ -87,7 +87,8 @@ fn list_shows_health_and_hides_internal_topics() {
           "last_write_ms": null,
           "written": null,
           "groups": null,
-          "groups_complete": null
+          "groups_complete": null,
+          "highest_replication_factor": null
         }
       ],
       "errors": []

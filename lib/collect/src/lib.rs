@@ -6,6 +6,7 @@ mod connectors;
 mod groups;
 mod history;
 mod isr_history;
+mod min_isr;
 mod nodes;
 mod offered;
 mod overdue;
@@ -22,10 +23,11 @@ pub use groups::{
     GroupPositions, RecordLookup, add_group_facts, group_positions, has_unread_records, read_next_records,
 };
 pub use history::{history, unreadable_log};
+pub use min_isr::min_isr_by_name;
 pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, probe_voters};
 pub use overdue::find_overdue_records;
 pub use quorum::{QuorumError, quorum};
-pub use readiness::{added_replicas, is_isr_full, is_quorum_full};
+pub use readiness::{is_isr_full, is_quorum_full};
 pub use throttles::ThrottleWatch;
 pub use transactions::{Survey, blocking_transactions};
 pub use watch::GroupSurvey;

@@ -9,17 +9,20 @@ use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use kr_client::Error;
-use kr_client::admin::{LogDir, LogDirs};
+use kr_client::admin::{LogDir, LogDirs, Reassignments};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::connection::raw::dial;
 use kr_client::{Client, Route, Topics};
-use kr_health::{AddedReplicas, FaultTolerance, Replication};
+use kr_health::{FaultTolerance, Replication};
 use kr_kafka::profile::MetadataStore;
+
+use crate::min_isr_by_name;
 
 /// Maximum time to wait for one node.
 const NODE_WAIT: Duration = Duration::from_secs(3);
 
-/// Returns true if every broker confirms that all replicas of a topic, or of all topics, are in sync.
+/// Returns true if every broker confirms that all replicas of a topic, or of all topics, are in sync. Replicas that a
+/// reassignment is adding count only if their partition is below min ISR without them.
 ///
 /// # Errors
 /// The topics cannot be read.
@@ -31,10 +34,19 @@ pub async fn is_isr_full(client: &Client, name: Option<&str>) -> Result<(bool, S
             None => return Ok((false, "the topic does not exist".to_owned())),
         },
     };
-    let added = added_replicas(client, &topics).await;
-    let (holds, seen) = isr(&topics, &added);
-    let doubt = if holds { unconfirmed_reason(client, name, &added).await } else { None };
-    Ok(doubt.map_or((holds, seen), |doubt| (false, doubt)))
+    let reassignments = client.reassignments_of(&topics).await;
+    let behind: usize = topics.iter().map(|topic| under_replicated(topic, &reassignments)).sum();
+    let all: usize = topics.iter().map(|topic| topic.partitions.len()).sum();
+    let seen = format!("{behind} of {all} partitions are under-replicated");
+    if behind > 0 {
+        return Ok((false, seen));
+    }
+
+    if let Some(reason) = waits_for_new_replicas(client, &topics, &reassignments).await {
+        return Ok((false, reason));
+    }
+    let doubt = unconfirmed_reason(client, name, &reassignments).await;
+    Ok(doubt.map_or((true, seen), |doubt| (false, doubt)))
 }
 
 /// Returns true if all voters follow the leader. A voter that has just been stopped may still seem to follow, so its
@@ -65,25 +77,41 @@ pub async fn is_quorum_full(client: &Client) -> Result<(bool, String), Error> {
     Ok((missing.is_empty(), seen))
 }
 
-/// Returns the replicas that reassignments are adding. If these are unknown, all replicas out of sync count as missing.
-pub async fn added_replicas<'a>(
-    client: &'a Client,
-    topics: impl IntoIterator<Item = &'a Topic>,
-) -> AddedReplicas {
-    AddedReplicas::from(&client.reassignments_of(topics).await.under_way)
-}
+/// Describes a partition that may reject writes until the replicas that a reassignment adds are in sync.
+async fn waits_for_new_replicas(
+    client: &Client,
+    topics: &[Topic],
+    reassignments: &Reassignments,
+) -> Option<String> {
+    let is_growing =
+        |topic: &Topic, partition: &Partition| !reassignments.adding(&topic.name, partition.id).is_empty();
+    let growing: Vec<&Topic> = topics
+        .iter()
+        .filter(|topic| topic.partitions.iter().any(|partition| is_growing(topic, partition)))
+        .collect();
+    let min_isrs = min_isr_by_name(client, growing.iter().map(|topic| topic.name.as_str())).await;
 
-/// Returns true if all partitions have a leader and all replicas are in sync.
-fn isr(topics: &[Topic], added: &AddedReplicas) -> (bool, String) {
-    let behind: usize = topics.iter().map(|topic| under_replicated(topic, added)).sum();
-    let all: usize = topics.iter().map(|topic| topic.partitions.len()).sum();
-    (behind == 0, format!("{behind} of {all} partitions are under-replicated"))
+    for topic in growing {
+        for partition in topic.partitions.iter().filter(|partition| is_growing(topic, partition)) {
+            let replication = Replication::of(partition, reassignments.adding(&topic.name, partition.id));
+            let state = match replication.is_under_min(min_isrs.get(&topic.name).copied()) {
+                Some(false) => continue,
+                Some(true) => "is below min ISR",
+                None => "has an unknown min ISR, and may reject writes",
+            };
+            return Some(format!(
+                "{}-{} {state} until its new replicas are in sync",
+                topic.name, partition.id
+            ));
+        }
+    }
+    None
 }
 
 /// Counts partitions without a leader or with replicas that are missing from the ISR.
-fn under_replicated(topic: &Topic, added: &AddedReplicas) -> usize {
+fn under_replicated(topic: &Topic, reassignments: &Reassignments) -> usize {
     let is_behind = |partition: &&Partition| {
-        let replication = Replication::of(partition, added.of(&topic.name, partition.id));
+        let replication = Replication::of(partition, reassignments.adding(&topic.name, partition.id));
         partition.leader.is_none() || replication.is_under_replicated()
     };
     topic.partitions.iter().filter(is_behind).count()
@@ -91,7 +119,11 @@ fn under_replicated(topic: &Topic, added: &AddedReplicas) -> usize {
 
 /// Returns a reason to doubt that all replicas are in sync. The broker that reported it may have lost the controller,
 /// or may not know yet that another node has stopped.
-async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedReplicas) -> Option<String> {
+async fn unconfirmed_reason(
+    client: &Client,
+    topic: Option<&str>,
+    reassignments: &Reassignments,
+) -> Option<String> {
     let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
     let names = topic.map(|name| [name]);
     let mut partition_counts = Vec::new();
@@ -106,7 +138,7 @@ async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedR
         };
 
         let topics: Vec<Topic> = answer.topics.into_iter().filter_map(Topic::of).collect();
-        match topics.iter().map(|topic| under_replicated(topic, added)).sum::<usize>() {
+        match topics.iter().map(|topic| under_replicated(topic, reassignments)).sum::<usize>() {
             0 => partition_counts.push((id, topics.iter().map(|topic| topic.partitions.len()).sum())),
             behind => return Some(format!("broker {id} reports {behind} under-replicated partitions")),
         }

@@ -191,7 +191,7 @@ impl Source {
             let described = SourceTopic {
                 id: topic.id.map(|id| id.to_string()),
                 partitions: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
-                replication_factor: i16::try_from(reassignments.replication_factor(topic))
+                replication_factor: i16::try_from(reassignments.replication_factor(topic).highest)
                     .unwrap_or(i16::MAX),
                 configs: entries.is_some().then_some(own),
                 effective_configs: values(&|name, _| {

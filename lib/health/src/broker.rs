@@ -51,6 +51,26 @@ impl BrokerState {
         }
     }
 
+    /// Derives the state for a command that has only listed the brokers, and sent a request to each. `is_fenced` is `None`
+    /// if the cluster does not list the broker, and `has_answered` if it was not asked. The list alone never shows that a
+    /// broker is up, because no broker is fenced while there is no controller.
+    pub fn from_listing(is_fenced: Option<bool>, has_answered: Option<bool>) -> Self {
+        let state = Self::from_evidence(BrokerEvidence {
+            is_list_known: true,
+            is_fenced,
+            is_shut_down: false,
+            silence: (has_answered == Some(false)).then(String::new),
+            store: MetadataStore::default(),
+        });
+        state.unknown_unless(has_answered.is_some())
+    }
+
+    /// Returns the state, but [`Self::Unknown`] instead of [`Self::Up`] if the broker was not asked.
+    #[must_use]
+    pub fn unknown_unless(self, was_asked: bool) -> Self {
+        if self == Self::Up && !was_asked { Self::Unknown } else { self }
+    }
+
     /// Returns true if the broker's process has ended. Until the controller fences a broker, only the quorum can confirm
     /// that other nodes miss it too.
     pub fn is_down(&self, process: Option<&Process>, is_missed_by_quorum: bool) -> bool {
@@ -78,4 +98,22 @@ impl BrokerState {
 /// leader that has failed is never replaced.
 pub fn is_leader_lost(has_no_controller: bool, leader: impl FnOnce() -> BrokerState) -> bool {
     has_no_controller && leader().is_silent()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn listed_broker_is_up_only_if_it_has_answered() {
+        for (is_fenced, has_answered, state) in [
+            (Some(false), Some(true), BrokerState::Up),
+            (Some(false), Some(false), BrokerState::Silent(String::new())),
+            (Some(false), None, BrokerState::Unknown),
+            (Some(true), None, BrokerState::Fenced),
+            (None, None, BrokerState::Missing),
+        ] {
+            assert_eq!(BrokerState::from_listing(is_fenced, has_answered), state);
+        }
+    }
 }

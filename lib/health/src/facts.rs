@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kr_client::admin::{ClusterNode, QuorumStatus, Reassignment, Reassignments, TopicPartition};
+use kr_client::admin::{
+    ClusterNode, QuorumStatus, Reassignment, Reassignments, ReplicationFactor, TopicPartition,
+};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::versions::Feature;
 use kr_kafka::profile::ClusterProfile;
@@ -253,6 +255,12 @@ impl Facts {
         self.reassignment(topic, partition).map_or_else(|| partition.replicas.clone(), Reassignment::target)
     }
 
+    /// Returns the replication factor that a topic has after its reassignments.
+    pub fn replication_factor(&self, topic: &Topic) -> ReplicationFactor {
+        let counts = topic.partitions.iter().map(|partition| self.target_replicas(topic, partition).len());
+        ReplicationFactor::from_counts(counts)
+    }
+
     /// Returns all reassignments in progress.
     pub fn reassignments(&self) -> Reassignments {
         Reassignments { under_way: (*self.under_way).clone(), is_unknown: !self.under_way.is_complete() }
@@ -287,7 +295,7 @@ impl Facts {
         let listed = self.brokers.iter().find(|broker| broker.id == id);
         BrokerState::from_evidence(BrokerEvidence {
             is_list_known: !self.brokers.is_empty(),
-            is_fenced: listed.map(|broker| broker.is_fenced == Some(true)),
+            is_fenced: listed.map(|broker| !broker.is_in_service()),
             is_shut_down: self.history.is_shut_down(id),
             silence: self.unreachable.get(&id).cloned(),
             store: self.profile.store,
@@ -312,7 +320,7 @@ impl Facts {
 
     /// Returns the brokers that are not fenced.
     pub fn in_service(&self) -> impl Iterator<Item = &ClusterNode> {
-        self.brokers.iter().filter(|broker| broker.is_fenced != Some(true))
+        self.brokers.iter().filter(|broker| broker.is_in_service())
     }
 
     /// Returns all partitions with their topics.

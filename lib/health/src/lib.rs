@@ -57,7 +57,7 @@ pub use kind::{CauseKind, Family};
 pub use kr_kafka::finding::Severity;
 pub use lag_episodes::{IsrUpdate, LagEpisodes};
 pub use partition::{
-    AddedReplicas, BrokerState, Confidence, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication,
+    BrokerState, Confidence, Health, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication,
 };
 pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER, VoterEvidence};
 pub use remedy::{Proposal, Remedy};

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use kr_client::admin::ClusterNode;
 use kr_client::admin::{Hidden, Listing, Positions, TotalLag};
 use kr_client::{Client, ErrorCode, Route};
 use kr_connect::{Connect, State, Summary};
@@ -217,7 +218,7 @@ impl Condition {
                 }
 
                 let broker = brokers.iter().find(|broker| broker.id == NodeId(*id));
-                let is_in_service = broker.is_some_and(|broker| broker.is_fenced != Some(true));
+                let is_in_service = broker.is_some_and(ClusterNode::is_in_service);
                 let seen = match broker {
                     None => "it does not exist",
                     Some(_) if is_in_service => "it is not fenced",
@@ -227,7 +228,7 @@ impl Condition {
             }
             Self::Brokers(wanted) => {
                 let brokers = client.describe_cluster().await?.brokers;
-                let count = brokers.iter().filter(|broker| broker.is_fenced != Some(true)).count();
+                let count = brokers.iter().filter(|broker| broker.is_in_service()).count();
                 Ok((count >= *wanted, format!("the cluster has {}", counted(count, "active broker"))))
             }
             Self::Feature { name, level } => {

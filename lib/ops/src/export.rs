@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use kr_client::Client;
 use kr_client::admin::Listing;
+use kr_client::admin::ReplicationFactor;
 use kr_text::count::counted;
 
 use crate::cluster_state::ClusterRead;
@@ -25,6 +26,8 @@ pub struct Export {
     pub comments: Vec<String>,
     /// Internal topics of applications that the exceptions of the scope leave out.
     pub excepted_topics: Vec<String>,
+    /// Topics whose partitions differ in their number of replicas. The file has no replication factor for them.
+    pub mixed_topics: Vec<(String, ReplicationFactor)>,
     /// Parts that could not be read.
     pub failures: Vec<Failure>,
 }
@@ -44,6 +47,7 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
     let excepted_topics: Vec<String> =
         content.objects(Section::Topics).into_iter().filter(is_left_out).map(|topic| topic.name()).collect();
     content.retain(is_exported);
+    let mixed_topics = mixed_topics(&content);
     remove_assignments_and_throttles(&mut content);
     content.scope = scope;
 
@@ -70,10 +74,14 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
     }
 
     comments.extend(describe_omissions(&content));
+    comments.extend(mixed_topics.iter().map(|(name, factor)| {
+        format!("Topic {name} has no replication_factor, because its partitions have {factor} replicas.")
+    }));
     Export {
         manifest: content,
         comments,
         excepted_topics,
+        mixed_topics,
         failures: failures.into_iter().map(|(_, failure)| failure).collect(),
     }
 }
@@ -85,6 +93,13 @@ async fn why_topics_may_be_missing(client: &Client, scope: &Scope) -> Option<Str
             client.are_acls_hidden().then(|| "an ACL that this user cannot read could hide one".to_owned())
         }
     }
+}
+
+fn mixed_topics(content: &Manifest) -> Vec<(String, ReplicationFactor)> {
+    let topics = content.topics.iter().flatten();
+    let factors = topics
+        .map(|(name, topic)| (name, ReplicationFactor::from_counts(topic.assignment.iter().map(Vec::len))));
+    factors.filter(|(_, factor)| factor.is_mixed()).map(|(name, factor)| (name.clone(), factor)).collect()
 }
 
 fn remove_assignments_and_throttles(content: &mut Manifest) {

@@ -38,7 +38,7 @@ pub async fn like(client: &Client, name: &str) -> Result<NewTopic, OpsError> {
     };
     let configs = client.describe_configs(&ConfigTarget::Topic(name.to_owned())).await?;
     let own = configs.into_iter().filter(|config| config.source == ConfigSource::Topic);
-    let replicas = client.reassignments_of([&topic]).await.replication_factor(&topic);
+    let replicas = client.reassignments_of([&topic]).await.replication_factor(&topic).highest;
     Ok(NewTopic {
         name: String::new(),
         partitions: i32::try_from(topic.partitions.len()).ok(),

@@ -10,7 +10,6 @@ use kr_monitor::state::age::OFFSETS_CURRENT;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::tally::{PartitionTallies, Tally};
 use kr_monitor::state::topic_summary::{TopicEntry, TopicSummary};
-use kr_wire::ids::PartitionId;
 
 use super::measure::Measure;
 use super::{Column, Entity, Field, RowId, Table, tone_if_any};
@@ -49,12 +48,11 @@ const COLUMNS: &[Column] = &[
     })
     .about("partitions"),
     Column::number("rf", "RF", 3, |cluster_state, row| {
-        let topic = topic_of(cluster_state, row);
-        let factor = topic.and_then(|topic| cluster_state.replication_factor(&topic.columns, PartitionId(0)));
-        Field::maybe(factor.map(|factor| factor as i64), "-")
+        let factor = summary(cluster_state, row).map(|summary| summary.replication_factor());
+        Field::maybe(factor.map(|factor| factor.lowest as i64), "-")
     })
     .ranked(3)
-    .about("replication factor of its first partition"),
+    .about("lowest replication factor of its partitions"),
     Column::number("min", "MIN", 4, |cluster_state, row| {
         Field::maybe(summary(cluster_state, row).and_then(|summary| summary.min_isr()).map(i64::from), "?")
     })

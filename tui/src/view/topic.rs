@@ -21,7 +21,6 @@ use kr_monitor::state::health::Health;
 use kr_monitor::state::topic_summary::TopicEntry;
 use kr_text::list::remainder;
 use kr_text::size::human_bytes;
-use kr_wire::ids::PartitionId;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
@@ -131,7 +130,7 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
 
     let summary = cluster.topic_summary(name);
     let health = summary.as_ref().map_or(Health::Well, |summary| summary.worst());
-    let replicas = cluster.replication_factor(&topic.columns, PartitionId(0));
+    let replicas = summary.as_ref().map(|summary| summary.replication_factor());
     let measured = cluster.unrecorded.throughput(name, cluster.now);
     let records = match measured.map(|found| &found.latest.records) {
         Some(Ok(records)) => format::count(*records),
@@ -142,7 +141,7 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
     let id = if model.size.0 >= TWO_COLUMNS { topic.columns.id } else { None };
     let facts = [
         ("partitions", Some(format::count(topic.columns.len() as i64))),
-        ("replicas", replicas.map(|count| count.to_string())),
+        ("replicas", replicas.map(|factor| factor.to_string())),
         ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
         ("records", Some(records)),
         ("leader size", measured.and_then(|found| found.latest.size).map(format::bytes)),

@@ -3,14 +3,14 @@
 use kr_client::Route;
 use kr_client::admin::{ClusterNode, LogDir};
 use kr_client::versions::NodeVersions;
-use kr_ops::cluster::load::{Load, loads};
+use kr_ops::cluster::load::{Load, read_loads};
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
 use super::list::BrokerRow;
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
-use crate::output::rows::node::FENCED;
+use crate::output::rows::node::broker_state_text;
 
 declare!("broker describe", selects: Cluster, needs: []);
 
@@ -58,15 +58,10 @@ impl Item for BrokerDescription {
         for row in items {
             let broker = &row.broker;
             page.heading(&format!("Broker {}", broker.id));
-            let state = match broker.fenced {
-                Some(true) => FENCED,
-                Some(false) => "up",
-                None => "-",
-            };
             page.fields([
                 ("Address", broker.address.clone().unwrap_or_else(|| "-".to_owned())),
                 ("Rack", broker.rack.clone().unwrap_or_else(|| "-".to_owned())),
-                ("State", state.to_owned()),
+                ("State", broker_state_text(&broker.state).to_owned()),
                 ("Leaders", format!("{} (preferred {})", broker.leaders, broker.preferred_leaders)),
                 ("Replicas", format!("{} ({} out of sync)", broker.replicas, broker.out_of_sync)),
             ]);
@@ -114,7 +109,7 @@ fn write_directories(directories: &[Directory], page: &mut Page) {
 pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let cluster = client.describe_cluster().await?;
-    let loads = loads(&client.list_topics().await?);
+    let loads = read_loads(&client).await?;
     let mut report = Report::default();
     for id in BrokerSet::ids(&args.brokers) {
         let node = cluster.brokers.iter().find(|broker| broker.id == id);
@@ -125,27 +120,34 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
             report.failures.push(Failure::of(id.to_string(), &error));
             continue;
         }
-        report.items.push(row(&client, id, node, load.unwrap_or_default()).await);
+        let row = row(&client, id, node, load.unwrap_or_default()).await;
+        row.broker.warn_if_silent(context);
+        report.items.push(row);
     }
     context.show(&report)
 }
 
 async fn row(client: &Client, id: NodeId, node: Option<&ClusterNode>, load: Load) -> BrokerDescription {
     // An unavailable or fenced broker does not respond, but the other data is still useful.
-    let is_up = node.is_some_and(|node| node.is_fenced != Some(true));
-    let (versions, directories) = if is_up {
-        let asked = [id];
-        let (versions, mut directories) =
-            tokio::join!(client.node_versions(Route::Broker(id)), client.describe_log_dirs(&asked, None));
-        let directories = directories.remove(&id).and_then(Result::ok);
-        (versions.ok(), directories.map(|found| found.iter().map(directory).collect()))
-    } else {
-        (None, None)
-    };
+    if !node.is_some_and(ClusterNode::is_in_service) {
+        return BrokerDescription {
+            broker: BrokerRow::of(id, node, load, None),
+            directories: None,
+            features: None,
+        };
+    }
+
+    let asked = [id];
+    let (versions, mut directories) =
+        tokio::join!(client.node_versions(Route::Broker(id)), client.describe_log_dirs(&asked, None));
+    // The state shows that both requests have failed.
+    let features = versions.ok().map(|versions| features(&versions));
+    let directories = directories.remove(&id).and_then(Result::ok);
+    let has_answered = features.is_some() || directories.is_some();
     BrokerDescription {
-        broker: BrokerRow::of(id, node, load),
-        directories,
-        features: versions.map(|versions| features(&versions)),
+        broker: BrokerRow::of(id, node, load, Some(has_answered)),
+        directories: directories.map(|found| found.iter().map(directory).collect()),
+        features,
     }
 }
 

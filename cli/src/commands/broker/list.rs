@@ -1,19 +1,22 @@
 //! `kr broker list`: lists brokers with their number of leaders and replicas. Includes fenced brokers if the cluster
 //! reports them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_client::Route;
 use kr_client::admin::ClusterNode;
+use kr_health::BrokerState;
+use kr_kafka::profile::ClusterProfile;
 use kr_maps::CollectMap;
-use kr_ops::cluster::load::{Load, loads};
+use kr_ops::cluster::load::{Load, read_loads};
 use kr_wire::ids::NodeId;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_without_controller;
+use crate::output::rows::node::broker_state_cell;
 
 declare!("broker list", selects: Cluster, needs: [], covers: Visible);
 
@@ -45,13 +48,18 @@ pub struct BrokerRow {
     pub preferred_leaders: usize,
     /// Replicas on it.
     pub replicas: usize,
-    /// Replicas that are not in sync.
+    /// Replicas that are not in sync, except those that a reassignment is adding.
     pub out_of_sync: usize,
+    /// Its state.
+    #[serde(skip)]
+    pub state: BrokerState,
 }
 
 impl BrokerRow {
-    /// Combines the known data of a broker. `node` is its entry in the cluster's list.
-    pub fn of(id: NodeId, node: Option<&ClusterNode>, load: Load) -> Self {
+    /// Combines the known data of a broker. `node` is its entry in the cluster's list, and `has_answered` is `None` if it
+    /// was not asked.
+    pub fn of(id: NodeId, node: Option<&ClusterNode>, load: Load, has_answered: Option<bool>) -> Self {
+        let state = BrokerState::from_listing(node.map(|node| !node.is_in_service()), has_answered);
         Self {
             id: id.0,
             address: node.map(|node| node.address.to_string()),
@@ -61,6 +69,17 @@ impl BrokerRow {
             preferred_leaders: load.preferred,
             replicas: load.replicas,
             out_of_sync: load.out_of_sync,
+            state,
+        }
+    }
+
+    /// Prints a warning if the broker does not answer although the cluster counts it as alive.
+    pub fn warn_if_silent(&self, context: &mut Context) {
+        if self.state.is_silent() {
+            let id = self.id;
+            context.warn(&format!(
+                "warning: broker {id} does not answer, so its leaders and replicas may be outdated; see `kr explain {id}`"
+            ));
         }
     }
 }
@@ -80,12 +99,10 @@ impl Item for ListedBroker {
         ("BROKER|ID", |row| Cell::number(row.broker.id)),
         ("ADDRESS", |row| Cell::text_or_dash(row.broker.address.as_deref())),
         ("RACK", |row| Cell::text_or_dash(row.broker.rack.as_deref())),
-        ("STATE", |row| match (row.broker.fenced, &row.broker.address) {
-            (_, None) => Cell::text("down").exported_as("gone").styled(TextStyle::Bad),
+        ("STATE", |row| match &row.broker.state {
             // The evidence would displace a column at a width of 80. `-o wide` shows it.
-            (Some(true), _) => Cell::text("down").exported_as("fenced").styled(TextStyle::Bad),
-            (Some(false), _) => Cell::text("up").exported_as("active").styled(TextStyle::Good),
-            (None, _) => Cell::text("-"),
+            BrokerState::Fenced => Cell::text("down").exported_as("fenced").styled(TextStyle::Bad),
+            state => broker_state_cell(state),
         }),
         ("LEADERS", |row| Cell::number(row.broker.leaders)),
         ("PREFERRED|PREFERRED LEADERS", |row| Cell::number(row.broker.preferred_leaders)),
@@ -103,44 +120,38 @@ published!(ListedBroker, "broker list");
 /// Runs `kr broker list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let (rows, mut releases, _) =
-        tokio::join!(rows(&client), releases(&client), warn_without_controller(&client, context));
-    let mut rows = rows?;
-    if args.fenced {
-        rows.retain(|row| row.fenced == Some(true) || row.address.is_none());
-    }
+    let listing = async { Ok::<_, CliError>((client.describe_cluster().await?, read_loads(&client).await?)) };
+    let (listing, answers, _) =
+        tokio::join!(listing, profiles(&client), warn_without_controller(&client, context));
+    let (cluster, loads) = listing?;
 
-    let listed = |broker: BrokerRow| ListedBroker { release: releases.remove(&NodeId(broker.id)), broker };
-    context.show(&Report::of(rows.into_iter().map(listed).collect()))
+    // Clusters that do not report fenced brokers omit those that are down. Only their replicas show them.
+    let ids: BTreeSet<NodeId> =
+        cluster.brokers.iter().map(|broker| broker.id).chain(loads.keys().copied()).collect();
+    let mut rows = Vec::new();
+    for id in ids {
+        let node = cluster.brokers.iter().find(|broker| broker.id == id);
+        let answer = answers.get(&id);
+        let load = loads.get(&id).copied().unwrap_or_default();
+        let broker = BrokerRow::of(id, node, load, answer.map(Option::is_some));
+        broker.warn_if_silent(context);
+        if !args.fenced || broker.state.is_out_of_service() {
+            let release = answer.and_then(|profile| Some(profile.as_ref()?.release?.to_string()));
+            rows.push(ListedBroker { broker, release });
+        }
+    }
+    context.show(&Report::of(rows))
 }
 
-/// Asks each broker, because they differ during a rolling upgrade.
-async fn releases(client: &Client) -> BTreeMap<NodeId, String> {
+/// Asks each broker, because they differ during a rolling upgrade. One that does not answer has no profile.
+async fn profiles(client: &Client) -> BTreeMap<NodeId, Option<ClusterProfile>> {
     let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
     let asked = brokers.into_iter().map(|id| {
         let client = client.clone();
         async move {
-            let versions = timeout(client.patience(BROKER_WAIT), client.node_versions(Route::Broker(id)))
-                .await
-                .ok()?
-                .ok()?;
-            Some((id, versions.profile().release?.to_string()))
+            let answer = timeout(client.patience(BROKER_WAIT), client.node_versions(Route::Broker(id))).await;
+            (id, answer.ok().and_then(Result::ok).map(|versions| versions.profile()))
         }
     });
-    JoinSet::from_iter(asked).join_all().await.into_iter().flatten().collect_map()
-}
-
-async fn rows(client: &Client) -> Result<Vec<BrokerRow>, CliError> {
-    let cluster = client.describe_cluster().await?;
-    let mut loads = loads(&client.list_topics().await?);
-    let mut rows: Vec<BrokerRow> = Vec::new();
-    for broker in &cluster.brokers {
-        let load = loads.remove(&broker.id).unwrap_or_default();
-        rows.push(BrokerRow::of(broker.id, Some(broker), load));
-    }
-    // Add brokers that have replicas but are not listed. Clusters that do not report fenced brokers omit those that are
-    // down.
-    rows.extend(loads.into_iter().map(|(id, load)| BrokerRow::of(id, None, load)));
-    rows.sort_by_key(|row| row.id);
-    Ok(rows)
+    JoinSet::from_iter(asked).join_all().await.into_iter().collect_map()
 }

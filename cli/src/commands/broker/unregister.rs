@@ -3,6 +3,7 @@
 //! The controller does not reassign the broker's replicas. If it still has some, `--yes` is required. An active broker
 //! is rejected.
 
+use kr_client::admin::Reassignments;
 use kr_ops::cluster::load::loads;
 use kr_ops::send::Target;
 use kr_wire::ids::NodeId;
@@ -58,7 +59,8 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
         let code = kr_client::ErrorCode::BROKER_ID_NOT_REGISTERED;
         return Err(kr_client::Error::broker(format!("unregister broker {id}"), code, None).into());
     }
-    let load = loads(&client.list_topics().await?).remove(&id).unwrap_or_default();
+    // Reassignments do not change the number of replicas that the metadata lists.
+    let load = loads(&client.list_topics().await?, &Reassignments::default()).remove(&id).unwrap_or_default();
     let row = BrokerUnregisterRow { id: id.0, fenced, replicas: load.replicas };
     change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |_| Target::Node(id)).await
 }

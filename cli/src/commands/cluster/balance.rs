@@ -97,9 +97,9 @@ async fn brokers(
         context.note(&format!("note: {partitions} being reassigned: only the target replicas are counted"));
     }
     reassignments.set_targets(&mut topics);
-    let loads = loads(&topics);
+    let loads = loads(&topics, &reassignments);
 
-    let active = cluster.brokers.iter().filter(|broker| broker.is_fenced != Some(true));
+    let active = cluster.brokers.iter().filter(|broker| broker.is_in_service());
     let ids: Vec<_> = active.map(|broker| broker.id).collect();
     let mut directories = client.describe_log_dirs(&ids, None).await;
 

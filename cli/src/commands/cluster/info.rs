@@ -124,7 +124,7 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     }
 
     let knows_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
-    let fenced = cluster.brokers.iter().filter(|broker| broker.is_fenced == Some(true)).count();
+    let fenced = cluster.brokers.iter().filter(|broker| !broker.is_in_service()).count();
     let profile = client.profile().await;
     let info = Info {
         cluster_id: cluster.cluster_id,

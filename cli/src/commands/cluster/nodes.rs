@@ -2,12 +2,13 @@
 //! are registered but gone, which block feature upgrades.
 
 use kr_client::admin::Node;
+use kr_health::BrokerState;
 use kr_kafka::features::METADATA_VERSION;
 
 use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
-use crate::output::rows::node::{fenced_cell, quorum_role_cell};
+use crate::output::rows::node::{broker_state_cell, quorum_role_cell};
 
 declare!("cluster nodes", selects: Cluster, needs: []);
 
@@ -48,6 +49,8 @@ struct ClusterNodeRow {
     ghost: Option<bool>,
     /// Levels of features that it supports; null when it did not answer.
     features: Option<Vec<FeatureRange>>,
+    #[serde(skip)]
+    broker_state: Option<BrokerState>,
 }
 
 impl ClusterNodeRow {
@@ -63,16 +66,17 @@ impl ClusterNodeRow {
             quorum: node.quorum.map(|part| part.name()),
             ghost: knows_controllers.then(|| node.is_ghost()),
             features: ranges(node),
+            broker_state: node.broker.as_ref().map(|broker| {
+                BrokerState::from_listing(Some(!broker.is_in_service()), Some(node.features.is_some()))
+            }),
         }
     }
 
     fn state(&self) -> Cell {
-        match (self.ghost, self.fenced) {
-            (Some(true), _) => Cell::text("ghost").styled(TextStyle::Bad),
-            (_, Some(true)) => fenced_cell(),
-            (_, Some(false)) => Cell::text("up").exported_as("active").styled(TextStyle::Good),
-            (_, None) => Cell::text("-"),
+        if self.ghost == Some(true) {
+            return Cell::text("ghost").styled(TextStyle::Bad);
         }
+        self.broker_state.as_ref().map_or_else(|| Cell::text("-"), broker_state_cell)
     }
 
     fn metadata(&self) -> String {

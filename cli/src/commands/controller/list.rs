@@ -3,11 +3,13 @@
 use kr_client::admin::Node;
 use kr_kafka::profile::MetadataStore;
 
+use kr_health::BrokerState;
+
 use crate::commands::prelude::*;
 use crate::context::warnings::note_unknown_registrations;
 use crate::output::hint::MIGRATION_HINT;
 use crate::output::rows::feature_range::{FeatureRange, ranges};
-use crate::output::rows::node::{fenced_cell, quorum_role_cell};
+use crate::output::rows::node::{broker_state_cell, quorum_role_cell};
 
 declare!("controller list", selects: Cluster, needs: []);
 
@@ -32,7 +34,7 @@ struct ControllerRow {
 
 impl ControllerRow {
     fn of(node: &Node) -> Self {
-        let is_fenced = node.broker.as_ref().is_some_and(|broker| broker.is_fenced == Some(true));
+        let is_fenced = node.broker.as_ref().is_some_and(|broker| !broker.is_in_service());
         Self {
             id: node.id.0,
             address: node.controller_address.as_ref().map(ToString::to_string),
@@ -60,7 +62,7 @@ impl Item for ControllerRow {
         ("ALSO BROKER|BROKER", |row| Cell::yes_or_no(row.broker)),
         ("STATE", |row| match row.features {
             Some(_) => Cell::text("up").styled(TextStyle::Good),
-            None if row.is_down => fenced_cell(),
+            None if row.is_down => broker_state_cell(&BrokerState::Fenced),
             None => Cell::text("unknown"),
         }),
     ];

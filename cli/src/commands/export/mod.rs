@@ -96,7 +96,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let client = context.client_to_change().await?;
-    let Export { manifest, comments, excepted_topics, failures } =
+    let Export { manifest, comments, excepted_topics, mixed_topics, failures } =
         read(&client, scope, args.optional_section()).await;
     let is_empty = !Section::ALL.into_iter().any(|section| manifest.has(section));
     match args.format {
@@ -116,6 +116,14 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         let count = counted(excepted_topics.len(), "internal topic");
         let names = first_few(&excepted_topics, NAMES_MAX);
         context.note(&format!("left out {count} of applications: {names}; --include-internal exports them"));
+    }
+    if !mixed_topics.is_empty() {
+        let names: Vec<String> =
+            mixed_topics.iter().map(|(name, factor)| format!("{name} ({factor})")).collect();
+        context.warn(&format!(
+            "warning: left out the mixed replication factor of {}; give all partitions the same with `kr topic set-rf TOPIC N`",
+            first_few(&names, NAMES_MAX)
+        ));
     }
     let (shown, more) = first_lines(&failures, FAILURES_MAX);
     context.print_gaps_and_failures(shown);

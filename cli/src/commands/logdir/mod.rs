@@ -50,7 +50,7 @@ async fn describe_directories(
 ) -> Result<LogDirs, CliError> {
     client.catch_up(&[]).await;
     let cluster = client.describe_cluster().await?;
-    let alive = cluster.brokers.iter().filter(|broker| broker.is_fenced != Some(true));
+    let alive = cluster.brokers.iter().filter(|broker| broker.is_in_service());
     let alive: Vec<NodeId> = alive.map(|broker| broker.id).collect();
     let wanted: Vec<NodeId> = match brokers {
         [] => alive,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::TopicPartition;
+use kr_health::BrokerState;
 use kr_health::partition::ReplicaRow;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::partition::observe;
@@ -13,7 +14,7 @@ use kr_wire::ids::{LeaderEpoch, PartitionId};
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
-use crate::output::rows::node::fenced_cell;
+use crate::output::rows::node::broker_state_cell;
 use crate::output::rows::partition::PartitionRow;
 
 declare!("partition describe", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
@@ -106,13 +107,10 @@ pub fn table<'a>(rows: impl IntoIterator<Item = (String, &'a ReplicaRow)>) -> Ta
                 true => Cell::text("yes"),
                 false => Cell::text("no").styled(TextStyle::Warning),
             }),
-            ("BROKER STATE", |(_, replica)| match (replica.alive, replica.fenced) {
-                (true, _) => Cell::text("up").exported_as("alive").styled(TextStyle::Good),
-                (false, Some(true)) => fenced_cell(),
-                (false, _) if replica.trouble.is_some() => {
-                    Cell::text("no answer").exported_as("silent").styled(TextStyle::Bad)
-                }
-                (false, _) => Cell::text("down").exported_as("dead").styled(TextStyle::Bad),
+            ("BROKER STATE", |(_, replica)| match replica.broker_state() {
+                state @ BrokerState::Up => broker_state_cell(&state).exported_as("alive"),
+                state @ BrokerState::Missing => broker_state_cell(&state).exported_as("dead"),
+                state => broker_state_cell(&state),
             }),
             ("END", |(_, replica)| Cell::maybe(replica.end_offset)),
             ("LAG|BEHIND", |(_, replica)| Cell::maybe(replica.behind)),

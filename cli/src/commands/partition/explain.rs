@@ -7,12 +7,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::admin::{Listing, TopicPartition};
+use kr_client::admin::{Listing, Reassignments, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_health::partition::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
-use kr_health::{
-    AddedReplicas, Cause, Confidence, Data, Facts, Missing, Replication, Subject, causes_of, diagnose,
-};
+use kr_health::{Cause, Confidence, Data, Facts, Missing, Replication, Subject, causes_of, diagnose};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::facts::{Reading, Wanted};
 use kr_ops::partition::observe::{self, Replicas};
@@ -100,11 +98,11 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     if args.selection.is_empty() {
         leave_out_ignored(&mut all_topics, context);
     }
-    let added_replicas = kr_collect::added_replicas(&client, &all_topics).await;
+    let reassignments = client.reassignments_of(&all_topics).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
 
     let named = if args.selection.is_empty() {
-        unhealthy_partitions(&all_topics, &added_replicas, &silence.brokers, context)
+        unhealthy_partitions(&all_topics, &reassignments, &silence.brokers, context)
     } else {
         args.selection.find(&client, &mut report.failures).await?
     };
@@ -178,14 +176,14 @@ fn leave_out_ignored(topics: &mut Vec<Topic>, context: &mut Context) {
 /// in-sync replicas on unresponsive brokers.
 fn unhealthy_partitions(
     topics: &[Topic],
-    added: &AddedReplicas,
+    reassignments: &Reassignments,
     silent: &BTreeSet<NodeId>,
     context: &mut Context,
 ) -> SelectedPartitions {
     let mut named = SelectedPartitions::default();
     for topic in topics {
         let unhealthy = topic.partitions.iter().filter(|partition| {
-            let replication = Replication::of(partition, added.of(&topic.name, partition.id));
+            let replication = Replication::of(partition, reassignments.adding(&topic.name, partition.id));
             let has_silent_replica = partition.isr.iter().any(|node| silent.contains(node));
             partition.leader.is_none() || replication.is_under_replicated() || has_silent_replica
         });

@@ -7,7 +7,7 @@ use kr_client::admin::{EligibleReplicas, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_maps::look_up_all;
 use kr_ops::cluster::unconfirmed;
-use kr_ops::topic::health::HealthFacts;
+use kr_ops::topic::health::{HealthFacts, MinIsrUse};
 use kr_ops::topic::measure::Ends;
 
 use crate::commands::prelude::*;
@@ -73,7 +73,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let topics = topics(args, context, &mut report.failures).await?;
     let client = context.client().await?;
     let all: Vec<&Topic> = topics.iter().map(Arc::as_ref).collect();
-    let facts = HealthFacts::look_up(&client, &all, args.health.needs_min_isr()).await;
+    let min_isr_use = if args.health.needs_min_isr() { MinIsrUse::Required } else { MinIsrUse::Unused };
+    let facts = HealthFacts::look_up(&client, &all, min_isr_use).await;
     report.failures.extend(facts.unjudged.clone());
 
     let selected = select_partitions(args, &topics, &facts);

@@ -3,7 +3,7 @@
 use kr_connect::{State, Summary};
 use kr_health::Data;
 use kr_health::nodes::{Disk, NodeFacts};
-use kr_health::{GroupSummary, TopicLag};
+use kr_health::{BrokerState, GroupSummary, TopicLag};
 use kr_monitor::state::ClusterState;
 
 use super::{Broker, Pulse};
@@ -15,7 +15,10 @@ pub(super) fn of(pulse: &Pulse, state: &ClusterState) -> Metrics {
     let mut metrics = Metrics::new("kr_pulse", pulse.cluster_id.clone());
     // Without a controller, or while a broker that has failed is not fenced yet, the ISRs look better than they are.
     let has_no_controller = state.quorum.is_none() || state.has_no_controller();
-    let all_answer = pulse.brokers.iter().all(|broker| broker.fenced || (broker.was_asked && !broker.silent));
+    let all_answer = pulse
+        .brokers
+        .iter()
+        .all(|broker| broker.state == BrokerState::Up || broker.state.is_out_of_service());
     let sees_all_topics = state.diagnosis.hidden.topics.is_none() || state.excused().contains(Data::Topics);
     let are_isrs_reliable = sees_all_topics && all_answer && !has_no_controller;
     let is_all_checked = are_isrs_reliable
@@ -162,8 +165,7 @@ fn add_brokers(metrics: &mut Metrics, brokers: &[Broker], sees_all: bool, is_exa
         brokers.iter().for_each(|broker| gauge.sample(&[("node", &broker.id)], value(broker)));
     };
     add("broker_up", "1 if the broker is not fenced and answers.", &|broker| {
-        (broker.fenced || broker.silent || broker.was_asked)
-            .then_some(i64::from(!broker.fenced && !broker.silent))
+        (broker.state != BrokerState::Unknown).then_some(i64::from(broker.state == BrokerState::Up))
     });
     add("broker_leaders", "Partitions that the broker leads.", &|broker| lower_bound(broker.leads, sees_all));
     add("broker_replicas", "Replicas on the broker.", &|broker| lower_bound(broker.replicas, sees_all));

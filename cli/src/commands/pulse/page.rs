@@ -1,6 +1,6 @@
 //! Output of `kr pulse` for people. It fits a small terminal, unless `-o wide` asks for everything.
 
-use kr_health::{Cause, Checked};
+use kr_health::{BrokerState, Cause, Checked};
 use kr_ops::facts::Reading;
 use kr_text::list::{comma_separated, first_few};
 use kr_text::local_time::show_rfc3339;
@@ -11,7 +11,7 @@ use crate::output::answer::Answer;
 use crate::output::diagnosis::{
     DiagnosisAnswer, DiagnosisDetail, DiagnosisEntry, Examined, describe_notes, shortened_blocks,
 };
-use crate::output::rows::node::fenced_cell;
+use crate::output::rows::node::broker_state_cell;
 
 const COLUMNS: usize = 80;
 /// Lines of a terminal with 24, less the next prompt and the lines about what was left out and the exit code.
@@ -212,11 +212,10 @@ impl Pulse {
             &self.brokers,
             &[
                 ("BROKER", |row| Cell::number(row.id)),
-                ("STATE", |row| match (row.fenced, row.silent) {
-                    (true, _) => fenced_cell(),
-                    (false, true) => Cell::text("no answer").exported_as("silent").styled(TextStyle::Bad),
-                    (false, false) if !row.was_asked => Cell::text("unknown").styled(TextStyle::Warning),
-                    (false, false) => Cell::text("up").styled(TextStyle::Good),
+                ("STATE", |row| match &row.state {
+                    state @ BrokerState::Up => broker_state_cell(state).exported_as("up"),
+                    state @ BrokerState::Missing => broker_state_cell(state).exported_as("fenced"),
+                    state => broker_state_cell(state),
                 }),
                 ("LEADERS|LEADS", |row| Cell::number(row.leads)),
                 ("REPLICAS", |row| Cell::number(row.replicas)),

@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
+use kr_health::Health;
 use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::topic::activity::{Activities, activities};
-use kr_ops::topic::health::{HealthFacts, PartitionHealth};
+use kr_ops::topic::health::{HealthFacts, MinIsrUse, PartitionHealth};
 use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
 use kr_ops::topic::pattern::NamePattern;
 use kr_ops::topic::writes::LastWrite;
@@ -23,6 +24,7 @@ use crate::context::unmatched::Matching;
 use crate::context::warnings::warn_without_controller;
 use crate::inputs::selection::health::HealthArgs;
 use crate::output::Column;
+use crate::output::rows::replication_factor::factor_cell;
 use crate::process::discard::discard;
 
 declare!("topic list", selects: Cluster, needs: [Quorum], covers: Visible);
@@ -95,13 +97,13 @@ struct TopicRow {
     id: Option<String>,
     internal: bool,
     partitions: usize,
-    /// Highest replica count among the partitions, after the reassignments in progress.
+    /// Lowest replica count among the partitions, after the reassignments in progress.
     replication_factor: usize,
     /// Partitions with replicas that are not in sync.
     under_replicated: usize,
-    /// Partitions with fewer replicas in sync than min.insync.replicas; null unless it was asked for.
+    /// Partitions with fewer replicas in sync than min.insync.replicas; may be null unless it was asked for, or replicas are out of sync.
     under_min_isr: Option<usize>,
-    /// Partitions with exactly min.insync.replicas in sync; null unless it was asked for.
+    /// Partitions with exactly min.insync.replicas in sync; null if `under_min_isr` is.
     at_min_isr: Option<usize>,
     /// Partitions without a leader.
     offline: usize,
@@ -124,6 +126,14 @@ struct TopicRow {
     groups: Option<Vec<String>>,
     /// True if all groups could be examined, so that no other one reads it; null unless asked for.
     groups_complete: Option<bool>,
+    /// Highest replica count among the partitions; null if all have the same.
+    highest_replication_factor: Option<usize>,
+    /// State of the worst partition.
+    #[serde(skip)]
+    worst: Health,
+    /// Partitions in that state.
+    #[serde(skip)]
+    worst_count: usize,
     #[serde(skip)]
     last_write: LastWrite,
     #[serde(skip)]
@@ -149,8 +159,10 @@ impl TopicRow {
             topic.partitions.iter().map(|partition| found.health.judge(topic, partition)).collect();
         let count =
             |matches: fn(PartitionHealth) -> bool| health.iter().filter(|health| matches(**health)).count();
+        let worst = health.iter().map(|health| health.state).max().unwrap_or(Health::Well);
         let bytes = found.bytes.as_ref().map(|bytes| bytes.topic(topic));
         let reassignments = &found.health.reassignments;
+        let factor = reassignments.replication_factor(topic);
         // The count is unknown if the state of any partition is.
         let reassigning: Option<usize> = topic
             .partitions
@@ -166,7 +178,8 @@ impl TopicRow {
             id: topic.id.map(|id| id.to_string()),
             internal: topic.is_internal,
             partitions: topic.partitions.len(),
-            replication_factor: reassignments.replication_factor(topic),
+            replication_factor: factor.lowest,
+            highest_replication_factor: factor.is_mixed().then_some(factor.highest),
             under_replicated: count(|health| health.is_under_replicated),
             under_min_isr: min_isr.map(|_| count(|health| health.is_under_min_isr)),
             at_min_isr: min_isr.map(|_| count(|health| health.is_at_min_isr)),
@@ -180,6 +193,8 @@ impl TopicRow {
             written: (last_write != LastWrite::Unknown).then_some(last_write != LastWrite::Never),
             groups: activities.map(|all| all.users.groups(&topic.name).to_vec()),
             groups_complete: activities.map(|all| all.users.unknown_groups.is_empty()),
+            worst,
+            worst_count: health.iter().filter(|health| health.state == worst).count(),
             last_write,
             shows: OptionalColumns {
                 usage: found.activities.is_some(),
@@ -192,19 +207,14 @@ impl TopicRow {
     }
 
     fn health(&self) -> Cell {
-        let under_min_isr = self.under_min_isr.unwrap_or(0);
-        let (text, style) = if self.offline > 0 {
-            (format!("{} offline", self.offline), TextStyle::Bad)
-        } else if under_min_isr > 0 {
-            (format!("{under_min_isr} below min ISR"), TextStyle::Bad)
-        } else if self.under_replicated > 0 {
-            (format!("{} under-replicated", self.under_replicated), TextStyle::Warning)
-        } else if self.shows.is_doubtful {
-            ("unconfirmed".to_owned(), TextStyle::Warning)
-        } else if let Some(count @ 1..) = self.reassigning {
-            (format!("{count} reassigning"), TextStyle::Plain)
-        } else {
-            ("ok".to_owned(), TextStyle::Good)
+        let count = self.worst_count;
+        let (text, style) = match self.worst {
+            Health::Offline => (format!("{count} offline"), TextStyle::Bad),
+            Health::UnderMin => (format!("{count} below min ISR"), TextStyle::Bad),
+            Health::UnderReplicated => (format!("{count} under-replicated"), TextStyle::Warning),
+            _ if self.shows.is_doubtful => ("unconfirmed".to_owned(), TextStyle::Warning),
+            Health::Reassigned => (format!("{count} reassigning"), TextStyle::Plain),
+            Health::NotPreferred | Health::Well => ("ok".to_owned(), TextStyle::Good),
         };
         Cell::text(text).styled(style)
     }
@@ -237,7 +247,12 @@ impl Item for TopicRow {
         let columns: [(bool, Column<'_, Self>); 10] = [
             (true, ("TOPIC|NAME", |row| Cell::text(&row.name))),
             (true, ("PARTITIONS", |row| Cell::number(row.partitions))),
-            (true, ("REPLICATION FACTOR|REPLICAS", |row| Cell::number(row.replication_factor))),
+            (
+                true,
+                ("REPLICATION FACTOR|REPLICAS", |row| {
+                    factor_cell(row.replication_factor, row.highest_replication_factor)
+                }),
+            ),
             (shows.count, ("RECORDS AT MOST", |row| Cell::maybe(row.records_at_most))),
             (shows.size, ("SIZE OF LEADERS", |row| Cell::maybe(row.leader_bytes.map(human_bytes)))),
             (shows.size, ("SIZE OF ALL REPLICAS", |row| Cell::maybe(row.replica_bytes.map(human_bytes)))),
@@ -287,7 +302,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let health_filter = args.health;
     let needs_min_isr =
         health_filter.needs_min_isr() || context.view.asks_for(&["under_min_isr", "at_min_isr"]);
-    let facts = HealthFacts::look_up(&client, &topics, needs_min_isr).await;
+    let min_isr_use = if needs_min_isr { MinIsrUse::Required } else { MinIsrUse::WorstState };
+    let facts = HealthFacts::look_up(&client, &topics, min_isr_use).await;
     let mut found = TopicData { health: facts, ..TopicData::default() };
     topics.retain(|topic| {
         let is_wanted = |partition| health_filter.wants(found.health.judge(topic, partition));

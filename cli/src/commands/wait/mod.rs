@@ -31,6 +31,7 @@ const HELP: &str = "Conditions:
   connector=NAME       the connector and all its tasks are running
   connector=NAME:STATE it is in this state: paused, stopped, failed, absent, ...
 
+isr-full waits for the new replicas of a reassignment only while their partition is below min ISR.
 isr-full without a topic and lag= fail with exit code 5 if topics may be hidden from this user.
 
 Examples:

@@ -8,3 +8,4 @@ pub mod lag;
 pub mod node;
 pub mod partition;
 pub mod producer;
+pub mod replication_factor;

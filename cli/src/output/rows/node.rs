@@ -1,13 +1,31 @@
 //! Words for the state and the role of a node in tables. Programs get Kafka's words.
 
+use kr_health::BrokerState;
+
 use crate::output::{Cell, TextStyle};
 
-/// State of a fenced broker. Only the diagnosis finds out whether its process still runs, so the evidence is named too.
-pub const FENCED: &str = "down (fenced)";
+/// Returns the words for the state of a broker.
+pub fn broker_state_text(state: &BrokerState) -> &'static str {
+    match state {
+        BrokerState::Up => "up",
+        BrokerState::Unknown => "unknown",
+        BrokerState::Silent(_) => "no answer",
+        // Only the diagnosis finds out whether its process still runs, so the evidence is named too.
+        BrokerState::Fenced | BrokerState::ShutDown => "down (fenced)",
+        BrokerState::Missing => "down",
+    }
+}
 
-/// Returns the cell with the state of a fenced broker.
-pub fn fenced_cell() -> Cell {
-    Cell::text(FENCED).exported_as("fenced").styled(TextStyle::Bad)
+/// Returns the cell with the state of a broker.
+pub fn broker_state_cell(state: &BrokerState) -> Cell {
+    let (exported, style) = match state {
+        BrokerState::Up => ("active", TextStyle::Good),
+        BrokerState::Unknown => ("unknown", TextStyle::Warning),
+        BrokerState::Silent(_) => ("silent", TextStyle::Bad),
+        BrokerState::Fenced | BrokerState::ShutDown => ("fenced", TextStyle::Bad),
+        BrokerState::Missing => ("gone", TextStyle::Bad),
+    };
+    Cell::text(broker_state_text(state)).exported_as(exported).styled(style)
 }
 
 /// Returns the cell with a role in the quorum. Its leader is the active controller.

@@ -41,6 +41,14 @@ pub struct ClusterNode {
     pub is_fenced: Option<bool>,
 }
 
+impl ClusterNode {
+    /// Returns true if the cluster counts the broker as alive. One that does not report fencing lists no others. The broker
+    /// may still not answer.
+    pub fn is_in_service(&self) -> bool {
+        self.is_fenced != Some(true)
+    }
+}
+
 impl Client {
     /// Describes the cluster (DescribeCluster; Metadata on clusters older than 2.8).
     pub async fn describe_cluster(&self) -> Result<ClusterInfo, Error> {

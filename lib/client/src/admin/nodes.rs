@@ -176,7 +176,7 @@ impl Client {
     /// Requests the supported features from each reachable node.
     async fn ask_for_features(&self, nodes: &mut [Node]) {
         let asked = nodes.iter().filter_map(|node| {
-            let is_up = node.broker.as_ref().is_some_and(|broker| broker.is_fenced != Some(true));
+            let is_up = node.broker.as_ref().is_some_and(ClusterNode::is_in_service);
             let address = match (&node.broker, &node.controller_address) {
                 (Some(broker), _) if is_up => broker.address.clone(),
                 (_, Some(address)) if !node.is_ghost() => address.clone(),

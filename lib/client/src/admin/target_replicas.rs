@@ -9,7 +9,7 @@ use std::time::Duration;
 use kr_wire::ids::{NodeId, PartitionId};
 use tokio::time::timeout;
 
-use super::{Reassignment, TopicPartition};
+use super::{Reassignment, ReplicationFactor, TopicPartition};
 use crate::cluster_view::{Partition, Topic};
 use crate::error::Error;
 use crate::metadata_request::Topics;
@@ -63,13 +63,13 @@ impl Reassignments {
         (!self.is_unknown || !may_be_reassigning(partition)).then(|| self.of(topic, partition.id).is_some())
     }
 
-    /// Returns the highest number of target replicas among the partitions of a topic.
-    pub fn replication_factor(&self, topic: &Topic) -> usize {
+    /// Returns the replication factor that a topic has after its reassignments.
+    pub fn replication_factor(&self, topic: &Topic) -> ReplicationFactor {
         let counts = topic.partitions.iter().map(|partition| match self.of(&topic.name, partition.id) {
             Some(moving) => moving.target().len(),
             None => partition.replicas.len(),
         });
-        counts.max().unwrap_or(0)
+        ReplicationFactor::from_counts(counts)
     }
 }
 

@@ -7,7 +7,7 @@ use kr_wire::ids::{LeaderEpoch, NodeId};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{BrokerState, Confidence, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication};
+use super::{BrokerState, Confidence, Health, MinIsr, PartitionFinding, Reason, ReplicaFacts, Replication};
 use crate::cause::Cause;
 use crate::kind::{CauseKind, Family};
 use crate::transaction::BlockingTransaction;
@@ -44,6 +44,16 @@ pub struct ReplicaRow {
     /// Leader epoch of its last record. It is only read while the partition has no leader.
     #[serde(skip)]
     pub last_epoch: Option<LeaderEpoch>,
+}
+
+impl ReplicaRow {
+    /// Returns the state of its broker.
+    pub fn broker_state(&self) -> BrokerState {
+        // A broker that is neither alive nor in trouble was not asked, because the cluster does not list it as running.
+        let is_fenced = self.fenced == Some(true);
+        let is_listed = is_fenced || self.alive || self.trouble.is_some();
+        BrokerState::from_listing(is_listed.then_some(is_fenced), Some(self.alive))
+    }
 }
 
 /// A line of evidence.
@@ -107,15 +117,6 @@ impl ReplicaObservations {
     fn gained(&self) -> Option<i64> {
         Some(self.now.end_offset? - self.end_before?)
     }
-
-    fn broker(&self) -> BrokerState {
-        match (&self.now.trouble, self.now.fenced) {
-            (_, Some(true)) => BrokerState::Fenced,
-            _ if self.now.alive => BrokerState::Up,
-            (Some(_), _) => BrokerState::Silent(String::new()),
-            (None, _) => BrokerState::Missing,
-        }
-    }
 }
 
 /// Data from which the causes are derived.
@@ -158,20 +159,16 @@ impl PartitionEvidence {
         let replicas = self.ids(|_| true);
         let isr = self.ids(|replica| replica.now.in_sync);
         let replication = self.replication(&replicas, &isr);
-        if replication.leader.is_none() {
-            State::Leaderless
-        } else if replication.is_under_min(self.min_isr) == Some(true) {
-            State::UnderMinIsr
-        } else if replication.is_under_replicated() {
-            State::UnderReplicated
-        } else if self.replicas.iter().any(|replica| replica.now.in_sync && self.is_stalled(replica)) {
-            State::Unconfirmed
-        } else if !self.transactions.is_empty() {
-            State::Blocked
-        } else if isr.len() < replicas.len() {
-            State::Reassigning
-        } else {
-            State::Healthy
+        let has_stalled_replica =
+            self.replicas.iter().any(|replica| replica.now.in_sync && self.is_stalled(replica));
+        match Health::new(replication, self.min_isr, isr.len() < replicas.len()) {
+            Health::Offline => State::Leaderless,
+            Health::UnderMin => State::UnderMinIsr,
+            Health::UnderReplicated => State::UnderReplicated,
+            _ if has_stalled_replica => State::Unconfirmed,
+            _ if !self.transactions.is_empty() => State::Blocked,
+            Health::Reassigned => State::Reassigning,
+            Health::NotPreferred | Health::Well => State::Healthy,
         }
     }
 
@@ -189,7 +186,7 @@ impl PartitionEvidence {
         let seconds = self.between.as_secs_f64().max(0.001);
         let of_leader = self.leader().and_then(ReplicaObservations::gained).unwrap_or(0);
         ReplicaFacts {
-            broker: replica.broker(),
+            broker: replica.now.broker_state(),
             failure: if replica.now.has_failed { replica.now.trouble.clone() } else { None },
             is_offline: replica.now.is_offline,
             behind: replica.now.behind,

@@ -4,14 +4,10 @@
 //! - A partition without a leader is below its minimum (`kafka-topics --under-min-isr-partitions`).
 //! - Brokers of Kafka 3.7 and newer never require more replicas in sync than a partition has (KAFKA-15583).
 
-use std::collections::BTreeMap;
-
 use kr_kafka::profile::ClusterProfile;
 use kr_kafka::rules::Rule;
-use kr_maps::CollectMap;
-use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::ids::NodeId;
 
-use kr_client::admin::{Reassignment, TopicPartition};
 use kr_client::cluster_view::Partition;
 
 /// `min.insync.replicas` of a topic.
@@ -93,31 +89,6 @@ impl<'a> Replication<'a> {
         }
         let in_sync = i64::try_from(self.isr.len()).ok()?;
         Some(in_sync - i64::from(min_isr.of(self.replicas.len())))
-    }
-}
-
-/// Replicas that reassignments are adding, by partition.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct AddedReplicas(BTreeMap<TopicPartition, Vec<NodeId>>);
-
-impl AddedReplicas {
-    /// Returns the replicas that are being added to a partition.
-    pub fn of(&self, topic: &str, partition: PartitionId) -> &[NodeId] {
-        if self.0.is_empty() {
-            return &[];
-        }
-        self.0.get(&TopicPartition::new(topic, partition)).map_or(&[], Vec::as_slice)
-    }
-}
-
-impl From<&BTreeMap<TopicPartition, Reassignment>> for AddedReplicas {
-    fn from(under_way: &BTreeMap<TopicPartition, Reassignment>) -> Self {
-        Self(
-            under_way
-                .iter()
-                .map(|(partition, moving)| (partition.clone(), moving.adding.clone()))
-                .collect_map(),
-        )
     }
 }
 

@@ -97,7 +97,7 @@ pub(crate) fn of_dirs(facts: &Facts, seen: impl Fn(&Disk) -> Option<String>) -> 
 /// Reports the fenced brokers. One that was drained and then stopped is only a note.
 fn fenced_brokers(facts: &Facts) -> Vec<Symptom> {
     let mut symptoms = Vec::new();
-    for broker in facts.brokers.iter().filter(|broker| broker.is_fenced == Some(true)) {
+    for broker in facts.brokers.iter().filter(|broker| !broker.is_in_service()) {
         let mut symptom = Symptom::about(Target::Broker(broker.id), broker.address.to_string());
         if facts.is_retired(broker.id) {
             symptom.add("it is stopped, and has no replicas");

@@ -172,9 +172,9 @@ fn min_isr(facts: &Facts, topic: &Topic) -> Option<usize> {
     facts.min_isr(topic).and_then(|min| usize::try_from(min.configured).ok())
 }
 
-/// Returns the lowest number of target replicas among the partitions.
+/// Returns the lowest replication factor, or `None` if the cluster lists no replicas.
 fn factor(facts: &Facts, topic: &Topic) -> Option<usize> {
-    topic.partitions.iter().map(|partition| facts.target_replicas(topic, partition).len()).min()
+    Some(facts.replication_factor(topic).lowest).filter(|lowest| *lowest > 0)
 }
 
 /// Returns one observation per topic with the number of affected partitions and the first of them.
@@ -209,11 +209,11 @@ fn of_partitions(
 }
 
 fn of_topics(facts: &Facts, is_so: impl Fn(&Facts, &Topic) -> bool) -> Vec<Symptom> {
-    let topics = facts.topics.iter().filter(|topic| factor(facts, topic) > Some(0) && is_so(facts, topic));
+    let topics = facts.topics.iter().filter(|topic| factor(facts, topic).is_some() && is_so(facts, topic));
     let symptom = |topic: &Topic| {
         let min = min_isr(facts, topic).map_or("unknown".to_owned(), |min| min.to_string());
         let seen =
-            format!("replication factor {}, min.insync.replicas {min}", factor(facts, topic).unwrap_or(0));
+            format!("replication factor {}, min.insync.replicas {min}", facts.replication_factor(topic));
         Symptom::about(Target::Topic(topic.name.clone()), seen)
     };
     topics.map(symptom).collect()

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use kr_client::{Client, Options, Route};
 use kr_health::{Fact, Facts, Missing};
-use kr_kafka::configs::MIN_ISR;
 use kr_ops::error::OpsError;
 use kr_ops::facts::{Reading, Wanted};
 use kr_wire::ids::{NodeId, Offset};
@@ -49,6 +48,8 @@ pub async fn read(client: &Client, wanted: &Wanted) -> Result<(Reading, ClusterS
     }
 
     state.apply_events(events.unwrap_or_default());
+    // The configs are newer than the events, which may concern a deleted topic of the same name.
+    state.observe(min_isrs(&reading.facts));
     state.tick(system_time());
     state.settle();
     Ok((reading, state))
@@ -117,25 +118,28 @@ fn pulses(facts: &Facts, applied: &BTreeMap<NodeId, Option<Offset>>) -> Vec<Brok
     answering.chain(silent).collect()
 }
 
-fn other_observations(Reading { facts, details, .. }: &Reading) -> [Observation; 7] {
+fn other_observations(Reading { facts, details, .. }: &Reading) -> [Observation; 6] {
     let topics = facts.topics.iter().map(|topic| Arc::new(convert::topic_columns(topic))).collect();
-    let min_isrs = facts.topic_configs.keys().filter_map(|topic| {
-        let min_isr = i32::try_from(facts.topic_number(topic, MIN_ISR)?).ok()?;
-        Some(TopicConfig { topic: topic.as_str().into(), min_isr: Ok(min_isr), overrides: Vec::new() })
-    });
     let moves = known(&facts.under_way).map(|under_way| convert::reassignments(under_way.clone()));
     let transactions = Search { found: facts.transactions.to_vec(), gap: known(&facts.transactions).err() };
     let listed = details.groups.iter().map(convert::group).collect();
 
     [
         Observation::Topics(observed(Topics { is_complete: true, topics, gone: Vec::new() })),
-        Observation::Configs(observed(min_isrs.collect())),
         Observation::OngoingReassignment(observed(moves)),
         Observation::Nodes(Box::new(observed(((*facts.nodes).clone(), None)))),
         Observation::Transactions(observed(transactions)),
         Observation::Groups(observed((listed, Vec::from_iter(known(&facts.groups).err())))),
         Observation::GroupSummaries(observed(facts.groups.to_vec())),
     ]
+}
+
+fn min_isrs(facts: &Facts) -> Observation {
+    let configs = facts.topics.iter().filter_map(|topic| {
+        let min_isr = Ok(facts.min_isr(topic)?.configured);
+        Some(TopicConfig { topic: topic.name.as_str().into(), min_isr, overrides: Vec::new() })
+    });
+    Observation::Configs(observed(configs.collect()))
 }
 
 fn observed<T>(value: T) -> ObservedValue<T> {

@@ -1,31 +1,14 @@
-//! State of a partition, always shown as a word, never by colour alone.
+//! Criteria for the state of a partition, and the number of partitions in each state.
 //!
 //! The rules for under-replicated and below min ISR are in [`kr_health`], which all commands use.
 
 use std::iter::Sum;
 
-pub use kr_health::MinIsr;
 use kr_health::Replication;
+pub use kr_health::{Health, MinIsr};
 use kr_wire::ids::NodeId;
 
 use crate::snapshot::{OngoingReassignment, Partition};
-
-/// State of a partition, from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Health {
-    /// All replicas are in sync, and the preferred replica is the leader.
-    Well,
-    /// All replicas are in sync, but the preferred replica is not the leader.
-    NotPreferred,
-    /// A reassignment is in progress, and no replica is missing apart from those being added.
-    Reassigned,
-    /// Under-replicated: replicas are missing from the ISR.
-    UnderReplicated,
-    /// The ISR is smaller than `min.insync.replicas`: writes with acks=all are rejected.
-    UnderMin,
-    /// There is no leader, or it has failed and no controller can replace it.
-    Offline,
-}
 
 /// Criteria for the health of a partition besides its own state.
 #[derive(Clone, Copy, Debug, Default)]
@@ -45,57 +28,10 @@ impl Criteria<'_> {
         let leader = partition.leader.filter(|id| !self.lost_leaders.contains(id));
         Replication { leader, replicas: partition.replicas, isr: partition.isr, adding }
     }
-}
 
-impl Health {
-    /// Words of all states in exports and filters. They must not change.
-    pub const WORDS: [&'static str; 6] =
-        ["ok", "not preferred", "reassigning", "URP !", "<MIN !!", "OFFLINE !!!"];
-
-    /// Other words that filters accept, each with one of [`Self::WORDS`] in lower case.
-    pub const SYNONYMS: [(&'static str, &'static str); 4] = [
-        ("moved", "not preferred"),
-        ("under-replicated", "urp !"),
-        ("below min isr", "<min !!"),
-        ("offline", "offline !!!"),
-    ];
-
-    /// Returns the state of a partition. If the minimum is unknown, it is never [`Health::UnderMin`].
-    pub fn of(partition: &Partition<'_>, criteria: &Criteria<'_>) -> Self {
-        let replication = criteria.replication(partition);
-        if replication.leader.is_none() {
-            Self::Offline
-        } else if replication.is_under_min(criteria.min_isr) == Some(true) {
-            Self::UnderMin
-        } else if replication.is_under_replicated() {
-            Self::UnderReplicated
-        } else if criteria.reassignment.is_some() {
-            Self::Reassigned
-        } else if replication.is_not_preferred() {
-            Self::NotPreferred
-        } else {
-            Self::Well
-        }
-    }
-
-    /// Returns the word in exports and filters.
-    pub fn word(self) -> &'static str {
-        Self::WORDS[self as usize]
-    }
-
-    /// Returns the label on the screen.
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::Well | Self::NotPreferred | Self::Reassigned => self.word(),
-            Self::UnderReplicated => "under-replicated !",
-            Self::UnderMin => "below min ISR !",
-            Self::Offline => "offline !",
-        }
-    }
-
-    /// Returns true if the state is a problem.
-    pub fn is_problem(self) -> bool {
-        self >= Self::UnderReplicated
+    /// Returns the state of a partition.
+    pub fn health(&self, partition: &Partition<'_>) -> Health {
+        Health::new(self.replication(partition), self.min_isr, self.reassignment.is_some())
     }
 }
 
@@ -168,7 +104,7 @@ mod tests {
         let (replicas, isr) = (nodes(&[1, 2, 3]), nodes(isr));
         let leader = leader.map(NodeId);
         let partition = Partition { leader, epoch: None, replicas: &replicas, isr: &isr, offline: &[] };
-        Health::of(&partition, &Criteria { min_isr: min.and_then(min_isr), ..Criteria::default() })
+        Criteria { min_isr: min.and_then(min_isr), ..Criteria::default() }.health(&partition)
     }
 
     #[test]
@@ -208,7 +144,7 @@ mod tests {
             let criteria = Criteria { min_isr: min_isr(2), reassignment: Some(&moving), lost_leaders: &[] };
             let mut counts = Counts::default();
             counts.add(&partition, &criteria);
-            assert_eq!(Health::of(&partition, &criteria), health, "{isr:?} of {replicas:?}");
+            assert_eq!(criteria.health(&partition), health, "{isr:?} of {replicas:?}");
             assert_eq!(counts.under_replicated, under_replicated, "{isr:?} of {replicas:?}");
         }
     }

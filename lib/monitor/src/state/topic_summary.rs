@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kr_client::admin::ReplicationFactor;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 
@@ -73,7 +74,7 @@ impl TopicSummary {
         for (number, partition) in topic.partitions() {
             let criteria = criteria.of(number);
             counts.add(&partition, &criteria);
-            let health = Health::of(&partition, &criteria);
+            let health = criteria.health(&partition);
             if health != Health::Well {
                 unwell.push((number, health));
             }
@@ -102,10 +103,19 @@ impl TopicSummary {
         &self.of.name
     }
 
-    /// Returns the effective `min.insync.replicas` of the first partition, if known.
+    /// Returns the replication factor that the topic has after its reassignments.
+    pub fn replication_factor(&self) -> ReplicationFactor {
+        ReplicationFactor::from_counts(self.of.partitions().map(|(number, partition)| {
+            let removing = self.criteria.of(number).reassignment.map_or(&[][..], |moving| &moving.removing);
+            partition.replicas.iter().filter(|node| !removing.contains(node)).count()
+        }))
+    }
+
+    /// Returns the highest effective `min.insync.replicas` among the partitions, if known.
     pub fn min_isr(&self) -> Option<i32> {
-        let replicas = self.of.partitions().next().map_or(usize::MAX, |(_, first)| first.replicas.len());
-        self.criteria.min_isr.map(|min| min.of(replicas))
+        let min_isr = self.criteria.min_isr?;
+        let replicas = self.of.partitions().map(|(_, partition)| partition.replicas.len()).max();
+        Some(min_isr.of(replicas.unwrap_or(usize::MAX)))
     }
 
     /// Computes the totals again with other criteria, and updates `loads`.

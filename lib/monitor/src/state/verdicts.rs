@@ -61,7 +61,7 @@ impl ClusterState {
     pub fn health(&self, topic_partition: &TopicPartition) -> Option<Health> {
         let topic = &self.topic(&topic_partition.topic)?.columns;
         let partition = topic.partition(topic_partition.partition)?;
-        Some(Health::of(&partition, &self.criteria_of(topic).of(topic_partition.partition)))
+        Some(self.criteria_of(topic).of(topic_partition.partition).health(&partition))
     }
 
     /// Returns the effective `min.insync.replicas` of a partition, if known.

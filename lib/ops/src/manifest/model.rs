@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 
+use kr_client::admin::ReplicationFactor;
 use kr_kafka::acl::{Acl, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_kafka::scram::ScramMechanism;
@@ -66,11 +67,10 @@ impl Topic {
             return Self { partitions, ..Self::default() };
         }
 
-        let replicas = assignment.first().map(Vec::len);
-        let common = replicas.filter(|count| assignment.iter().all(|brokers| brokers.len() == *count));
+        let factor = ReplicationFactor::from_counts(assignment.iter().map(Vec::len));
         Self {
             partitions,
-            replication_factor: common.and_then(|count| i16::try_from(count).ok()),
+            replication_factor: if factor.is_mixed() { None } else { i16::try_from(factor.lowest).ok() },
             assignment,
             configs: None,
         }

@@ -52,7 +52,7 @@ impl From<&Facts> for PlanCluster {
 
 fn add_brokers(plan_cluster: &mut PlanCluster, brokers: &[ClusterNode]) {
     for broker in brokers {
-        let is_usable = broker.is_fenced != Some(true);
+        let is_usable = broker.is_in_service();
         plan_cluster
             .brokers
             .insert(broker.id, PlanBroker { rack: broker.rack.clone(), is_usable, ..PlanBroker::default() });

@@ -268,7 +268,7 @@ async fn read_fenced_brokers(client: &Client, topics: &[NewTopic], state: &mut S
 
     let listed = optional(client, async { client.describe_cluster().await.ok() }).await;
     let brokers = listed.into_iter().flat_map(|cluster| cluster.brokers);
-    state.facts.brokers.extend(brokers.filter(|broker| broker.is_fenced == Some(true)));
+    state.facts.brokers.extend(brokers.filter(|broker| !broker.is_in_service()));
 }
 
 /// Reads data that only adds warnings. A change needs neither the right to it nor the brokers that have it.

@@ -258,10 +258,11 @@ impl PlanExecution<'_> {
         let mut reported = 0;
         loop {
             let topics = self.client.list_topics().await?;
-            let added = kr_collect::added_replicas(self.client, &topics).await;
+            let reassignments = self.client.reassignments_of(&topics).await;
             let sick = topics.iter().flat_map(|topic| {
-                let is_sick =
-                    |p: &&Partition| Replication::of(p, added.of(&topic.name, p.id)).is_under_replicated();
+                let is_sick = |p: &&Partition| {
+                    Replication::of(p, reassignments.adding(&topic.name, p.id)).is_under_replicated()
+                };
                 let name = |p: &Partition| TopicPartition::new(topic.name.as_str(), p.id);
                 topic.partitions.iter().filter(is_sick).map(name).collect::<Vec<_>>()
             });

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kr_client::Client;
 use kr_client::admin::{ConfigDetail, ConfigTarget, Reassignments, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_health::{MinIsr, Replication};
+use kr_health::{Health, MinIsr, Replication};
 use kr_kafka::rules::Rule;
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
@@ -17,6 +17,8 @@ use crate::report::Failure;
 /// Health of a partition. Several fields may be true at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartitionHealth {
+    /// Worst state.
+    pub state: Health,
     /// True if replicas are missing from the ISR.
     pub is_under_replicated: bool,
     /// True if fewer replicas are in sync than required, or there is no leader.
@@ -38,20 +40,34 @@ pub struct HealthFacts {
     pub unjudged: Option<Failure>,
 }
 
+/// Purpose for which a command reads `min.insync.replicas`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MinIsrUse {
+    /// It does not need the value.
+    Unused,
+    /// It shows the worst state, so it needs the value of the topics that may be below it.
+    WorstState,
+    /// It filters or counts by the value, and fails for topics whose value is unknown.
+    Required,
+}
+
 impl HealthFacts {
     /// Requests the data that is needed for the partitions of topics.
-    pub async fn look_up(client: &Client, topics: &[&Topic], with_min_isr: bool) -> Self {
-        let needs_min_isr = with_min_isr && !topics.is_empty();
-        let min_isr = if needs_min_isr {
-            measure::min_isr(client, topics).await
-        } else if client.profile().await.follows(Rule::CapsMinIsr) {
-            BTreeMap::new()
-        } else {
+    pub async fn look_up(client: &Client, topics: &[&Topic], min_isr_use: MinIsrUse) -> Self {
+        let min_isr = match min_isr_use {
+            MinIsrUse::Unused => BTreeMap::new(),
+            MinIsrUse::Required => measure::min_isr(client, topics).await,
+            MinIsrUse::WorstState if client.profile().await.follows(Rule::CapsMinIsr) => {
+                let is_incomplete = |partition: &Partition| partition.isr.len() < partition.replicas.len();
+                let suspects = topics.iter().filter(|topic| topic.partitions.iter().any(is_incomplete));
+                measure::min_isr_by_name(client, suspects.map(|topic| topic.name.as_str())).await
+            }
             // Here a topic can reject writes although all its replicas are in sync.
-            client.without_gaps(measure::min_isr(client, topics)).await
+            MinIsrUse::WorstState => client.without_gaps(measure::min_isr(client, topics)).await,
         };
 
-        let is_unknown = |topic: &&&Topic| needs_min_isr && !min_isr.contains_key(&topic.name);
+        let is_required = min_isr_use == MinIsrUse::Required;
+        let is_unknown = |topic: &&&Topic| is_required && !min_isr.contains_key(&topic.name);
         let unknown: Vec<&str> = topics.iter().filter(is_unknown).map(|topic| topic.name.as_str()).collect();
         let unjudged = unknown_min_isr(client, &unknown).await;
         Self { min_isr, reassignments: client.reassignments_of(topics.iter().copied()).await, unjudged }
@@ -61,7 +77,9 @@ impl HealthFacts {
     pub fn judge(&self, topic: &Topic, partition: &Partition) -> PartitionHealth {
         let replication = Replication::of(partition, self.reassignments.adding(&topic.name, partition.id));
         let min_isr = self.min_isr.get(&topic.name).copied();
+        let is_reassigning = self.reassignments.of(&topic.name, partition.id).is_some();
         PartitionHealth {
+            state: Health::new(replication, min_isr, is_reassigning),
             is_under_replicated: replication.is_under_replicated(),
             is_under_min_isr: min_isr.is_some() && replication.is_under_min(min_isr) == Some(true),
             is_at_min_isr: replication.is_at_min(min_isr) == Some(true),

@@ -9,10 +9,8 @@ use std::sync::Arc;
 use kr_client::Client;
 use kr_client::admin::{ConfigTarget, LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_collect::config_values;
+pub use kr_collect::min_isr_by_name;
 use kr_health::MinIsr;
-use kr_kafka::configs::MIN_ISR;
-use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, Offset};
 
 use super::partition_set::PartitionSet;
@@ -140,19 +138,6 @@ impl ReplicaBytes {
 /// Returns the `min.insync.replicas` of topics by name, without unknown ones.
 pub async fn min_isr(client: &Client, topics: &[&Topic]) -> BTreeMap<String, MinIsr> {
     min_isr_by_name(client, topics.iter().map(|topic| topic.name.as_str())).await
-}
-
-/// Like [`min_isr`], for the names of topics.
-pub async fn min_isr_by_name<'a>(
-    client: &Client,
-    names: impl Iterator<Item = &'a str>,
-) -> BTreeMap<String, MinIsr> {
-    let targets: Vec<ConfigTarget> = names.map(|name| ConfigTarget::Topic(name.to_owned())).collect();
-    let profile = client.profile().await;
-    let known = |(name, values): (String, BTreeMap<String, String>)| {
-        Some((name, MinIsr::new(values.get(MIN_ISR)?.parse().ok()?, profile)))
-    };
-    config_values(client, targets.into_iter(), &[MIN_ISR]).await.into_iter().filter_map(known).collect_map()
 }
 
 /// Returns the effective value of a numeric config on one of the brokers, if it can be read.

@@ -86,7 +86,7 @@ struct Description {
     name: String,
     id: Option<String>,
     internal: bool,
-    /// Highest replica count among the partitions, after the reassignments in progress.
+    /// Lowest replica count among the partitions, after the reassignments in progress.
     replication_factor: usize,
     partitions: Vec<PartitionRow>,
     /// Null unless that section was asked for and could be read.
@@ -97,6 +97,8 @@ struct Description {
     producers: Option<Vec<ProducerRow>>,
     /// Literal, prefixed and wildcard ACLs that apply to the topic. Null unless that section was requested.
     acls: Option<Vec<AclRow>>,
+    /// Highest replica count among the partitions; null if all have the same.
+    highest_replication_factor: Option<usize>,
     #[serde(skip)]
     shows: ShownSections,
 }
@@ -283,11 +285,13 @@ fn describe(
             )
         };
 
+        let factor = facts.reassignments.replication_factor(topic);
         described.push(Description {
             name: topic.name.clone(),
             id: topic.id.map(|id| id.to_string()),
             internal: topic.is_internal,
-            replication_factor: facts.reassignments.replication_factor(topic),
+            replication_factor: factor.lowest,
+            highest_replication_factor: factor.is_mixed().then_some(factor.highest),
             partitions: topic.partitions.iter().map(partition_row).collect(),
             configs: configs.map(|all| all.into_iter().filter(is_wanted).map(ConfigRow::from).collect()),
             groups: has_groups.then(|| groups.remove(&topic.name).unwrap_or_default()),

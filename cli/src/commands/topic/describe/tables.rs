@@ -3,6 +3,7 @@
 use super::Description;
 use crate::commands::topic::config;
 use crate::output::rows::acl::AclRow;
+use crate::output::rows::replication_factor::factor_cell;
 use crate::output::{Cell, Item, Table};
 
 /// Table of the summary section.
@@ -13,7 +14,9 @@ pub(super) fn summary(items: &[Description]) -> Table {
             ("TOPIC", |row| Cell::text(&row.name)),
             ("ID", |row| Cell::text_or_dash(row.id.as_deref())),
             ("PARTITIONS", |row| Cell::number(row.partitions.len())),
-            ("REPLICATION FACTOR|REPLICAS", |row| Cell::number(row.replication_factor)),
+            ("REPLICATION FACTOR|REPLICAS", |row| {
+                factor_cell(row.replication_factor, row.highest_replication_factor)
+            }),
             ("INTERNAL", |row| Cell::yes_or_no(row.internal)),
         ],
     )

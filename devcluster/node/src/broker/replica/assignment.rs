@@ -207,7 +207,7 @@ impl ReplicaDriver<'_> {
             self.replicas.fetchers.moved(*id, address);
         }
         // If all replicas are in sync, none can join, and the high watermark does not depend on brokers.
-        for key in self.replicas.index.under_replicated.clone() {
+        for key in self.replicas.index.incomplete_isr.clone() {
             for id in changed {
                 self.try_expand_isr(key, *id);
             }

@@ -17,7 +17,7 @@ pub(super) struct PartitionIndex {
     /// Partitions that this broker leads.
     pub(super) led: PartitionMap<()>,
     /// Led partitions with a replica that is not in the ISR.
-    pub(super) under_replicated: BTreeSet<PartitionKey>,
+    pub(super) incomplete_isr: BTreeSet<PartitionKey>,
     /// Led partitions with an in-sync follower that may lack records. Only these can lose an ISR member.
     pub(super) lagging: BTreeSet<PartitionKey>,
 }
@@ -35,7 +35,7 @@ impl PartitionIndex {
             Some(_) => self.led.insert(key, ()),
             None => self.led.remove(&key),
         };
-        set(&mut self.under_replicated, led.is_some_and(Partition::is_under_replicated));
+        set(&mut self.incomplete_isr, led.is_some_and(Partition::has_incomplete_isr));
         set(&mut self.lagging, led.is_some_and(|partition| !partition.is_in_step()));
     }
 }

@@ -228,7 +228,8 @@ impl Replicas {
     }
 
     pub(crate) fn under_replicated(&self) -> usize {
-        self.index.under_replicated.len()
+        let candidates = self.index.incomplete_isr.iter().filter_map(|key| self.partitions.get(key));
+        candidates.filter(|partition| partition.is_under_replicated()).count()
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {

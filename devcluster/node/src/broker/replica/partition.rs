@@ -296,8 +296,13 @@ impl Partition {
     }
 
     /// Returns true if a replica is not in the ISR.
-    pub(crate) fn is_under_replicated(&self) -> bool {
+    pub(crate) fn has_incomplete_isr(&self) -> bool {
         self.assignment.isr.len() < self.assignment.replicas.len()
+    }
+
+    /// Returns true if the ISR is smaller than the replicas without those being added (`Partition.isUnderReplicated`).
+    pub(crate) fn is_under_replicated(&self) -> bool {
+        self.assignment.isr.len() + self.assignment.adding.len() < self.assignment.replicas.len()
     }
 
     /// Advances the high watermark of a leader as far as possible. Returns `true` if it changed.

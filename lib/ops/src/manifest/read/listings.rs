@@ -49,12 +49,14 @@ fn topic(collector: &mut Collector, item: &Field<'_>) -> Parsed<()> {
         None => item.optional("configs", described_configs)?,
     };
     configs.iter_mut().for_each(|configs| configs.retain(|key, _| !is_throttle(key)));
+    // No partition of a topic with a mixed factor may lose replicas.
+    let highest_factor = item.optional("highest_replication_factor", replica_count)?;
     let topic = Topic {
         partitions: match partitions.value.as_array() {
             Some(list) => i32::try_from(list.len()).ok(),
             None => Some(partition_count(&partitions)?),
         },
-        replication_factor: item.optional("replication_factor", replica_count)?,
+        replication_factor: highest_factor.or(item.optional("replication_factor", replica_count)?),
         assignment: Vec::new(),
         configs,
     };

@@ -33,7 +33,7 @@ pub async fn find_throttles(
     standing: &StandingThrottles,
 ) -> Result<(Vec<ActiveThrottle>, Vec<Failure>), OpsError> {
     let brokers = client.describe_cluster().await?.brokers;
-    let live = brokers.iter().filter(|broker| broker.is_fenced != Some(true)).map(|broker| broker.id);
+    let live = brokers.iter().filter(|broker| broker.is_in_service()).map(|broker| broker.id);
     let mut targets = vec![ConfigTarget::BrokerDefault];
     targets.extend(live.map(ConfigTarget::Broker));
     let topics = if among.is_some() { client.visible_topics().await? } else { client.list_topics().await? };
