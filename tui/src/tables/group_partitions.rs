@@ -13,6 +13,9 @@ use super::{Column, Field, RowId, Table};
 /// Number of the low bits of a row, which are the index of its partition. The others are the index of the group.
 const PARTITION_BITS: u32 = 32;
 
+/// Difference within which two waits count as alike, so that commits do not keep reordering the rows.
+const ALIKE_WITHIN_MS: i64 = 30_000;
+
 /// Table of the page of a group. Its rows cannot be selected.
 pub static GROUP_PARTITIONS: Table = Table {
     columns: COLUMNS,
@@ -81,12 +84,17 @@ pub fn rows(cluster: &ClusterState, id: &str) -> Vec<RowId> {
     order.into_iter().map(|index| RowId(group << PARTITION_BITS | index as u64)).collect()
 }
 
-/// Returns the indexes of partitions by decreasing lag. An unknown lag comes before a lag of 0.
+/// Returns the indexes of partitions by decreasing wait, and then lag. An unknown lag comes before a lag of 0.
 pub fn worst_first(partitions: &[PartitionReport]) -> Vec<usize> {
+    let since_ms = |partition: &PartitionReport| partition.unread_since.map(|since| since.at_ms);
+    let oldest_ms = partitions.iter().filter_map(since_ms).min().unwrap_or(0);
+
     let mut order: Vec<usize> = (0..partitions.len()).collect();
     order.sort_by_key(|index| {
-        let lag = partitions[*index].lag;
-        (Reverse(lag.unwrap_or(0)), lag.is_some())
+        let partition = &partitions[*index];
+        let newness =
+            since_ms(partition).map_or(i64::MAX, |at_ms| at_ms.saturating_sub(oldest_ms) / ALIKE_WITHIN_MS);
+        (newness, Reverse(partition.lag.unwrap_or(0)), partition.lag.is_some())
     });
     order
 }
@@ -115,4 +123,31 @@ fn field<'a>(
     let track = cluster.group_details.values().nth((row.0 >> PARTITION_BITS) as usize);
     let found = track.and_then(|track| value(track, track.report()?.partitions.get(partition_index(row))?));
     found.unwrap_or(Field::Missing("-"))
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_health::Since;
+    use kr_wire::ids::PartitionId;
+
+    use super::*;
+
+    #[test]
+    fn longest_wait_comes_first_and_the_lag_decides_between_similar_ones() {
+        let partition = |(lag, waited_s): (Option<i64>, Option<i64>)| PartitionReport {
+            topic_partition: TopicPartition::new("t", PartitionId(0)),
+            owners: Vec::new(),
+            lag,
+            unread_since: waited_s.map(|waited_s| Since { at_ms: -waited_s * 1_000, is_exact: true }),
+        };
+        let partitions = [
+            (Some(0), None),
+            (None, None),
+            (Some(90), Some(8)),
+            (Some(500), Some(3)),
+            (Some(4), Some(1_500)),
+        ];
+
+        assert_eq!(worst_first(&partitions.map(partition)), [4, 3, 2, 1, 0]);
+    }
 }
