@@ -74,7 +74,7 @@ fn stopped_group_is_read_only_once_while_its_records_arrive() {
 fn group_whose_members_stand_still_is_in_the_first_line_of_every_command() {
     let user = User::new();
     user.done(&words("dev up -d --port 0 -n 1 --topic orders:1"));
-    user.produce_with(&["orders", "-T", "-1m"], 0..10);
+    user.produce_with(&["orders", "-T", "-3m"], 0..10);
     user.done(&words("group create billing --topic orders --to earliest"));
     let _member = Background(
         user.command(&words("consume orders -F -g billing")).stdout(Stdio::null()).spawn().unwrap(),
@@ -90,6 +90,31 @@ fn group_whose_members_stand_still_is_in_the_first_line_of_every_command() {
         let printed = text(&child.wait_with_output().unwrap().stdout);
         let first = printed.lines().next().unwrap();
         assert!(first.contains("billing is stuck") && first.ends_with("(alarm at 12m)"), "{printed}");
+    }
+}
+
+#[test]
+fn crash_loop_is_in_the_first_line_between_its_starts_and_a_job_that_commits_is_not() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1 --topic orders:1"));
+    user.produce_with(&["orders", "-T", "-3m"], 0..10);
+    for group in ["job", "shipper"] {
+        user.done(&words(&format!("group create {group} --topic orders --to earliest")));
+    }
+    for _ in 0..3 {
+        user.done(&words("consume orders -n 1 -g job --commit"));
+    }
+    for _ in 0..3 {
+        user.done(&words("consume orders -n 1 -g shipper"));
+    }
+
+    for command in ["doctor", "pulse"] {
+        let printed = text(&user.kr(&[command]).stdout);
+        let first = printed.lines().next().unwrap();
+        assert!(
+            first.contains(": group shipper keeps restarting") && first.ends_with("(alarm at 12m)"),
+            "{printed}"
+        );
     }
 }
 

@@ -290,7 +290,8 @@ async fn first_records(
 /// producers that block a group, retention and quotas.
 pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
     let topics = topics_with_unknown_ends(client, cases).await;
-    let open_transactions = blocking_producers(client, cases).await;
+    let open_transactions =
+        blocking_producers(client, cases.iter().flat_map(blocked_partitions).collect()).await;
     let (retention_ms, quotas, transactional_ids) = tokio::join!(
         retention_ms(client, cases),
         quotas(client, cases),
@@ -310,14 +311,28 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
             .into_iter()
             .filter_map(|partition| Some((partition.clone(), why_unreadable(&partition, &topics)?)))
             .collect_map();
-        case.open = blocked_partitions(case)
-            .into_iter()
-            .filter_map(|partition| Some((partition.clone(), open_transactions.get(&partition)?.clone())))
-            .collect_map();
+        set_open_transactions(case, &open_transactions);
         if !case.open.is_empty() {
             case.transactional_ids.clone_from(&transactional_ids);
         }
     }
+}
+
+/// Reads the producers that block these groups, so that a later read shows whether they write.
+pub(super) async fn follow_producers(client: &Client, cases: &mut [&mut GroupEvidence]) {
+    let blocked = cases.iter().flat_map(|case| blocked_partitions(case)).collect();
+    let open_transactions = blocking_producers(client, blocked).await;
+    for case in cases {
+        set_open_transactions(case, &open_transactions);
+    }
+}
+
+fn set_open_transactions(case: &mut GroupEvidence, all: &BTreeMap<TopicPartition, Vec<ActiveProducer>>) {
+    case.open = blocked_partitions(case)
+        .into_iter()
+        .filter_map(|partition| Some((partition.clone(), all.get(&partition)?.clone())))
+        .collect_map();
+    case.follow_writes();
 }
 
 /// Returns the partitions of a group whose log end offset is unknown.
@@ -345,9 +360,8 @@ fn blocked_partitions(case: &GroupEvidence) -> Vec<TopicPartition> {
 /// Returns the producers with an open transaction in each blocked partition.
 async fn blocking_producers(
     client: &Client,
-    cases: &[GroupEvidence],
+    blocked: BTreeSet<TopicPartition>,
 ) -> BTreeMap<TopicPartition, Vec<ActiveProducer>> {
-    let blocked: BTreeSet<TopicPartition> = cases.iter().flat_map(blocked_partitions).collect();
     let mut blocking = BTreeMap::new();
     for (partition, producers) in client.describe_producers(&blocked, None).await {
         let mut producers = producers.unwrap_or_default();

@@ -3,6 +3,7 @@
 
 mod certificates;
 mod connectors;
+mod group_past;
 mod groups;
 mod history;
 mod isr_history;
@@ -19,6 +20,7 @@ mod zookeeper;
 
 pub use certificates::CertificateReader;
 pub use connectors::{UnreadConnectors, connectors};
+pub use group_past::add_group_pasts;
 pub use groups::{
     GroupPositions, RecordLookup, add_group_facts, group_positions, has_unread_records, read_next_records,
 };

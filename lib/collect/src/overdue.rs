@@ -17,15 +17,24 @@ pub async fn find_overdue_records(
     observations: &mut [&mut GroupObservation],
     expectations: &Expectations,
 ) {
+    find_records_before(client, observations, |seen| overdue_ms(seen, expectations)).await;
+}
+
+/// Raises the lower bound of each wait to a time that depends on its group, where the timestamps show that it is longer.
+pub(super) async fn find_records_before(
+    client: &Client,
+    observations: &mut [&mut GroupObservation],
+    time_ms: impl Fn(&GroupObservation) -> Option<i64>,
+) {
     let mut lookups: BTreeMap<i64, BTreeSet<TopicPartition>> = BTreeMap::new();
     for seen in observations.iter() {
-        let Some(overdue_ms) = overdue_ms(seen, expectations) else { continue };
+        let Some(overdue_ms) = time_ms(seen) else { continue };
         lookups.entry(overdue_ms).or_default().extend(undated_partitions(seen, overdue_ms));
     }
     let found = first_offsets_since(client, &lookups).await;
 
     for seen in observations {
-        let Some(overdue_ms) = overdue_ms(seen, expectations) else { continue };
+        let Some(overdue_ms) = time_ms(seen) else { continue };
         for partition in undated_partitions(seen, overdue_ms) {
             let Some(first_newer) = found[&overdue_ms].get(&partition) else { continue };
             let position = &seen.positions[&partition];

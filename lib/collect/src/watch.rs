@@ -11,17 +11,22 @@ use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep};
 
+use super::group_past::{PastRanges, add_group_pasts, apply_pasts};
 use super::groups::{
-    FirstOffsets, RecordLookup, add_group_facts, first_offsets_since, group_positions, read_next_records,
+    FirstOffsets, RecordLookup, add_group_facts, first_offsets_since, follow_producers, group_positions,
+    read_next_records,
 };
-use super::overdue::find_overdue_records;
+use super::overdue::{find_overdue_records, find_records_before};
 use kr_health::{
     COMMITTED_WITHIN_MS, CauseKind, Expectations, GroupEvidence, GroupObservation, GroupSummary,
-    LEFT_BEHIND_AFTER_MS, Limit, Since, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
+    LEFT_BEHIND_AFTER_MS, Limit, NAMED_AFTER_MS, Since, is_rebalancing, needs_third_observation,
+    rarely_committed_within_ms,
 };
 
 /// Limits for reading the first unread record of partitions with lag.
 const RECORDS: RecordLookup = RecordLookup { rounds: 64, bytes: 64 * 1024 * 1024 };
+/// Maximum number of records of `__consumer_offsets` to read for the past of groups.
+const PAST_RECORDS_MAX: usize = 50_000;
 /// Time between two observations of a group whose members may change.
 const MEMBERS_POLL: Duration = Duration::from_secs(1);
 /// Maximum number of groups that are all observed that often. Beyond it, only those that have rebalanced are.
@@ -85,9 +90,20 @@ impl<'a> GroupSurvey<'a> {
         let mut suspects = Vec::new();
         for names in names.chunks(BATCH) {
             let mut seen = self.observe(names, &BTreeMap::new()).await?;
+            // Consumers that crash may be between two starts. The reads of their past go along with the other requests.
+            let absent: Vec<GroupObservation> = seen
+                .iter()
+                .filter(|seen| seen.group.members.is_empty() && seen.total().at_least() > Some(0))
+                .cloned()
+                .collect();
+            let (taken, ranges) = tokio::join!(
+                self.take_suspects(&mut seen),
+                PastRanges::locate(self.client, absent.iter().collect())
+            );
+
             // Suspects are watched after the last batch. The other groups are judged from this one observation.
             let (stopped, running): (Vec<_>, Vec<_>) =
-                self.take_suspects(&mut seen).await.into_iter().partition(|seen| self.may_stay_stopped(seen));
+                taken.into_iter().partition(|seen| self.may_stay_stopped(seen));
             suspects.extend(running);
             let with_new_records: BTreeSet<String> =
                 stopped.iter().map(|seen| seen.group.id.clone()).collect();
@@ -106,7 +122,14 @@ impl<'a> GroupSurvey<'a> {
                     ..self.evidence(seen)
                 })
                 .collect();
-            add_group_facts(self.client, &mut cases).await;
+            let mut ranges = ranges.unwrap_or_default();
+            ranges.retain(&cases);
+            let (pasts, ()) = tokio::join!(
+                ranges.read(self.client, PAST_RECORDS_MAX),
+                add_group_facts(self.client, &mut cases)
+            );
+            apply_pasts(&mut cases, &pasts.unwrap_or_default());
+
             for case in cases {
                 let summary = case.summary();
                 if with_new_records.contains(&*summary.id) && may_hide_alarm(&case, &summary) {
@@ -185,6 +208,10 @@ impl<'a> GroupSurvey<'a> {
                 break;
             }
 
+            if interval > 0 {
+                follow_producers(self.client, &mut Vec::from_iter(cases.values_mut())).await;
+            }
+
             // Each observation moves back by one place. Before the first interval, both are the same one.
             for case in cases.values_mut() {
                 let previous = std::mem::replace(&mut case.first, case.second.clone());
@@ -201,9 +228,11 @@ impl<'a> GroupSurvey<'a> {
 
         let mut newest: Vec<&mut GroupObservation> = done.iter_mut().map(|case| &mut case.second).collect();
         read_next_records(self.client, &mut newest, RECORDS).await;
+        find_records_before(self.client, &mut newest, |seen| Some(seen.at_ms - NAMED_AFTER_MS)).await;
         for case in &mut done {
             case.conclude_backlog();
         }
+        add_group_pasts(self.client, done.iter_mut().collect(), PAST_RECORDS_MAX).await;
         add_group_facts(self.client, &mut done).await;
         Ok(done)
     }
@@ -315,7 +344,7 @@ fn may_hide_alarm(case: &GroupEvidence, summary: &GroupSummary) -> bool {
         .any(|problem| matches!(problem.kind, CauseKind::LostRecords | CauseKind::ExpiringRecords));
     let is_overdue =
         summary.unread_since().is_some_and(|since| summary.at_ms - since.at_ms > Limit::WithMembers.ms());
-    loses_records || (is_overdue && may_be_restarting(case))
+    !summary.has_alarm() && (loses_records || (is_overdue && may_be_restarting(case)))
 }
 
 fn is_unsettled(seen: &GroupObservation) -> bool {

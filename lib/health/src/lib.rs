@@ -47,10 +47,11 @@ pub use fact::{Fact, Missing};
 pub use facts::{ConnectFacts, Facts};
 pub use group::unread::describe_unread;
 pub use group::{
-    COMMITTED_WITHIN_MS, FindingId, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
-    GroupProblem, GroupSummary, GroupTimes, GroupVerdict, LEFT_BEHIND_AFTER_MS, LagSample, Limit,
-    MARKERS_MAX, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since, StuckRebalance,
-    TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms, stays_blocked,
+    COMMITTED_WITHIN_MS, FindingId, GroupChange, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
+    GroupPast, GroupProblem, GroupSummary, GroupTimes, GroupVerdict, LEFT_BEHIND_AFTER_MS, LagSample, Limit,
+    MARKERS_MAX, NAMED_AFTER_MS, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since,
+    StuckRebalance, TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
+    stays_blocked,
 };
 pub use history::{BrokerEvent, BrokerStep, Handover, History, PastEvent, RepeatedLag, shows_recent_failure};
 pub use kind::{CauseKind, Family};

@@ -95,7 +95,10 @@ impl GroupEvidence {
             stopped.advice = self.with_declare_hint(&stopped.advice);
         }
 
-        found.sort_by_key(|finding| (!finding.is_alarm, !finding.is_problem));
+        found.sort_by_key(|finding| {
+            let is_loss = finding.is_alarm && finding.id == FindingId::OutOfRange;
+            (!is_loss, !finding.is_alarm, !finding.is_problem)
+        });
         (found, alarms)
     }
 
@@ -148,7 +151,11 @@ impl GroupEvidence {
                 finding.is_problem &= finding.id != FindingId::NoMembers && !REBALANCES.contains(&finding.id);
             }
         } else if has(FindingId::RebalanceLoop) {
-            found.retain(|finding| !EFFECTS_OF_LOOP.contains(&finding.id));
+            let is_restarting = self.restarts_without_commit();
+            found.retain(|finding| {
+                let is_between_starts = is_restarting && finding.id == FindingId::NoMembers;
+                !is_between_starts && !EFFECTS_OF_LOOP.contains(&finding.id)
+            });
         }
         found
     }

@@ -1,11 +1,12 @@
 //! Condenses the findings about a group to its summary.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use kr_client::admin::{Position, TopicPartition, TotalLag};
 
 use crate::group::alarms::LateAlarm;
-use crate::group::progress::{left_behind, restarts_without_commit};
+use crate::group::progress::left_behind;
 use crate::group::{
     FindingId, GroupAlarms, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, Limit, OffsetSums,
     Since, TopicLag,
@@ -51,15 +52,16 @@ impl GroupEvidence {
 
         let mut problems: Vec<GroupProblem> =
             standalone.into_iter().filter_map(|found| judged.problem(&[found])).collect();
-        if let (Some(alarm), Some(late)) = (&alarms.late, problems.first_mut()) {
+        let late = problems.iter_mut().find(|problem| problem.kind == CauseKind::LateGroup);
+        if let (Some(alarm), Some(late)) = (&alarms.late, late) {
             self.explain(late, alarm, explanation.take());
         }
         problems.extend(explanation);
         for problem in &mut problems {
             problem.waiting_since = judged.longest_wait(&problem.stalled);
             problem.limit_ms = late_group::limit(&judged).map(Limit::ms);
-            problem.keeps_restarting = seen.times.membership.keeps_restarting(seen.at_ms);
-            problem.restarts_without_commit = restarts_without_commit(&judged.second);
+            problem.keeps_restarting = judged.keeps_restarting();
+            problem.restarts_without_commit = judged.restarts_without_commit();
         }
 
         let mut problems = problems.into_iter();
@@ -145,7 +147,8 @@ impl GroupEvidence {
                 && !seen.has_no_next_record(partition)
                 && (kind == CauseKind::SlowGroup || !self.has_moved(partition))
         };
-        let stalled: Vec<&TopicPartition> = self.read_partitions().filter(is_affected).collect();
+        let mut stalled: Vec<&TopicPartition> = self.read_partitions().filter(is_affected).collect();
+        stalled.sort_by_cached_key(|partition| Reverse(seen.unread_age_ms(partition)));
         let oldest = Since::earliest(stalled.iter().filter_map(|partition| seen.unread_since(partition)));
 
         let mut evidence = distinct_evidence(ranked.iter().map(|(_, finding)| *finding));

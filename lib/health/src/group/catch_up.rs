@@ -1,4 +1,5 @@
-//! Recognizes a partition in which a group catches up: its backlog keeps falling to new lows. Pure.
+//! Recognizes a partition in which a group catches up: its backlog, or the total backlog of its owner, keeps falling to new
+//! lows. A consumer may work through one partition after another. Pure.
 //!
 //! The lag of a slow group falls as well, with each commit and between bursts of writes, but it reaches no new low.
 
@@ -27,9 +28,38 @@ pub(crate) struct BacklogChange {
     pub is_late: bool,
 }
 
-/// Course of a backlog since it was first observed.
+/// Courses of the backlog in a partition, and of the total backlog of its owner.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CatchUp {
+    own: Course,
+    total: Course,
+}
+
+impl CatchUp {
+    pub(crate) fn add(&mut self, own: BacklogChange, total: BacklogChange) {
+        self.own.add(own);
+        self.total.add(total);
+    }
+
+    /// Notes that no observation follows, so that the backlog is judged by those so far.
+    pub(crate) fn conclude(&mut self) {
+        self.own.is_unclear = false;
+        self.total.is_unclear = false;
+    }
+
+    pub(crate) fn is_catching_up(self) -> bool {
+        self.own.is_falling() || self.total.is_falling()
+    }
+
+    /// Returns true if the backlog has not been watched for long enough.
+    pub(crate) fn is_unclear(self) -> bool {
+        !self.is_catching_up() && (self.own.is_unclear || self.total.is_unclear)
+    }
+}
+
+/// Course of a backlog since it was first observed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Course {
     watched_ms: i64,
     written: i64,
     /// Number of records by which the backlog exceeds its last low.
@@ -40,8 +70,8 @@ pub struct CatchUp {
     is_unclear: bool,
 }
 
-impl CatchUp {
-    pub(crate) fn add(&mut self, change: BacklogChange) {
+impl Course {
+    fn add(&mut self, change: BacklogChange) {
         self.watched_ms += change.elapsed_ms;
         self.written = self.written.saturating_add(change.written);
         self.above_low = self.above_low.saturating_add(change.written.saturating_sub(change.read));
@@ -65,27 +95,7 @@ impl CatchUp {
         self.is_unclear = self.low_ms.is_none() && self.watched_ms < needed_ms;
     }
 
-    /// Notes that no observation follows, so that the backlog is judged by those so far.
-    pub(crate) fn conclude(&mut self) {
-        self.is_unclear = false;
-    }
-
-    pub(crate) fn is_catching_up(self) -> bool {
+    fn is_falling(self) -> bool {
         self.low_ms.is_some_and(|low_ms| self.watched_ms - low_ms < NEW_LOW_WITHIN_MS)
-    }
-
-    /// Returns true if the backlog falls, or is read and may still turn out to fall.
-    pub(crate) fn may_be_draining(self) -> bool {
-        self.is_catching_up() || (self.is_unclear && self.has_read)
-    }
-
-    /// Returns true if the time for the first low has not passed yet.
-    pub(crate) fn is_new(self) -> bool {
-        self.watched_ms < NEW_LOW_WITHIN_MS
-    }
-
-    /// Returns true if the backlog has not been watched for long enough.
-    pub(crate) fn is_unclear(self) -> bool {
-        self.is_unclear
     }
 }

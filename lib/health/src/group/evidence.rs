@@ -7,7 +7,9 @@ use std::sync::Arc;
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_wire::ids::Offset;
 
-use super::{CatchUp, GroupAlarms, GroupTimes, LagSample, NextRecord, Pace, Since, is_rebalancing};
+use super::{
+    CatchUp, GroupAlarms, GroupTimes, LagSample, LastWrite, NextRecord, Pace, Since, is_rebalancing,
+};
 use crate::expectations::Expectations;
 use kr_client::admin::{
     ActiveProducer, GroupDescription, GroupMember, GroupType, LogRange, Position, Positions, TopicPartition,
@@ -226,6 +228,8 @@ pub struct GroupEvidence {
     pub subscribed: BTreeMap<String, Vec<TopicPartition>>,
     /// Producers with open transactions, by partition.
     pub open: BTreeMap<TopicPartition, Vec<ActiveProducer>>,
+    /// Last write of the producer with the oldest of these transactions, by partition.
+    pub writes: BTreeMap<TopicPartition, LastWrite>,
     /// Partitions whose end is unknown although they may be healthy, with the reason.
     pub unreadable: BTreeMap<TopicPartition, String>,
     /// Reason why topics of the group may be hidden from this user.
@@ -255,6 +259,7 @@ impl GroupEvidence {
             second,
             subscribed: BTreeMap::new(),
             open: BTreeMap::new(),
+            writes: BTreeMap::new(),
             unreadable: BTreeMap::new(),
             hidden: None,
             retention_ms: BTreeMap::new(),
@@ -355,6 +360,7 @@ impl GroupEvidence {
         self.observations().any(|seen| !seen.group.members.is_empty())
             || self.second.times.churn.is_recent(self.second.at_ms)
             || self.has_committed()
+            || self.restarts_without_commit()
     }
 
     /// Returns true if the committed offset of a partition changed.

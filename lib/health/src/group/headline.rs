@@ -3,7 +3,7 @@
 use kr_text::duration::{millis, show_duration};
 use kr_text::list::and_more;
 
-use super::{GroupProblem, GroupSummary, GroupVerdict};
+use super::{GroupProblem, GroupSummary, GroupVerdict, NAMED_AFTER_MS};
 use crate::kind::CauseKind;
 
 impl GroupSummary {
@@ -22,6 +22,12 @@ impl GroupSummary {
                 return Some(format!("group {} is idle: it has no members", self.id));
             }
             (None, GroupVerdict::Measuring) => "is working".to_owned(),
+            (None, _) if self.problems().any(|problem| problem.restarts_without_commit) => {
+                "keeps restarting".to_owned()
+            }
+            (None, GroupVerdict::Stuck) if self.problems().any(|problem| self.may_commit_soon(problem)) => {
+                "is stuck, or commits rarely".to_owned()
+            }
             (None, verdict) => format!("is {}", verdict.label()),
         };
 
@@ -41,8 +47,8 @@ impl GroupSummary {
         })
     }
 
-    /// Returns the words with which the verdict on the cluster names this group: if it is late, if it should be running and
-    /// stands still, or if its members have used half of their limit.
+    /// Returns the words with which the verdict on the cluster names this group: if it is late or keeps restarting, if it
+    /// should be running and has stood still for a while, or if its members have used half of their limit.
     pub(crate) fn describe_delay(&self, problem: &GroupProblem) -> Option<String> {
         let has_lag = self.topics.iter().any(|topic| !topic.is_abandoned && topic.lag.at_least() > Some(0));
         // A group without members is stuck only if it was seen to commit in other partitions.
@@ -54,18 +60,15 @@ impl GroupSummary {
 
         let state = match problem.kind {
             CauseKind::LateGroup => return Some(self.describe_lateness(problem)),
-            CauseKind::StuckGroup | CauseKind::RebalanceLoop
-                if problem.keeps_restarting && !place.is_empty() =>
+            CauseKind::StuckGroup | CauseKind::RebalanceLoop | CauseKind::StoppedGroup
+                if problem.restarts_without_commit =>
             {
                 format!("keeps restarting, and is stuck{place}")
-            }
-            CauseKind::StoppedGroup if problem.restarts_without_commit => {
-                "keeps restarting, and commits nothing: records have waited".to_owned()
             }
             CauseKind::RebalanceLoop if has_lag => {
                 return Some(format!("group {} keeps rebalancing", self.id));
             }
-            _ if !should_run => return None,
+            _ if !should_run || self.is_brief(problem) => return None,
             CauseKind::StuckGroup => format!("is stuck{place}"),
             CauseKind::BlockedGroup => "is blocked by an open transaction".to_owned(),
             CauseKind::StuckRebalance if has_lag => "is stuck in a rebalance".to_owned(),
@@ -76,11 +79,24 @@ impl GroupSummary {
         };
 
         let wait = self.describe_wait(problem).map(|wait| format!(" {wait}")).unwrap_or_default();
-        Some(format!("group {} {state}{wait}", self.id))
+        let reason = problem.reason.as_ref().filter(|_| problem.kind == CauseKind::StuckGroup);
+        let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
+        Some(format!("group {} {state}{wait}{reason}", self.id))
+    }
+
+    /// Returns true if the records have waited no longer than they do in a healthy group that commits rarely.
+    fn is_brief(&self, problem: &GroupProblem) -> bool {
+        problem.waiting_since.is_some_and(|since| self.at_ms - since.at_ms < NAMED_AFTER_MS)
+            && !self.has_used_half_of_limit(problem)
+    }
+
+    fn may_commit_soon(&self, problem: &GroupProblem) -> bool {
+        problem.kind == CauseKind::StuckGroup && problem.reason.is_none() && self.is_brief(problem)
     }
 
     fn describe_lateness(&self, problem: &GroupProblem) -> String {
-        let restarts = if problem.keeps_restarting { " and keeps restarting" } else { "" };
+        let is_restarting = problem.keeps_restarting || problem.restarts_without_commit;
+        let restarts = if is_restarting { " and keeps restarting" } else { "" };
         let reason = problem.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
         format!("group {} is late{restarts}{reason}", self.id)
     }
@@ -137,6 +153,15 @@ mod tests {
             ("group g is stopped: 3000 records wait, the oldest for 5m".to_owned(), None)
         );
 
+        assert_eq!(
+            lines(&members, |_| 881),
+            (
+                "group g is stuck, or commits rarely: 1190 records wait, the oldest for 1m59s (alarm at 12m)"
+                    .to_owned(),
+                None
+            )
+        );
+        assert_eq!(lines(&members, |_| 880).1.unwrap(), "group g is stuck at t-0 for 2m (alarm at 12m)");
         assert_eq!(lines(&members, |_| 700).1.unwrap(), "group g is stuck at t-0 for 5m (alarm at 12m)");
         assert_eq!(lines(&members, |_| 100).1.unwrap(), "group g is late: it makes no progress");
     }

@@ -10,7 +10,7 @@ use kr_wire::ids::NodeId;
 use super::packed::{PackedList, PackedObservation};
 use super::{
     COMMITTED_WITHIN_MS, CatchUp, GroupAlarms, GroupEvidence, GroupObservation, GroupSummary, GroupTimes,
-    PartitionTimes, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
+    LastWrite, PartitionTimes, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
 };
 use crate::expectations::Expectations;
 
@@ -24,6 +24,8 @@ const CHECKPOINTS: usize = 3;
 /// Recent observations of a group; cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct GroupHistory {
+    /// Time from which the past of the group may be read again, in milliseconds since 1970.
+    pub past_due_ms: i64,
     latest: Option<Arc<PackedObservation>>,
     /// Times of the latest observation. Those of its partitions are separate, in the order of the positions.
     times: GroupTimes,
@@ -31,6 +33,7 @@ pub struct GroupHistory {
     /// Observations that are at least one commit apart, oldest first.
     checkpoints: VecDeque<Arc<PackedObservation>>,
     catch_up: BTreeMap<TopicPartition, CatchUp>,
+    writes: BTreeMap<TopicPartition, LastWrite>,
     alarms: GroupAlarms,
 }
 
@@ -91,10 +94,9 @@ impl GroupHistory {
     }
 
     /// Adds the result of [`Self::observe`], and returns the evidence that ends with it.
-    pub fn add(&mut self, mut seen: GroupObservation, expectations: &Arc<Expectations>) -> GroupEvidence {
+    pub fn add(&mut self, seen: GroupObservation, expectations: &Arc<Expectations>) -> GroupEvidence {
         let packed = Arc::new(PackedObservation::of(&seen, self.latest.as_deref()));
         let step_ms = rarely_committed_within_ms(&seen.group).unwrap_or(COMMITTED_WITHIN_MS);
-        self.store_times(&mut seen.times);
 
         // Two observations are compared only if healthy members commit between them.
         let is_old_enough = |checkpoint: &Arc<PackedObservation>| packed.at_ms - checkpoint.at_ms >= step_ms;
@@ -102,11 +104,13 @@ impl GroupHistory {
         let mut evidence = GroupEvidence {
             expectations: Arc::clone(expectations),
             catch_up: std::mem::take(&mut self.catch_up),
+            writes: std::mem::take(&mut self.writes),
             earlier_alarms: self.alarms.clone(),
             ..compare(seen, comparable.map(|checkpoint| checkpoint.unpack()))
         };
         evidence.follow_backlog(|_| self.latest.as_ref().unwrap_or(&packed).unpack());
         self.catch_up.clone_from(&evidence.catch_up);
+        self.store_times(&mut evidence.second.times);
 
         if self.checkpoints.back().is_none_or(is_old_enough) {
             self.checkpoints.push_back(Arc::clone(&packed));
@@ -123,12 +127,13 @@ impl GroupHistory {
     pub fn summarize(&mut self, case: &GroupEvidence) -> Arc<GroupSummary> {
         let (summary, alarms) = case.summary_and_alarms();
         self.alarms = alarms;
+        self.writes.clone_from(&case.writes);
         Arc::new(GroupSummary { findings: Vec::new(), ..summary })
     }
 
-    /// Stores a copy of the times. Those of the partitions are stored packed, so they are taken out while the others are
+    /// Stores a copy of the times. Call it again after adding to those of the newest observation. Those of the partitions are stored packed, so they are taken out while the others are
     /// cloned.
-    fn store_times(&mut self, times: &mut GroupTimes) {
+    pub fn store_times(&mut self, times: &mut GroupTimes) {
         let partitions = std::mem::take(&mut times.partitions);
         self.times = times.clone();
         self.partition_times = Some(PackedList::of(partitions.values()));

@@ -12,9 +12,6 @@ const RECENT_MS: i64 = 30_000;
 /// Time that new members need for their first rebalance and their first commit.
 const STARTUP_MS: i64 = 15_000;
 
-/// Longest time between two starts of a crash loop. Kubernetes waits up to five minutes.
-const LOOP_PERIOD_MAX_MS: i64 = 360_000;
-
 /// Members of a group over time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
@@ -26,8 +23,6 @@ pub struct Membership {
     first_ms: i64,
     has_seen_start: bool,
     has_run_long: bool,
-    /// Times of the last two starts, the older one first.
-    starts_ms: [Option<i64>; 2],
 }
 
 impl Membership {
@@ -49,21 +44,11 @@ impl Membership {
         self.has_run_long |= now_ms - self.run_ms >= LONG_RUN_MS;
     }
 
-    /// Notes that the group has members of which none was in the observation before.
-    pub(super) fn note_start(&mut self, now_ms: i64) {
-        self.starts_ms = [self.starts_ms[1], Some(now_ms)];
-    }
-
-    /// Returns true if the members were seen to start twice, and the next start is not overdue.
-    pub(crate) fn keeps_restarting(self, now_ms: i64) -> bool {
-        let [Some(earlier_ms), Some(last_ms)] = self.starts_ms else { return false };
-        let period_ms = last_ms - earlier_ms;
-        period_ms < LOOP_PERIOD_MAX_MS && now_ms - last_ms < RECENT_MS.max(2 * period_ms)
-    }
-
-    /// Returns the time of the start before the last one, if the members keep restarting.
-    pub(crate) fn restarting_since_ms(self, now_ms: i64) -> Option<i64> {
-        self.starts_ms[0].filter(|_| self.keeps_restarting(now_ms))
+    /// Notes that the group had members at a time between the observations.
+    pub(super) fn recall(&mut self, at_ms: i64) {
+        if self.last_ms < Some(at_ms) {
+            self.observe(at_ms, self.last_ms.and(Some(at_ms)));
+        }
     }
 
     /// Keeps the memory of a long run from before a gap in the observations.

@@ -23,12 +23,14 @@ mod packed;
 pub(crate) mod progress;
 pub(crate) mod quota;
 pub(crate) mod rebalance;
+mod restarts;
 #[cfg(test)]
 pub(crate) mod scenarios;
 mod summary;
 mod times;
 pub(crate) mod unread;
 mod verdict;
+mod writes;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -45,9 +47,11 @@ pub use evidence::{GroupEvidence, GroupObservation, MARKERS_MAX, Quotas, needs_t
 pub use finding::{FindingId, GroupFinding};
 pub use history::GroupHistory;
 pub use progress::stays_blocked;
+pub use restarts::{GroupChange, GroupPast, Restarts};
 pub use summary::{GroupProblem, GroupSummary, OffsetSums, TopicLag};
 pub use times::{AfterCommit, GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
 pub use verdict::GroupVerdict;
+pub use writes::LastWrite;
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.
 pub(crate) const COMMIT_INTERVAL_MS: i64 = 5_000;
@@ -63,6 +67,9 @@ const SINK_COMMITTED_WITHIN_MS: i64 = 65_000;
 
 /// Wait from which a partition counts as left behind, if the group commits in others.
 pub const LEFT_BEHIND_AFTER_MS: i64 = 120_000;
+
+/// Wait from which the first line names a group that makes no progress. Exactly-once jobs commonly commit once a minute.
+pub const NAMED_AFTER_MS: i64 = 120_000;
 
 /// Maximum number of members that a description names.
 const NAMED_MAX: usize = 3;

@@ -137,8 +137,9 @@ pub(crate) fn stalled_partitions(case: &GroupEvidence) -> Vec<StalledPartition<'
         let waited_ms = seen.unread_age_ms(partition).unwrap_or(case.seconds() * 1000);
         let is_expected_to_move = !owners.is_empty() && !was_paused && waited_ms >= commit_due_ms;
         if is_expected_to_move || left_behind.contains(partition) {
-            let is_waiting =
-                !owners.is_empty() && owners.iter().all(|owner| busy.contains(owner.id.as_str()));
+            let catches_up = case.catch_up.get(partition).is_some_and(|course| course.is_catching_up());
+            let is_waiting = !owners.is_empty()
+                && (catches_up || owners.iter().all(|owner| busy.contains(owner.id.as_str())));
             stalled.push(StalledPartition { partition, owners, is_waiting });
         }
     }
@@ -176,14 +177,6 @@ pub(crate) fn keeps_committing(case: &GroupEvidence, partition: &TopicPartition)
     let has_just_committed =
         times.committed.is_exact && seen.at_ms - times.committed.at_ms < COMMIT_COUNTS_MS;
     has_just_committed && seen.unread_age_ms(partition) < Some(LEFT_BEHIND_AFTER_MS)
-}
-
-/// Returns true if the members were seen to start twice while records waited, and have committed nothing since.
-pub(crate) fn restarts_without_commit(seen: &GroupObservation) -> bool {
-    let Some(start_ms) = seen.times.membership.restarting_since_ms(seen.at_ms) else { return false };
-    let partitions = || seen.times.partitions.values();
-    let has_waited = partitions().any(|times| times.unread.is_some_and(|unread| unread.at_ms < start_ms));
-    has_waited && partitions().all(|times| times.committed.at_ms <= start_ms)
 }
 
 /// Notes that records wait for the next commit of a group that is known to commit rarely.

@@ -18,7 +18,7 @@ impl GroupEvidence {
     /// Returns the rebalance of the group if it has made no progress for [`StuckRebalance::AFTER`].
     pub fn stuck_rebalance(&self) -> Option<StuckRebalance> {
         let seen = &self.second;
-        if seen.times.churn.describe_loop(seen.at_ms).is_some() {
+        if seen.times.churn.describe_loop(seen.at_ms).is_some() || self.restarts_without_commit() {
             return None;
         }
         let waited_ms = u128::try_from(seen.at_ms - seen.times.state.at_ms).ok()?;

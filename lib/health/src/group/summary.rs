@@ -107,7 +107,7 @@ pub struct GroupProblem {
     /// True if all members were seen to be replaced again and again.
     #[serde(default, with = "json_only")]
     pub keeps_restarting: bool,
-    /// True if the group has committed nothing since the earlier of its last two starts, although records were waiting.
+    /// True if members keep being replaced, and a partition has stood still for the whole life of one of them.
     #[serde(default, with = "json_only")]
     pub restarts_without_commit: bool,
 }

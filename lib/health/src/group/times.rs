@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::arrivals::{Arrival, Arrivals};
 use super::churn::Churn;
 use super::membership::Membership;
-use super::{GroupObservation, StuckRebalance, is_rebalancing};
+use super::{GroupObservation, Restarts, StuckRebalance, is_rebalancing};
 use kr_client::admin::{GroupMember, Position, RecordTime, TopicPartition};
 
 /// Time after which a denied read of records is tried again. Brokers log every denial.
@@ -156,6 +156,8 @@ pub struct GroupTimes {
     pub churn: Churn,
     /// Members over time.
     pub membership: Membership,
+    /// Replacements of members.
+    pub restarts: Restarts,
     /// Topics that no member read when the group was last stable.
     pub abandoned: BTreeSet<Arc<str>>,
     /// Times of each consumed partition.
@@ -195,15 +197,19 @@ impl GroupTimes {
         let mut membership = previous.map(|previous| previous.times.membership).unwrap_or_default();
         if !members.is_empty() {
             membership.observe(now.at_ms, previous.map(|previous| previous.at_ms));
-            if previous.is_some_and(|previous| previous.member_ids().is_disjoint(&now.member_ids())) {
-                membership.note_start(now.at_ms);
-            }
+        }
+
+        let mut restarts = Restarts::default();
+        if let Some(previous) = previous {
+            restarts.clone_from(&previous.times.restarts);
+            restarts.observe(now.at_ms, &previous.member_ids(), &members);
         }
 
         Self {
             state: in_same_state.map_or(start, |previous| previous.times.state),
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
             membership,
+            restarts,
             abandoned: now
                 .abandoned_topics()
                 .or_else(|| Some(previous?.times.abandoned.clone()))

@@ -34,9 +34,6 @@ pub(crate) const CHECK: Check = Check {
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::BlockedGroup) },
 };
 
-/// Time without a write from which the producer of an open transaction is silent.
-const SILENT_AFTER_MS: i64 = 20_000;
-
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let (_, partitions) = waiting_partitions(case);
     let first = partitions.first()?;
@@ -61,10 +58,9 @@ pub(crate) fn live_transaction(case: &GroupEvidence) -> Option<GroupFinding> {
 /// its producer is silent or unknown, or the wait is long.
 fn waiting_partitions(case: &GroupEvidence) -> (Vec<&TopicPartition>, Vec<&TopicPartition>) {
     let seen = &case.second;
-    let has_just_written =
-        |producer: &&ActiveProducer| producer.last_timestamp_ms > Some(seen.at_ms - SILENT_AFTER_MS);
+    let written = case.open.keys().filter(|partition| case.is_written(partition));
     let writing: BTreeSet<i64> =
-        case.open.values().flatten().filter(has_just_written).map(|producer| producer.id).collect();
+        written.filter_map(|partition| Some(case.oldest_open(partition)?.id)).collect();
     let near_limit: BTreeSet<&TopicPartition> = late_group::near_limit(case).collect();
 
     let waiting = seen
@@ -72,20 +68,15 @@ fn waiting_partitions(case: &GroupEvidence) -> (Vec<&TopicPartition>, Vec<&Topic
         .keys()
         .filter(|partition| stays_blocked(case, partition) && !has_ended(case, partition));
     waiting.partition(|partition| {
-        let is_writing = oldest_open(case, partition).is_some_and(|producer| writing.contains(&producer.id));
+        let is_writing = case.oldest_open(partition).is_some_and(|producer| writing.contains(&producer.id));
         is_writing && !near_limit.contains(partition)
     })
-}
-
-/// Returns the producer whose transaction holds the last stable offset.
-fn oldest_open<'a>(case: &'a GroupEvidence, partition: &TopicPartition) -> Option<&'a ActiveProducer> {
-    case.open.get(partition)?.iter().min_by_key(|producer| producer.transaction_start)
 }
 
 /// Returns true if only later transactions are open. Producers are read after the offsets.
 fn has_ended(case: &GroupEvidence, partition: &TopicPartition) -> bool {
     // An empty list can also mean a denial, so it shows nothing.
-    let start = oldest_open(case, partition).and_then(|producer| producer.transaction_start);
+    let start = case.oldest_open(partition).and_then(|producer| producer.transaction_start);
     start > case.second.log(partition).stable_end
 }
 
@@ -108,7 +99,7 @@ fn describe(case: &GroupEvidence, partition: &TopicPartition) -> String {
 fn advice(case: &GroupEvidence, partition: &TopicPartition) -> String {
     const ENDS: &str = "it ends when the producer commits or aborts, or after transaction.timeout.ms";
 
-    match oldest_open(case, partition).and_then(|producer| case.transactional_ids.get(&producer.id)) {
+    match case.oldest_open(partition).and_then(|producer| case.transactional_ids.get(&producer.id)) {
         Some(id) => {
             format!("{ENDS}; if the producer has died, abort it now: `kr txn terminate {}`", operand(id))
         }
@@ -148,7 +139,7 @@ mod tests {
 
     #[test]
     fn open_transaction_blocks_with_its_producer_as_evidence() {
-        let mut case = case(observation(0, Some(7), 0, 7, 10), observation(6_000, Some(7), 0, 7, 12));
+        let mut case = case(observation(0, Some(7), 0, 7, 12), observation(6_000, Some(7), 0, 7, 12));
         let producer = ActiveProducer {
             id: 42,
             epoch: 3,
@@ -172,24 +163,38 @@ mod tests {
     #[test]
     fn transaction_blocks_only_if_its_producer_is_silent_or_the_wait_is_long() {
         const NOW_MS: i64 = 1_000_000;
-        for (silent_ms, waited_ms, expected) in
-            [(1_000, 55_000, "live-transaction"), (30_000, 55_000, "!blocked"), (1_000, 400_000, "!blocked")]
-        {
-            let mut case =
-                case(observation(NOW_MS - 6_000, Some(7), 0, 7, 10), observation(NOW_MS, Some(7), 0, 7, 12));
-            let producer = ActiveProducer {
-                id: 42,
-                epoch: 3,
-                last_sequence: None,
-                last_timestamp_ms: Some(NOW_MS - silent_ms),
-                coordinator_epoch: None,
-                transaction_start: Some(Offset(7)),
-            };
-            case.open.insert(topic_partition(0), vec![producer]);
-            case.second.times.partitions.entry(topic_partition(0)).or_default().unread =
+        const LIVE: &str = "live-transaction";
+        for (what, [own, others], timestamp_age_ms, waited_ms, expected) in [
+            ("writes", [2, 0], 1_000, 55_000, LIVE),
+            ("writes old event times", [2, 0], 200_000, 250_000, LIVE),
+            ("writes rarely", [0, 0], 10_000, 55_000, LIVE),
+            ("may write rarely, among others", [0, 2], 45_000, 55_000, LIVE),
+            ("is dead", [0, 0], 30_000, 55_000, "!blocked"),
+            ("is dead, and its clock was ahead", [0, 0], -900_000, 55_000, "!blocked"),
+            ("is dead, among others", [0, 2], 130_000, 130_000, "!blocked"),
+            ("never commits", [2, 0], 1_000, 400_000, "!blocked"),
+        ] {
+            let first = observation(NOW_MS - 6_000, Some(7), 0, 7, 10);
+            let mut second = observation(NOW_MS, Some(7), 0, 7, i64::from(10 + own + others));
+            second.times.partitions.entry(topic_partition(0)).or_default().unread =
                 Some(crate::Since { at_ms: NOW_MS - waited_ms, is_exact: true });
 
-            assert_eq!(found(&case), [expected], "{silent_ms} {waited_ms}");
+            let mut case = case(first.clone(), first.clone());
+            for (seen, sequence) in [(first, 0), (second, own)] {
+                let producer = ActiveProducer {
+                    id: 42,
+                    epoch: 3,
+                    last_sequence: Some(sequence),
+                    last_timestamp_ms: Some(NOW_MS - timestamp_age_ms),
+                    coordinator_epoch: None,
+                    transaction_start: Some(Offset(7)),
+                };
+                case.second = seen;
+                case.open.insert(topic_partition(0), vec![producer]);
+                case.follow_writes();
+            }
+
+            assert_eq!(found(&case), [expected], "the producer {what}");
         }
     }
 

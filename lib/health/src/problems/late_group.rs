@@ -3,7 +3,7 @@
 //! This is the only alarm about the delay of a group. It depends on no other finding: those only explain it.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
@@ -17,7 +17,7 @@ use crate::group::catch_up::{BacklogChange, NEW_LOW_WITHIN_MS};
 use crate::group::finding::{note, problem};
 use crate::group::{
     COMMIT_INTERVAL_MS, FindingId, GroupEvidence, GroupFinding, GroupObservation, GroupProblem, Limit,
-    MARKERS_MAX, NextRecord, Since, rarely_committed_within_ms,
+    MARKERS_MAX, NAMED_AFTER_MS, NextRecord, Since, rarely_committed_within_ms,
 };
 use crate::kind::CauseKind;
 use crate::symptoms::check::{Check, Rule};
@@ -68,26 +68,37 @@ pub(crate) fn alarm(case: &GroupEvidence) -> Option<LateAlarm> {
 
 /// Returns the partitions that catch up. Unless the group is late already, adds those that cannot be judged yet.
 fn excused_backlogs(case: &GroupEvidence) -> BTreeSet<&TopicPartition> {
-    let times = &case.second.times;
-    let draining = case.catch_up.iter().filter(|(_, course)| course.may_be_draining());
-    let busy_members: BTreeSet<&str> =
-        draining.flat_map(|(partition, _)| owner_ids(case, partition)).collect();
-
-    let mut excused = BTreeSet::new();
-    for (partition, course) in &case.catch_up {
-        // A consumer processes one partition after another.
-        let awaits_turn = course.is_new() && owner_ids(case, partition).any(|id| busy_members.contains(id));
-        let is_undecided = awaits_turn || course.is_unclear() || times.membership.is_starting();
-        if course.is_catching_up() || (is_undecided && case.earlier_alarms.late.is_none()) {
-            excused.insert(partition);
-        }
-    }
-    excused
+    let is_starting = case.second.times.membership.is_starting();
+    let is_late = case.earlier_alarms.late.is_some();
+    let excused = case
+        .catch_up
+        .iter()
+        .filter(|(_, course)| course.is_catching_up() || (!is_late && (is_starting || course.is_unclear())));
+    excused.map(|(partition, _)| partition).collect()
 }
 
-fn owner_ids<'a>(case: &'a GroupEvidence, partition: &TopicPartition) -> impl Iterator<Item = &'a str> {
-    let times = case.second.times.partitions.get(partition);
-    times.into_iter().flat_map(|times| &times.owners).map(|owner| owner.member.as_str())
+fn owner<'a>(seen: &'a GroupObservation, partition: &TopicPartition) -> Option<&'a str> {
+    Some(&seen.times.partitions.get(partition)?.owners.first()?.member)
+}
+
+/// Returns the records that were written to a partition between two observations, and those that the group has read.
+fn backlog_change(
+    previous: &GroupObservation,
+    seen: &GroupObservation,
+    partition: &TopicPartition,
+) -> BacklogChange {
+    let mut change = BacklogChange { elapsed_ms: seen.at_ms - previous.at_ms, ..BacklogChange::default() };
+    let (Some(before), Some(after)) = (previous.sample(partition), seen.sample(partition)) else {
+        return change;
+    };
+
+    change.written = (after.end - before.end).max(0);
+    // Retention lowers the lag as well, and so does a reset of a group without members.
+    let has_members = !(previous.group.members.is_empty() && seen.group.members.is_empty());
+    if has_members && previous.committed(partition) != seen.committed(partition) {
+        change.read = change.written + before.lag - after.lag;
+    }
+    change
 }
 
 /// Returns the limit of a group, if it has one.
@@ -226,24 +237,32 @@ impl GroupEvidence {
         }
 
         let previous = previous(self);
-        let has_members = !(previous.group.members.is_empty() && seen.group.members.is_empty());
-        let unchanged = BacklogChange {
-            elapsed_ms: seen.at_ms - previous.at_ms,
-            commit_interval_ms: rarely_committed_within_ms(&seen.group).unwrap_or(COMMIT_INTERVAL_MS),
-            ..BacklogChange::default()
+        // The commits in a partition without a backlog would look like progress.
+        let has_backlog = |partition: &&TopicPartition| {
+            followed.contains(*partition)
+                || courses.contains_key(*partition)
+                || seen.unread_age_ms(partition) >= Some(NAMED_AFTER_MS)
         };
+        let mut totals: BTreeMap<&str, BacklogChange> = BTreeMap::new();
+        for partition in seen.positions.keys().filter(has_backlog) {
+            let Some(owner) = owner(seen, partition) else { continue };
+            let change = backlog_change(&previous, seen, partition);
+            let total = totals.entry(owner).or_default();
+            total.written = total.written.saturating_add(change.written);
+            total.read = total.read.saturating_add(change.read);
+        }
+
+        let commit_interval_ms = rarely_committed_within_ms(&seen.group).unwrap_or(COMMIT_INTERVAL_MS);
         for partition in followed {
-            let mut change = BacklogChange { is_late: late.contains(&partition), ..unchanged };
-            if let (Some(before), Some(after)) = (previous.sample(&partition), seen.sample(&partition)) {
-                change.written = (after.end - before.end).max(0);
-                // Retention lowers the lag as well, and so does a reset of a group without members.
-                if has_members && previous.committed(&partition) != seen.committed(&partition) {
-                    change.read = change.written + before.lag - after.lag;
-                }
-            }
+            let is_late = late.contains(&partition);
+            let own =
+                BacklogChange { commit_interval_ms, is_late, ..backlog_change(&previous, seen, &partition) };
+            // A partition that cannot be read does not wait for its turn.
+            let owner = owner(seen, &partition).filter(|_| seen.log(&partition).end.is_some());
+            let total = owner.and_then(|owner| totals.get(owner)).unwrap_or(&own);
 
             let mut course = courses.get(&partition).copied().unwrap_or_default();
-            course.add(change);
+            course.add(own, BacklogChange { written: total.written, read: total.read, ..own });
             self.catch_up.insert(partition, course);
         }
     }
@@ -483,9 +502,15 @@ mod tests {
     }
 
     #[test]
-    fn draining_partition_does_not_hide_a_stuck_one() {
+    fn stuck_partition_is_late_unless_the_total_lag_of_its_owner_falls() {
         let read = |second| [second * 9, 0];
-        assert_eq!(first_alarm_of_backlogs(&[member("a", &[0, 1])], read), Some(120));
+        let both = [member("a", &[0, 1])];
+        assert_eq!(first_alarm_of_backlogs(&both, read), None);
+        assert_eq!(
+            first_alarm_of_backlogs(&both, |second| [(second * 45).min(9_000 + second), 0]),
+            Some(320)
+        );
+        assert_eq!(first_alarm_of_backlogs(&both, |second| [second * 3 / 2, 0]), Some(25), "the total grows");
         assert_eq!(first_alarm_of_backlogs(&[member("a", &[0]), member("b", &[1])], read), Some(10));
     }
 

@@ -1,4 +1,4 @@
-//! A committed offset is outside the log.
+//! A committed offset is outside the log. Consumers may crash on that, so it ranks before a late group.
 
 use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
@@ -12,7 +12,7 @@ use crate::symptoms::check::{Check, Rule};
 use crate::symptoms::groups::{LAG_DATA, problems};
 
 pub(super) const PROBLEM: Problem = Problem::of_group(
-    210,
+    203,
     &[CHECK.id],
     GroupRule { findings: &[FindingId::OutOfRange], explanation: None, title },
 );
@@ -161,6 +161,22 @@ mod tests {
             [5, 299, 300].map(|second| see(&mut history, second, [10, 8], None)),
             [Some(true), Some(true), None]
         );
+    }
+
+    #[test]
+    fn loss_comes_before_the_lateness_that_it_causes() {
+        assert_eq!(problem_after(900, |_| ()), Some((CauseKind::LateGroup, true)));
+
+        let mut case = case(observation(0, Some(3), 5, 10, 10), observation(6_000, Some(3), 5, 10, 10));
+        case.second.times.partitions.entry(topic_partition(0)).or_default().unread =
+            Some(crate::Since { at_ms: -900_000, is_exact: true });
+        let mut facts = crate::checks::tests::healthy();
+        facts.groups.push(case.summary().into());
+        assert_eq!(
+            crate::Verdict::new(&crate::diagnose(&facts), &[], crate::Checked::Cluster).line(),
+            "Not healthy: group g has lost records: its offset is outside the log; group g is late: it makes no progress"
+        );
+        assert_eq!(found(&case)[..2], ["!out-of-range", "!late"]);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! A group rebalances again and again. `group/churn.rs` counts the rounds.
+//! A group rebalances again and again. `group/churn.rs` counts the rounds, and `group/restarts.rs` recognizes a crash loop.
 
 use kr_kafka::finding::Severity;
 
@@ -29,12 +29,22 @@ pub(crate) const CHECK: Check = Check {
 };
 
 pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
-    let evidence = case.second.times.churn.describe_loop(case.second.at_ms)?;
+    let rounds = case.second.times.churn.describe_loop(case.second.at_ms);
+    if case.restarts_without_commit() {
+        let mut evidence = vec!["its members are replaced again and again, before they commit".to_owned()];
+        evidence.extend(rounds);
+        let advice = format!(
+            "look in the logs of the clients for crashes, kills, or polls that exceed max.poll.interval.ms; `kr group peek {}` shows the records at which they start",
+            case.operand()
+        );
+        return problem(FindingId::RebalanceLoop, "the group keeps restarting", evidence, advice);
+    }
+
     let advice = format!(
         "look in the logs of the clients for crashes, polls that exceed max.poll.interval.ms, or a shared group.instance.id; `kr group describe {}` lists them",
         case.operand()
     );
-    problem(FindingId::RebalanceLoop, "the group is in a rebalance loop", vec![evidence], advice)
+    problem(FindingId::RebalanceLoop, "the group is in a rebalance loop", vec![rounds?], advice)
 }
 
 #[cfg(test)]

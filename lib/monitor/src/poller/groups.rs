@@ -34,6 +34,13 @@ const RECORDS: RecordLookup = RecordLookup { rounds: 3, bytes: 512 * 1024 };
 /// Maximum time for these reads. The lag in records must not wait for a slow disk.
 const RECORDS_WAIT: Duration = Duration::from_millis(1_500);
 
+/// Maximum number of records of `__consumer_offsets` that one poll reads for the past of groups.
+const PAST_RECORDS_MAX: usize = 2_000;
+/// Time between two reads of the past of a group.
+const PAST_INTERVAL_MS: i64 = 30_000;
+/// The same after a failure. Brokers log every denial.
+const PAST_RETRY_MS: i64 = 300_000;
+
 /// Time between two attempts to describe a group that no broker lists.
 const UNLISTED_INTERVAL_MS: i64 = 30_000;
 
@@ -319,6 +326,8 @@ impl GroupRequest {
             evidence.hidden = hidden.as_deref().map(str::to_owned).or(of_members);
             evidence_by_group.push(evidence);
         }
+        let detailed = evidence_by_group.iter_mut().filter(|evidence| details.include(evidence));
+        add_pasts(client, detailed.collect(), &mut histories).await;
         kr_collect::add_group_facts(client, &mut evidence_by_group).await;
 
         let mut summaries = Vec::with_capacity(evidence_by_group.len());
@@ -329,6 +338,24 @@ impl GroupRequest {
         reports
             .extend(evidence_by_group.into_iter().filter(|evidence| details.include(evidence)).map(report));
         Ok(GroupPoll { histories, at: now, reports, summaries, undescribed, deleted })
+    }
+}
+
+/// Reads the past of the groups that need it and are due, and keeps it in their histories.
+async fn add_pasts(client: &Client, mut cases: Vec<&mut GroupEvidence>, histories: &mut Histories) {
+    cases.retain(|case| {
+        let history = histories.get(case.second.group.id.as_str());
+        history.is_some_and(|history| history.past_due_ms <= case.second.at_ms) && case.needs_past()
+    });
+    let borrowed = cases.iter_mut().map(|case| &mut **case).collect();
+    let is_read = kr_collect::add_group_pasts(client, borrowed, PAST_RECORDS_MAX).await;
+
+    let pause_ms = if is_read { PAST_INTERVAL_MS } else { PAST_RETRY_MS };
+    for case in cases {
+        if let Some(history) = histories.get_mut(case.second.group.id.as_str()) {
+            history.past_due_ms = case.second.at_ms + pause_ms;
+            history.store_times(&mut case.second.times);
+        }
     }
 }
 

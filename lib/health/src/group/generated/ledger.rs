@@ -12,7 +12,7 @@
 //! - A view may take [`SETTLING`] to notice that members have come or gone, or that they do not catch up.
 //! - Twelve minutes with members may count if they were interrupted.
 //! - A partition that cannot be read need not start an alarm, and need not end one.
-//! - A new backlog may wait for its turn for [`NEW_LOW_WITHIN`], while another one falls.
+//! - A partition need not be late for [`NEW_LOW_WITHIN`] after the sum of several old backlogs may have fallen.
 //! - A record need not count if compaction has removed it before the view could read it, or read it again after an outage.
 
 use super::workload::{LogEntry, MINUTE, PartitionLog, Phase, Workload};
@@ -31,7 +31,6 @@ const TOLERANCE: i64 = 5;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Outcome {
     OverLimitInDroppedTopic,
-    LateWhileOthersCatchUp,
     LateAfterCompaction,
     DeclaredButDeleted,
     OverDeclaredLimit,
@@ -52,9 +51,8 @@ pub(super) enum Outcome {
 
 impl Outcome {
     /// Outcomes that require the alarm.
-    pub const LATE: [Self; 10] = [
+    pub const LATE: [Self; 9] = [
         Self::OverLimitInDroppedTopic,
-        Self::LateWhileOthersCatchUp,
         Self::LateAfterCompaction,
         Self::DeclaredButDeleted,
         Self::OverDeclaredLimit,
@@ -110,6 +108,19 @@ impl Readings {
         self.backlogs.push(backlog);
         self.times.push(now);
         has_fallen && self.backlog_after_fall.replace(backlog).is_none_or(|before| backlog < before)
+    }
+
+    /// Returns the least that the last poll has added to the sum of the old backlogs.
+    fn least_growth(&self, was_old: bool) -> i64 {
+        let [.., before, after] = self.backlogs[..] else { return 0 };
+        let growth = after as i64 - before as i64;
+        if self.wait.least > NEW_LOW_WITHIN + TOLERANCE {
+            growth
+        } else if was_old || self.wait.most > NEW_LOW_WITHIN - TOLERANCE {
+            growth.min(0)
+        } else {
+            0
+        }
     }
 
     fn is_near_default_limit(&self) -> bool {
@@ -182,6 +193,8 @@ pub(super) struct Ledger {
     is_service: bool,
     /// Committed offsets at the last poll at which the limit of a stopped service may have applied.
     offsets_when_stopped: Vec<usize>,
+    /// Time of the last poll at which the sum of the old backlogs may have fallen.
+    possible_total_low: Option<i64>,
 }
 
 impl Ledger {
@@ -193,8 +206,10 @@ impl Ledger {
             self.resumed = now;
         }
 
+        let mut least_growth = 0;
         for (partition, log) in workload.logs.iter().enumerate() {
             let readings = &mut self.partitions[partition];
+            let was_old = readings.is_near_default_limit();
             let may_be_low =
                 workload.has_leader(partition) && readings.add(now, log.entries.len() - log.committed);
             if workload.is_dropped(partition)
@@ -207,6 +222,9 @@ impl Ledger {
                 readings.first_found = None;
             }
             readings.update_wait(log, workload);
+            if workload.has_leader(partition) && !workload.is_dropped(partition) {
+                least_growth += readings.least_growth(was_old);
+            }
             if !workload.has_leader(partition) {
                 readings.overdue_since = None;
                 readings.first_found = None;
@@ -223,6 +241,9 @@ impl Ledger {
             }
         }
 
+        if least_growth < 0 && workload.logs.len() > 1 && workload.member.is_some() {
+            self.possible_total_low = Some(now);
+        }
         if workload.member.is_none() || now - self.last_poll > workload.setup.poll_interval {
             self.members_since = None;
         }
@@ -245,11 +266,6 @@ impl Ledger {
             let outcome = with_variation(outcome, workload, partition);
             self.partitions[partition].was_late = Outcome::LATE.contains(&outcome);
             outcomes.push(outcome);
-        }
-
-        if outcomes.contains(&Outcome::CatchingUp) && self.partitions.iter().any(|readings| readings.was_late)
-        {
-            return Outcome::LateWhileOthersCatchUp;
         }
 
         // One late partition makes the group late. Of the reasons against the alarm, the special ones are reported.
@@ -287,13 +303,11 @@ impl Ledger {
             return when_over;
         }
 
-        let may_await_turn =
-            self.partitions.iter().any(|other| self.is_recent(other.possible_low, NEW_LOW_WITHIN));
-        let patience = if may_await_turn { NEW_LOW_WITHIN } else { SETTLING };
-        let is_settling = self.is_recent(self.members_since.max(readings.overdue_since), patience);
+        let is_settling = self.is_recent(self.members_since.max(readings.overdue_since), SETTLING);
+        let possible_low = readings.possible_low.max(self.possible_total_low);
         if self.catches_up_clearly(workload, partition) {
             Outcome::CatchingUp
-        } else if self.is_recent(readings.possible_low, NEW_LOW_WITHIN) || (is_settling && !had_alarm) {
+        } else if self.is_recent(possible_low, NEW_LOW_WITHIN) || (is_settling && !had_alarm) {
             Outcome::WithinTolerance
         } else if workload.member.is_some() && self.is_recent(readings.times.first().copied(), limit) {
             Outcome::OverLimitByTimestamp

@@ -3,6 +3,7 @@
 //!
 //! `KR_TEST_SEEDS=0..2000` selects other seeds.
 
+mod first_line;
 mod ledger;
 mod tests;
 mod view;
