@@ -98,11 +98,14 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         report_unknown_name(&client, name, causes.is_empty(), failures.is_empty(), context).await?;
     }
 
+    let entries = entries(&causes, &warnings);
+    let others = entries.iter().filter_map(DiagnosisEntry::as_other_problem);
+    let others = Vec::from_iter(others.map(|other| format!("warning: {}; see `kr doctor`", other.title)));
     let result = DiagnosisAnswer {
         object: scope.describe(),
         examined,
         causes: &causes,
-        entries: entries(&causes, &warnings),
+        entries,
         detail: match scope {
             _ if context.wants_details() => DiagnosisDetail::Full,
             Scope::Cluster => DiagnosisDetail::WithoutNotes("-v"),
@@ -126,6 +129,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     if context.wants_answer() {
         return Ok(exit.code());
     }
+    // The items are only the causes.
+    others.iter().for_each(|warning| context.warn(warning));
     excused.describe().iter().chain(&ignored).for_each(|sentence| context.note(sentence));
     Ok(exit.finish(context))
 }

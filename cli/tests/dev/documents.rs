@@ -255,9 +255,9 @@ fn play_zombie_controller(session: &mut Session) {
         ("LIVE", "8"),
         ("zombie", "z"),
         ("enter:", "\r"),
-        ("missed", "\r"),
-        ("offset", "\r"),
-        ("stepped", "q"),
+        ("believed", "\r"),
+        ("alone", "\r"),
+        ("existed", "q"),
     ];
     for (shown, keys) in steps {
         session.answer(shown, keys);

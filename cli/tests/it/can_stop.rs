@@ -98,6 +98,17 @@ fn broker_that_is_down_is_named_and_many_partitions_are_summed_up() {
 }
 
 #[test]
+fn replica_that_is_being_added_is_not_called_out_of_sync() {
+    let cluster = cluster();
+    cluster.state().partition("__consumer_offsets", 1).isr = vec![1, 2];
+    cluster.state().adding.insert(("__consumer_offsets".to_owned(), 1), vec![3]);
+
+    let ran = kr_on(&cluster, &["broker", "can-stop", "1"]);
+
+    assert!(ran.stdout.starts_with("no: broker 3 is still copying for a reassignment; "), "{}", ran.page());
+}
+
+#[test]
 fn wait_ends_when_the_replica_has_caught_up() {
     let cluster = cluster();
     cluster.state().partition("__consumer_offsets", 1).isr = vec![1, 2];

@@ -115,7 +115,7 @@ impl DiagnosisEntry {
     }
 
     /// Returns the entry for the verdict, if it needs attention and the verdict does not know it as a cause.
-    pub(super) fn as_other_problem(&self) -> Option<OtherProblem<'_>> {
+    pub(crate) fn as_other_problem(&self) -> Option<OtherProblem<'_>> {
         let title = self.in_verdict.as_deref().filter(|_| self.needs_attention)?;
         Some(OtherProblem { severity: self.severity, title })
     }

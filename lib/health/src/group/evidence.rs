@@ -7,9 +7,7 @@ use std::sync::Arc;
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_wire::ids::Offset;
 
-use super::{
-    CatchUp, GroupAlarms, GroupTimes, LagSample, LastWrite, NextRecord, Pace, Since, is_rebalancing,
-};
+use super::{CatchUp, GroupAlarms, GroupTimes, LagSample, NextRecord, Pace, Since, is_rebalancing};
 use crate::expectations::Expectations;
 use kr_client::admin::{
     ActiveProducer, GroupDescription, GroupMember, GroupType, LogRange, Position, Positions, TopicPartition,
@@ -248,6 +246,15 @@ pub struct GroupEvidence {
     pub earlier_alarms: GroupAlarms,
     /// True if the group has not been observed long enough for the findings that need a comparison.
     pub is_provisional: bool,
+}
+
+/// Last record that the producer of the oldest open transaction has written to a partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LastWrite {
+    pub(super) producer: i64,
+    pub(super) sequence: i32,
+    /// Time since which this is its last record; exact if the write was observed.
+    pub(super) since: Since,
 }
 
 impl GroupEvidence {

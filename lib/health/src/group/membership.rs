@@ -44,13 +44,6 @@ impl Membership {
         self.has_run_long |= now_ms - self.run_ms >= LONG_RUN_MS;
     }
 
-    /// Notes that the group had members at a time between the observations.
-    pub(super) fn recall(&mut self, at_ms: i64) {
-        if self.last_ms < Some(at_ms) {
-            self.observe(at_ms, self.last_ms.and(Some(at_ms)));
-        }
-    }
-
     /// Keeps the memory of a long run from before a gap in the observations.
     pub(super) fn resume(&mut self, before_gap: Self) {
         self.has_run_long |= before_gap.has_run_long;

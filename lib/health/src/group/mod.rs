@@ -12,6 +12,7 @@ pub(crate) mod alarms;
 mod arrivals;
 pub(crate) mod catch_up;
 mod churn;
+mod crash_loop;
 mod evidence;
 pub(crate) mod finding;
 #[cfg(test)]
@@ -43,15 +44,17 @@ use kr_client::admin::{GroupDescription, GroupMember, GroupType};
 
 pub use alarms::{GroupAlarms, Limit};
 pub use catch_up::CatchUp;
-pub use evidence::{GroupEvidence, GroupObservation, MARKERS_MAX, Quotas, needs_third_observation};
+pub use crash_loop::{GroupChange, GroupPast};
+pub use evidence::{
+    GroupEvidence, GroupObservation, LastWrite, MARKERS_MAX, Quotas, needs_third_observation,
+};
 pub use finding::{FindingId, GroupFinding};
 pub use history::GroupHistory;
 pub use progress::stays_blocked;
-pub use restarts::{GroupChange, GroupPast, Restarts};
+pub use restarts::Restarts;
 pub use summary::{GroupProblem, GroupSummary, OffsetSums, TopicLag};
 pub use times::{AfterCommit, GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
 pub use verdict::GroupVerdict;
-pub use writes::LastWrite;
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.
 pub(crate) const COMMIT_INTERVAL_MS: i64 = 5_000;

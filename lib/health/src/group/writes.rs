@@ -6,19 +6,10 @@ use std::collections::BTreeMap;
 
 use kr_client::admin::{ActiveProducer, TopicPartition};
 
-use super::{COMMIT_INTERVAL_MS, GroupEvidence, NAMED_AFTER_MS, Since};
+use super::{COMMIT_INTERVAL_MS, GroupEvidence, LastWrite, NAMED_AFTER_MS, Since};
 
 /// Distance from the present within which a timestamp shows a write.
 const JUST_WRITTEN_MS: i64 = 20_000;
-
-/// Last record that the producer of the oldest open transaction has written to a partition.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LastWrite {
-    producer: i64,
-    sequence: i32,
-    /// Time since which this is its last record; exact if the write was observed.
-    since: Since,
-}
 
 impl GroupEvidence {
     /// Compares the producers in [`Self::open`] with those of the previous call.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kr_client::admin::{Listing, QuorumStatus, TopicPartition};
+use kr_client::admin::{Listing, QuorumStatus, Reassignments, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::{Client, Error, ErrorClass, Route, Topics};
 use kr_health::{FaultTolerance, MinIsr};
@@ -42,6 +42,8 @@ pub struct Evidence {
     pub working: BTreeSet<NodeId>,
     /// Brokers that the cluster lists as in service.
     pub in_service: BTreeSet<NodeId>,
+    /// Reassignments, if one of the working brokers is out of sync.
+    pub reassignments: Reassignments,
     /// `min.insync.replicas` of their topics, if known.
     pub min_isr: BTreeMap<String, MinIsr>,
     /// State of the quorum; `None` with ZooKeeper or if it is unknown.
@@ -91,6 +93,7 @@ impl Evidence {
         for partition in evidence.partitions.values_mut() {
             partition.isr.retain(|id| stopped.contains(id) || evidence.working.contains(id));
         }
+        evidence.read_reassignments(client).await;
         evidence.read_min_isr(client).await;
         Ok(evidence)
     }
@@ -107,6 +110,18 @@ impl Evidence {
         let brokers = client.describe_cluster().await?.brokers;
         evidence.nodes.extend(brokers.iter().map(|broker| broker.id));
         Ok(evidence)
+    }
+
+    /// Reads the reassignments if they can explain why a broker is out of sync. The answer does not depend on them.
+    async fn read_reassignments(&mut self, client: &Client) {
+        let lags = |partition: &Partition| {
+            partition.replicas.iter().any(|id| self.working.contains(id) && !partition.isr.contains(id))
+        };
+        if self.gaps.is_empty() && self.partitions.values().any(lags) {
+            let listing =
+                timeout(client.patience(NODE_WAIT), client.without_gaps(client.list_reassignments(None)));
+            self.reassignments.under_way = listing.await.ok().and_then(Result::ok).unwrap_or_default();
+        }
     }
 
     /// Merges the metadata of one broker into the evidence. Keeps only the partitions with a replica to be `stopped`.

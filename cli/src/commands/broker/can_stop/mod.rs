@@ -11,7 +11,7 @@ use kr_health::StopEffect;
 use kr_ops::cluster::stop_evidence::Evidence;
 use kr_text::duration::parse_duration;
 use kr_text::list::{comma_separated, enumeration, first_lines};
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, PartitionId};
 use tokio::time::Instant;
 
 use crate::commands::prelude::*;
@@ -64,15 +64,17 @@ struct StopVerdict {
 struct MissingNode {
     node: i32,
     /// `down` for a broker that is fenced or not listed, `silent` for one that does not confirm its state, `out-of-sync`
-    /// for a working broker, and `lost-voter` for a controller that does not follow the quorum.
+    /// for a working broker, `copying` if a reassignment adds its replica, and
+    /// `lost-voter` for a controller that does not follow the quorum.
     state: &'static str,
 }
 
 /// States of missing nodes, with the noun and the words for one and for several.
-const STATES: [(&str, &str, [&str; 2]); 4] = [
+const STATES: [(&str, &str, [&str; 2]); 5] = [
     ("down", "broker", ["is already down", "are already down"]),
     ("silent", "broker", ["does not answer", "do not answer"]),
     ("out-of-sync", "broker", ["is out of sync", "are out of sync"]),
+    ("copying", "broker", ["is still copying for a reassignment", "are still copying for reassignments"]),
     ("lost-voter", "controller", ["does not follow the quorum", "do not follow the quorum"]),
 ];
 
@@ -123,11 +125,13 @@ fn missing_nodes(
     let mut states =
         BTreeMap::from_iter(quorum.flat_map(|quorum| &quorum.margin.lost).map(|id| (*id, "lost-voter")));
     for partition in partitions {
+        let adding = evidence.reassignments.adding(&partition.topic, PartitionId(partition.partition));
         let lacking = partition.replicas.iter().filter(|id| !partition.shortage.remaining.contains(id));
         states.extend(lacking.copied().map(NodeId).map(|id| match evidence.in_service.contains(&id) {
             false => (id, "down"),
-            true if evidence.working.contains(&id) => (id, "out-of-sync"),
-            true => (id, "silent"),
+            true if !evidence.working.contains(&id) => (id, "silent"),
+            true if adding.contains(&id) => (id, "copying"),
+            true => (id, "out-of-sync"),
         }));
     }
 

@@ -3,7 +3,6 @@
 //!
 //! `KR_TEST_SEEDS=0..2000` selects other seeds.
 
-mod first_line;
 mod ledger;
 mod tests;
 mod view;

@@ -1,5 +1,7 @@
 //! Compares each answer of the view with the ledger, and with the findings, causes and checks of the same facts.
 
+mod first_line;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
