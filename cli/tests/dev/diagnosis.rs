@@ -111,10 +111,8 @@ fn crash_loop_is_in_the_first_line_between_its_starts_and_a_job_that_commits_is_
     for command in ["doctor", "pulse"] {
         let printed = text(&user.kr(&[command]).stdout);
         let first = printed.lines().next().unwrap();
-        assert!(
-            first.contains(": group shipper keeps restarting") && first.ends_with("(alarm at 12m)"),
-            "{printed}"
-        );
+        assert!(first.starts_with("Brokers healthy: group shipper keeps restarting"), "{printed}");
+        assert!(!first.contains("more"), "{printed}");
     }
 }
 
