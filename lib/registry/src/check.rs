@@ -3,7 +3,7 @@
 //! The comparison runs here, because it names fields and readers in the same way for every kind of server. The server is
 //! asked as well and has the last word, because its settings can change the rules.
 
-use kr_http::Error;
+use kr_http::{Error, ErrorKind};
 use kr_schema::{Conflict, Level, Schema};
 
 use crate::api::{SchemaSource, Version};
@@ -13,8 +13,8 @@ use crate::subjects::{Deleted, Verdict};
 /// Result of a check.
 #[derive(Clone, Debug)]
 pub struct SubjectCheck {
-    /// Level that was checked.
-    pub level: Level,
+    /// Level that was checked. It is unknown if the subject does not exist, and the user may not read the default.
+    pub level: Option<Level>,
     /// Versions that the level selects; none if the subject does not exist.
     pub versions: Vec<i32>,
     /// Conflicts with these versions.
@@ -44,7 +44,13 @@ impl Registry {
         let registry_can_check = level.is_none() && subject_exists;
         let level = match level {
             Some(level) => level,
-            None => self.level(subject).await?,
+            None => match self.level(subject).await {
+                // A first version is compatible at every level.
+                Err(error) if !subject_exists && error.kind() == ErrorKind::Forbidden => {
+                    return Ok(SubjectCheck { level: None, versions, conflicts: Vec::new(), verdict: None });
+                }
+                level => level?,
+            },
         };
         if !level.is_transitive() {
             // Only the latest version counts.
@@ -69,6 +75,6 @@ impl Registry {
             },
             _ => None,
         };
-        Ok(SubjectCheck { level, conflicts: level.check(schema, &earlier), versions, verdict })
+        Ok(SubjectCheck { level: Some(level), conflicts: level.check(schema, &earlier), versions, verdict })
     }
 }

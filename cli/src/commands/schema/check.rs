@@ -39,7 +39,7 @@ pub struct CheckArgs {
 pub struct CheckResult {
     /// Name of the new schema.
     schema: String,
-    /// Level that was checked, such as `BACKWARD`.
+    /// Level that was checked, such as `BACKWARD`; `unknown` for a new subject if the default level is denied.
     level: &'static str,
     /// Names of the earlier schemas that the level selects. Empty if the subject does not exist.
     against: Vec<String>,
@@ -93,7 +93,7 @@ impl CheckResult {
 
         Self {
             schema: new.to_owned(),
-            level: check.level.name(),
+            level: check.level.map_or("unknown", Level::name),
             against: check.versions.iter().copied().map(label).collect(),
             compatible,
             conflicts: check.conflicts.into_iter().map(conflict).collect(),

@@ -115,6 +115,23 @@ async fn verdict_counts_on_a_server_that_compares_only_single_versions() {
 }
 
 #[tokio::test]
+async fn denied_default_level_stops_the_check_only_of_an_existing_subject() {
+    let server = Scripted::start(|request| match request.lines().next().unwrap() {
+        "GET /config" => (403, json!({ "message": "Forbidden" }).to_string()),
+        "GET /subjects/old/versions" => ok(json!([1])),
+        _ => not_found(40401),
+    });
+    let schema = Schema::parse(Format::Avro, "\"int\"", &[]).unwrap();
+    let registry = client(&server.url, "");
+
+    let new = registry.check("new", (&schema, None), None).await.unwrap();
+    assert!(new.is_compatible() && new.level.is_none());
+
+    let error = registry.check("old", (&schema, None), None).await.unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Forbidden);
+}
+
+#[tokio::test]
 async fn id_and_its_references_come_from_the_context_of_the_subject() {
     let fixed = |size| json!({ "schema": json!({ "type": "fixed", "name": "F", "size": size }).to_string() });
     let top = |subject| {
