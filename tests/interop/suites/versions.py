@@ -27,6 +27,8 @@ TESTCONTAINERS: dict[str, str] = _TABLES["testcontainers"]
 AVRO: str = _TABLES["avro"]["java"]
 COMPOSE: str = _TABLES["docker"]["compose"]
 STRIMZI_OAUTH: str = _TABLES["strimzi"]["oauth"]
+KEYCLOAK: str = _TABLES["keycloak"]["server"]
+APICURIO: dict[str, str] = _TABLES["apicurio"]
 SPRING_BOOT: dict[str, str] = _TABLES["spring"]
 
 if __name__ == "__main__":

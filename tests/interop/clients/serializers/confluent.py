@@ -61,7 +61,9 @@ def serializer(case, settings):
     if case["format"] == "PROTOBUF":
         return ProtobufSerializer(message_class(case["message"]), client, settings)
     name, imported = case["import"]["name"], sr.Schema(case["import"]["schema"], case["format"])
-    version = client.register_schema_full_response(name, imported).version
+    client.register_schema(name, imported)
+    # Apicurio answers a registration with the id alone, which the client would take from its cache.
+    version = connect().lookup_schema(name, imported).version
     schema = sr.Schema(case["schema"], case["format"], [sr.SchemaReference(name, name, version)])
     if case["format"] == "AVRO":
         return AvroSerializer(client, schema, conf=settings)
