@@ -8,9 +8,9 @@ use super::call::{Call, ScriptError, words};
 use super::options::ScriptOptions;
 use crate::error::CliError;
 
-pub(super) const OPTIONS: &str = "bootstrap-server= command-config= authorizer-properties= add list remove force topic= group= \
-    cluster? transactional-id= delegation-token= user-principal= resource-pattern-type= principal= allow-principal= \
-    deny-principal= allow-host= deny-host= operation= producer consumer idempotent yes y unsafe dry-run";
+pub(super) const OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= authorizer-properties= add list remove \
+    force topic= group= cluster? transactional-id= delegation-token= user-principal= resource-pattern-type= principal= \
+    allow-principal= deny-principal= allow-host= deny-host= operation= producer consumer idempotent yes y unsafe dry-run";
 
 #[derive(Deserialize)]
 struct ListedAcl {

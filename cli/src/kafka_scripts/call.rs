@@ -251,7 +251,7 @@ pub(super) fn take_connection(
     global: &mut GlobalArgs,
 ) -> Result<bool, CliError> {
     let brokers = options.value("bootstrap-server broker-list b")?;
-    let controllers = options.value("bootstrap-controller")?;
+    let controllers = options.value("bootstrap-controller C")?;
     let names_cluster = brokers.is_some() || controllers.is_some();
     if names_cluster {
         global.bootstrap = addresses(brokers);

@@ -1,23 +1,22 @@
-//! Scripts that check a cluster: `kafka-broker-api-versions`, `kafka-cluster`, `kafka-metadata-quorum` and Confluent's
-//! `cub kafka-ready`.
+//! Scripts that check a cluster: `kafka-broker-api-versions`, `kafka-cluster` and Confluent's `cub kafka-ready`.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use kr_client::admin::ClusterNode;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use serde::Deserialize;
 
-use super::call::{Call, ScriptError, pause};
+use super::call::{Call, Document, ScriptError, pause};
 use crate::error::CliError;
 
 pub(super) const VERSIONS_OPTIONS: &str = "bootstrap-server= command-config=";
-pub(super) const ID_OPTIONS: &str = "bootstrap-server= b= bootstrap-controller= command-config= config= c=";
-pub(super) const QUORUM_OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= status";
+pub(super) const OPTIONS: &str =
+    "bootstrap-server= b= bootstrap-controller= C= command-config= config= c= include-fenced-brokers";
 pub(super) const READY_OPTIONS: &str = "b= z= config= c=";
 
-pub(super) const ID_COMMANDS: &[&str] = &["cluster-id"];
-pub(super) const QUORUM_COMMANDS: &[&str] = &["describe"];
+pub(super) const COMMANDS: &[&str] = &["cluster-id", "api-versions", "list-endpoints"];
 pub(super) const READY_COMMANDS: &[&str] = &["kafka-ready", "zk-ready"];
 
 /// Item of `kr broker list`.
@@ -25,7 +24,6 @@ pub(super) const READY_COMMANDS: &[&str] = &["kafka-ready", "zk-ready"];
 pub(super) struct ListedBroker {
     pub(super) id: i32,
     pub(super) address: Option<String>,
-    rack: Option<String>,
     fenced: Option<bool>,
 }
 
@@ -43,44 +41,13 @@ struct ClusterId {
     cluster_id: String,
 }
 
-#[derive(Deserialize)]
-struct QuorumStatus {
-    leader: Option<i32>,
-    leader_epoch: Option<i64>,
-    high_watermark: Option<i64>,
-    replicas: Vec<QuorumReplica>,
-}
-
-#[derive(Deserialize)]
-struct QuorumReplica {
-    node: i32,
-    role: String,
-    log_end_offset: Option<i64>,
-    last_caught_up_age_ms: Option<i64>,
-}
-
-impl QuorumStatus {
-    /// Returns the lag of the slowest voter in records and in milliseconds, as Kafka's tool computes it. An unknown log
-    /// end offset counts as -1, so a voter that has never fetched lacks the whole log.
-    fn max_follower_lag(&self) -> Option<(i64, Option<i64>)> {
-        let end = |replica: &QuorumReplica| replica.log_end_offset.unwrap_or(-1);
-        let voters = || self.replicas.iter().filter(|replica| replica.role != "observer");
-        let leader = voters().find(|voter| Some(voter.node) == self.leader)?;
-        let slowest = voters().min_by_key(|voter| end(voter))?;
-
-        let ages = slowest.last_caught_up_age_ms.zip(leader.last_caught_up_age_ms);
-        let lag_ms = if slowest.node == leader.node { Some(0) } else { ages.map(|(own, base)| own - base) };
-        Some((end(leader) - end(slowest), lag_ms))
-    }
-}
-
 pub(super) async fn active_brokers(call: &mut Call) -> Result<Vec<ListedBroker>, ScriptError> {
     let mut brokers: Vec<ListedBroker> = call.items(&["broker", "list"]).await?;
     brokers.retain(|broker| broker.address.is_some() && broker.fenced != Some(true));
     Ok(brokers)
 }
 
-async fn cluster_id(call: &mut Call) -> Result<String, ScriptError> {
+pub(super) async fn cluster_id(call: &mut Call) -> Result<String, ScriptError> {
     let ids: Vec<ClusterId> = call.items(&["cluster", "id"]).await?;
     Ok(ids.into_iter().map(|item| item.cluster_id).collect())
 }
@@ -88,22 +55,41 @@ async fn cluster_id(call: &mut Call) -> Result<String, ScriptError> {
 /// Runs `kafka-broker-api-versions`. Unlike the other scripts, it does not wait for a broker.
 pub(super) async fn api_versions(call: &mut Call) -> Result<(), ScriptError> {
     call.select_cluster()?;
-    let ranges: Vec<ApiRange> = call.items(&["cluster", "api-versions"]).await?;
-    for ListedBroker { id, address, rack, .. } in active_brokers(call).await? {
+    print_api_versions(call).await
+}
+
+/// Returns the brokers, or the controllers if the line has their addresses.
+async fn nodes(call: &mut Call, includes_fenced: bool) -> Result<Vec<ClusterNode>, CliError> {
+    let mut nodes = call.context.client().await?.describe_cluster().await?.brokers;
+    nodes.retain(|node| includes_fenced || node.is_in_service());
+    Ok(nodes)
+}
+
+/// Like Kafka's tools, it names the nodes that do not answer, and succeeds if another one does.
+async fn print_api_versions(call: &mut Call) -> Result<(), ScriptError> {
+    let Document { items: ranges, errors } = call.document::<ApiRange>(&["cluster", "api-versions"]).await?;
+    if ranges.is_empty()
+        && let Some(error) = errors.into_iter().next()
+    {
+        return Err(ScriptError::Reported(error.message));
+    }
+
+    for ClusterNode { id, address, rack, .. } in nodes(call, false).await? {
+        let rack = rack.as_deref().unwrap_or("null");
+        let node = format!("{address} (id: {id} rack: {rack} isFenced: false)");
+        if ranges.iter().all(|range| range.node != id.0) {
+            call.print_escaped(&format!("{node} -> ERROR: no response"))?;
+            continue;
+        }
+
         let known = kr_wire::api::rows().iter().filter(|api| api.broker);
         let mut lines: BTreeMap<i16, String> =
             known.map(|api| (api.key, format!("\t{}({}): UNSUPPORTED", api.name, api.key))).collect_map();
         lines.extend(
-            ranges.iter().filter(|range| range.node == id).map(|range| (range.key, range_line(range))),
+            ranges.iter().filter(|range| range.node == id.0).map(|range| (range.key, range_line(range))),
         );
         let lines: Vec<String> = lines.into_values().collect();
-
-        let address = address.unwrap_or_default();
-        let rack = rack.as_deref().unwrap_or("null");
-        call.print(&format!(
-            "{address} (id: {id} rack: {rack} isFenced: false) -> (\n{}\n)",
-            lines.join(",\n")
-        ))?;
+        call.print(&format!("{node} -> (\n{}\n)", lines.join(",\n")))?;
     }
     Ok(())
 }
@@ -116,47 +102,48 @@ fn range_line(ApiRange { key, name, min, max, .. }: &ApiRange) -> String {
     }
 }
 
-/// Runs `kafka-cluster cluster-id`.
-pub(super) async fn id(call: &mut Call) -> Result<(), ScriptError> {
-    call.options.subcommand(ID_COMMANDS)?;
+/// Runs `kafka-cluster`.
+pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
+    let command = call.options.subcommand(COMMANDS)?;
+    let includes_fenced = command == "list-endpoints" && call.options.flag("include-fenced-brokers");
     call.options.rename("config", "command-config");
     call.connect().await?;
-    let id = cluster_id(call).await?;
-    call.print(&format!("Cluster ID: {id}"))
-}
 
-/// Runs `kafka-metadata-quorum describe --status`. Replicas are shown without their endpoints.
-pub(super) async fn quorum(call: &mut Call) -> Result<(), ScriptError> {
-    call.options.subcommand(QUORUM_COMMANDS)?;
-    if !call.options.flag("status") {
-        return Err(call.options.missing("--status").into());
-    }
-    call.connect().await?;
-    let id = cluster_id(call).await?;
-    for status in call.items::<QuorumStatus>(&["quorum", "status"]).await? {
-        let number = |number: Option<i64>| number.unwrap_or(-1).to_string();
-        let replicas = |are_observers: bool| {
-            let chosen =
-                status.replicas.iter().filter(|replica| (replica.role == "observer") == are_observers);
-            let chosen: Vec<String> = chosen.map(|replica| format!("{{\"id\": {}}}", replica.node)).collect();
-            format!("[{}]", chosen.join(", "))
-        };
-        let (lag, lag_ms) = status.max_follower_lag().unzip();
-
-        for (label, value) in [
-            ("ClusterId:", id.clone()),
-            ("LeaderId:", number(status.leader.map(i64::from))),
-            ("LeaderEpoch:", number(status.leader_epoch)),
-            ("HighWatermark:", number(status.high_watermark)),
-            ("MaxFollowerLag:", number(lag)),
-            ("MaxFollowerLagTimeMs:", number(lag_ms.flatten())),
-            ("CurrentVoters:", replicas(false)),
-            ("CurrentObservers:", replicas(true)),
-        ] {
-            call.print(&format!("{label:24}{value}"))?;
+    match command.as_str() {
+        "api-versions" => print_api_versions(call).await,
+        "list-endpoints" => print_endpoints(call, includes_fenced).await,
+        _ => {
+            let id = cluster_id(call).await?;
+            call.print(&format!("Cluster ID: {id}"))
         }
     }
-    Ok(())
+}
+
+async fn print_endpoints(call: &mut Call, includes_fenced: bool) -> Result<(), ScriptError> {
+    let are_controllers = call.context.client().await?.options().controllers;
+    if are_controllers && includes_fenced {
+        return Err(CliError::usage("--include-fenced-brokers needs the address of a broker").into());
+    }
+
+    let nodes = nodes(call, includes_fenced).await?;
+    let host_width = nodes.iter().map(|node| node.address.host.len()).max().unwrap_or_default();
+    let rack_width = nodes.iter().filter_map(|node| node.rack.as_ref()).map(String::len).max().unwrap_or(10);
+    let line = |[id, host, port, rack, state, kind]: [&str; 6]| {
+        let state = if are_controllers { String::new() } else { format!("{state:10} ") };
+        format!("{id:10} {host:host_width$} {port:10} {rack:rack_width$} {state}{kind:15}")
+    };
+
+    call.print(&line(["ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE"]))?;
+    nodes.iter().try_for_each(|node| {
+        call.print_escaped(&line([
+            &node.id.to_string(),
+            &node.address.host,
+            &node.address.port.to_string(),
+            node.rack.as_deref().unwrap_or("null"),
+            if node.is_in_service() { "unfenced" } else { "fenced" },
+            if are_controllers { "controller" } else { "broker" },
+        ]))
+    })
 }
 
 /// Runs `cub kafka-ready BROKERS SECONDS`, which waits for that many brokers.

@@ -101,8 +101,8 @@ impl Invocation<'_> {
 fn subcommands(script: &str) -> &'static [&'static str] {
     match script {
         "cub" => cluster::READY_COMMANDS,
-        "kafka-cluster" => cluster::ID_COMMANDS,
-        "kafka-metadata-quorum" => cluster::QUORUM_COMMANDS,
+        "kafka-cluster" => cluster::COMMANDS,
+        "kafka-metadata-quorum" => super::quorum::COMMANDS,
         "kafka-storage" => &["random-uuid"],
         _ => &[],
     }
@@ -148,7 +148,8 @@ fn names_in_cluster(option: &str) -> Option<Names> {
     Some(match option {
         "topic" | "topic-partitions" | "include" | "whitelist" => Names::TOPICS,
         "group" => Names::GROUPS,
-        "broker" => Names::BROKERS,
+        "broker" | "broker-logger" => Names::BROKERS,
+        "client-metrics" => Names::SUBSCRIPTIONS,
         "user" => Names::USERS,
         "client" => Names::CLIENT_IDS,
         "transactional-id" => Names::TRANSACTIONS,
@@ -163,9 +164,9 @@ fn names_in_cluster(option: &str) -> Option<Names> {
 fn fixed_values(option: &str) -> Option<Names> {
     const FILES: &str = "command-config config c admin.config producer.config consumer.config from-file \
         path-to-json-file reassignment-json-file topics-to-move-json-file";
-    const FREE_TEXTS: &str = "bootstrap-server bootstrap-controller broker-list b allow-host deny-host cluster partition \
+    const FREE_TEXTS: &str = "bootstrap-server bootstrap-controller broker-list b C ip allow-host deny-host cluster partition \
         partitions replication-factor replica-assignment max-messages timeout timeout-ms to-offset to-datetime by-duration \
-        shift-by throttle replica-alter-log-dirs-throttle formatter key-deserializer value-deserializer";
+        shift-by throttle replica-alter-log-dirs-throttle formatter key-deserializer value-deserializer topic-id";
     let is_among = |names: &str| names.split(' ').any(|name| name == option);
 
     Some(match option {
@@ -174,14 +175,24 @@ fn fixed_values(option: &str) -> Option<Names> {
         }
         "compression-codec" => Names::Words(&["gzip", "lz4", "none", "snappy", "zstd"]),
         "election-type" => Names::Words(&["preferred", "unclean"]),
-        "entity-type" => Names::Words(&["brokers", "clients", "groups", "topics", "users"]),
+        "entity-type" => Names::Words(&[
+            "broker-loggers",
+            "brokers",
+            "client-metrics",
+            "clients",
+            "groups",
+            "ips",
+            "topics",
+            "users",
+        ]),
         "isolation-level" => Names::Words(&["read_committed", "read_uncommitted"]),
         "offset" => Names::Words(&["earliest", "latest"]),
         "operation" => Names::Words(&OPERATIONS),
         "request-required-acks" => Names::Words(&["0", "1", "all"]),
         "resource-pattern-type" => Names::Words(&["any", "literal", "match", "prefixed"]),
         "state" => Names::Words(&GROUP_STATES),
-        "time" => Names::Words(&["earliest", "latest", "max-timestamp"]),
+        "time" => Names::Words(&["earliest", "earliest-local", "latest", "latest-tiered", "max-timestamp"]),
+        "type" => Names::Words(&["classic", "consumer"]),
         _ if is_among(FILES) => Names::Paths,
         _ if is_among(FREE_TEXTS) => Names::FreeText,
         _ => return None,
@@ -191,7 +202,8 @@ fn fixed_values(option: &str) -> Option<Names> {
 /// Returns the kind of entity that a line of `kafka-configs` selects, such as `topic`.
 fn entity_kind(line: &ScriptOptions) -> Option<&'static str> {
     configs::KINDS.into_iter().find(|kind| {
-        let has_type = line.option_with_value(&format!("{kind}s")).as_deref() == Some("--entity-type");
+        let has_type = line.option_with_value(&format!("{}s", configs::singular(kind))).as_deref()
+            == Some("--entity-type");
         has_type || line.has(kind) || line.has(&format!("{kind}-defaults"))
     })
 }

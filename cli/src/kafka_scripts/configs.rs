@@ -10,26 +10,37 @@ use super::topics::matching;
 use super::users::{self, ConfigEdits, EntityName};
 use crate::error::CliError;
 
-pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= alter describe all add-config= delete-config= \
-    entity-type= entity-name= entity-default topic= broker= group= user= client= broker-defaults user-defaults client-defaults \
-    yes y unsafe dry-run";
+pub(super) const OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= zookeeper= alter describe all \
+    add-config= delete-config= ip= ip-defaults client-metrics= broker-logger= entity-type= entity-name= entity-default \
+    topic= broker= group= user= client= broker-defaults user-defaults client-defaults yes y unsafe dry-run";
 
 /// Kinds of entities. Each is also an option, and `--entity-type` takes its plural.
-pub(super) const KINDS: [&str; 5] = ["topic", "broker", "group", "user", "client"];
+pub(super) const KINDS: [&str; 8] =
+    ["topic", "broker", "group", "user", "client", "ip", "client-metrics", "broker-logger"];
+
+/// Kinds that can only be described, with the command that changes them.
+const READ_ONLY: [(&str, &str); 3] =
+    [("ip", "quota set"), ("client-metrics", "client-metrics set"), ("broker-logger", "broker logger set")];
 
 /// Runs `kafka-configs`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     let action = options.action("alter describe")?;
     let (kind, name) = entity(options)?;
-    // Users and clients have quotas and credentials in place of configs.
-    let has_quotas = ["user", "client"].contains(&kind);
+    // These have quotas and credentials in place of configs.
+    let has_quotas = ["user", "client", "ip"].contains(&kind);
     if action == "describe" {
         return if has_quotas {
             users::describe(call, kind, &name).await
         } else {
             describe(call, kind, name).await
         };
+    }
+
+    if let Some((_, command)) = READ_ONLY.iter().find(|(other, _)| *other == kind) {
+        return Err(options
+            .replaced(&format!("--alter with --{kind}"), Some(format!("use `kr {command}`")))
+            .into());
     }
 
     let added = pairs("--add-config", &options.value("add-config")?.unwrap_or_default())?;
@@ -57,6 +68,10 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     call.print_success(&format!("Completed updating {description}."))
 }
 
+pub(super) fn singular(kind: &str) -> &str {
+    kind.trim_end_matches('s')
+}
+
 fn entity(options: &mut ScriptOptions) -> Result<(&'static str, EntityName), CliError> {
     for kind in KINDS {
         if let Some(name) = options.value(kind)? {
@@ -67,19 +82,15 @@ fn entity(options: &mut ScriptOptions) -> Result<(&'static str, EntityName), Cli
     }
     let kind = match &words(&options.values("entity-type"))[..] {
         [] => Err(options.missing("--entity-type")),
-        ["broker-loggers"] => {
-            Err(options.unsupported("broker-loggers").hint("for loggers, use `kr broker logger`"))
-        }
-        ["ips"] => Err(options.unsupported("ips").hint("for quotas, use `kr quota`")),
         [typed] => KINDS
             .into_iter()
-            .find(|kind| typed.strip_suffix('s') == Some(kind))
+            .find(|kind| typed.strip_suffix('s') == Some(singular(kind)))
             .ok_or_else(|| options.unsupported(typed)),
         _ => Err(options.unsupported("several entity types").hint("for quotas, use `kr quota`")),
     }?;
     Ok(match options.value("entity-name")? {
         Some(name) => (kind, EntityName::Named(name)),
-        None if !["topic", "group"].contains(&kind) && options.flag("entity-default") => {
+        None if ["broker", "user", "client", "ip"].contains(&kind) && options.flag("entity-default") => {
             (kind, EntityName::Default)
         }
         None => (kind, EntityName::All),
@@ -100,6 +111,7 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
             .map(|broker| broker.id.to_string())
             .chain(["default".to_owned()])
             .collect(),
+        (EntityName::All, "client-metrics") => call.context.client().await?.list_client_metrics().await?,
         (EntityName::All, _) => return Err(call.options.missing("--entity-name").into()),
     };
 
@@ -111,7 +123,11 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
 
         call.print_escaped(&match target {
             ConfigTarget::BrokerDefault => "Default configs for brokers in the cluster are:".to_owned(),
-            _ => format!("{} configs for {kind} {name} are:", if shows_all { "All" } else { "Dynamic" }),
+            _ => format!(
+                "{} configs for {} {name} are:",
+                if shows_all { "All" } else { "Dynamic" },
+                singular(kind)
+            ),
         })?;
         for ConfigEntry { name, value, is_sensitive, synonyms, .. } in entries {
             let value = value.as_deref().unwrap_or("null");
@@ -139,6 +155,7 @@ fn synonym(ConfigSynonym { name, value, source }: &ConfigSynonym) -> String {
         ConfigSource::Broker => "DYNAMIC_BROKER_CONFIG",
         ConfigSource::BrokerDefault => "DYNAMIC_DEFAULT_BROKER_CONFIG",
         ConfigSource::Group => "DYNAMIC_GROUP_CONFIG",
+        ConfigSource::ClientMetrics => "DYNAMIC_CLIENT_METRICS_CONFIG",
         ConfigSource::Static => "STATIC_BROKER_CONFIG",
         ConfigSource::Default => "DEFAULT_CONFIG",
         _ => "UNKNOWN",

@@ -17,6 +17,7 @@ mod invocation;
 mod offsets;
 mod options;
 mod producer;
+mod quorum;
 mod reassign;
 mod storage;
 mod topics;
@@ -67,7 +68,7 @@ const SCRIPTS: [Script; 28] = [
         Box::pin(cluster::api_versions(call))
     }),
     replaced("kafka-client-metrics", "client-metrics"),
-    supported("kafka-cluster", "cluster", cluster::ID_OPTIONS, |call| Box::pin(cluster::id(call))),
+    supported("kafka-cluster", "cluster", cluster::OPTIONS, |call| Box::pin(cluster::run(call))),
     supported("kafka-configs", "topic config", configs::OPTIONS, |call| Box::pin(configs::run(call))),
     supported("kafka-console-consumer", "consume", consumer::OPTIONS, |call| Box::pin(consumer::run(call))),
     supported("kafka-console-producer", "produce", producer::OPTIONS, |call| Box::pin(producer::run(call))),
@@ -83,9 +84,7 @@ const SCRIPTS: [Script; 28] = [
         Box::pin(election::run(call))
     }),
     replaced("kafka-log-dirs", "logdir"),
-    supported("kafka-metadata-quorum", "quorum", cluster::QUORUM_OPTIONS, |call| {
-        Box::pin(cluster::quorum(call))
-    }),
+    supported("kafka-metadata-quorum", "quorum", quorum::OPTIONS, |call| Box::pin(quorum::run(call))),
     replaced("kafka-producer-perf-test", "perf"),
     supported("kafka-reassign-partitions", "reassign", reassign::OPTIONS, |call| {
         Box::pin(reassign::run(call))
@@ -159,8 +158,13 @@ impl Invocation<'_> {
             let surroundings =
                 Surroundings { environment: &Environment::default(), stdin_is_terminal: false };
             let guess = Guess::of(&crate::parse::tree::full(), &typed, surroundings);
-            let replaced = if guess.hints().is_empty() { at + 1..at + 1 } else { at..at + 1 };
-            error.hints.splice(replaced, guess.hints_or_help());
+            if error.hints.len() > 1 {
+                // The other hint names the equivalent.
+                error.hints.splice(at..=at, guess.hints());
+            } else {
+                let replaced = if guess.hints().is_empty() { at + 1..at + 1 } else { at..at + 1 };
+                error.hints.splice(replaced, guess.hints_or_help());
+            }
         }
         error
     }

@@ -53,6 +53,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         None | Some("-1" | "latest") => OffsetSpec::Latest,
         Some("-2" | "earliest") => OffsetSpec::Earliest,
         Some("-3" | "max-timestamp") => OffsetSpec::MaxTimestamp,
+        Some("-4" | "earliest-local") => OffsetSpec::EarliestLocal,
+        Some("-5" | "latest-tiered") => OffsetSpec::LatestTiered,
         Some(text) => match text.parse() {
             Ok(millis @ 0..) => OffsetSpec::Timestamp(millis),
             _ => return Err(options.unsupported(&format!("--time {text}")).into()),

@@ -134,14 +134,29 @@ impl ScriptOptions {
 
     /// Returns the error for an option that the script lacks, with its equivalent in `kr`.
     fn unknown(&self, option: &str) -> CliError {
-        let mut error = self.unsupported(option);
         if ["-b", "-c", "--context", "-X"].contains(&option) {
+            let mut error = self.unsupported(option);
             error.hints = vec![format!("put the options of kr first: kr {option} VALUE {}", self.script)];
-        } else if is_only_run(self.script)
-            && let Some(hint) = script_flag_hint(self.script, option)
-        {
-            error.hints = vec![hint];
+            return error;
         }
+
+        // An option can have another meaning in each subcommand.
+        let subcommand = self.operands.first();
+        let of_subcommand = subcommand.and_then(|word| {
+            script_flag_hint(&format!("{} {word}", self.script), option)
+                .or_else(|| script_flag_hint(self.script, word))
+        });
+        self.replaced(option, of_subcommand.or_else(|| script_flag_hint(self.script, option)))
+    }
+
+    /// Like [`Self::unsupported`], with the hint that names the equivalent. The general hint stays where a translation of
+    /// the line can take its place.
+    pub(super) fn replaced(&self, what: &str, equivalent: Option<String>) -> CliError {
+        let mut error = self.unsupported(what);
+        if equivalent.is_some() && is_only_run(self.script) {
+            error.hints.clear();
+        }
+        error.hints.extend(equivalent);
         error
     }
 
@@ -237,7 +252,7 @@ impl ScriptOptions {
     pub(super) fn subcommand(&mut self, known: &[&str]) -> Result<String, CliError> {
         match self.operand() {
             Some(word) if known.contains(&word.as_str()) => Ok(word),
-            Some(word) => Err(self.unsupported(&word)),
+            Some(word) => Err(self.replaced(&word, script_flag_hint(self.script, &word))),
             None => Err(self.missing(&known.join(" or ")).hint(&self.hint)),
         }
     }
@@ -268,8 +283,10 @@ fn texts(words: &[OsString]) -> Peekable<impl Iterator<Item = String>> {
     words.iter().map(|word| word.to_string_lossy().into_owned()).peekable()
 }
 
-/// Finds an option by its name, or by a start that no other option has.
+/// Finds an option by its name, or by a start that no other option has. A start of `bootstrap-server` always means that.
 fn find(known: &'static str, typed: &str) -> Option<KnownOption> {
+    let typed =
+        if typed.len() > 1 && "bootstrap-server".starts_with(typed) { "bootstrap-server" } else { typed };
     let exact = known_options(known).find(|option| option.name == typed);
     if exact.is_some() {
         return exact;

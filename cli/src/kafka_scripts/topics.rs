@@ -6,14 +6,14 @@ use kr_client::admin::{Reassignment, TopicPartition};
 use kr_health::{MinIsr, Replication};
 use kr_text::causes::with_causes;
 use kr_text::list::comma_separated;
-use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use serde::Deserialize;
 
 use super::call::{Call, ScriptError, joined, words};
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= list create describe alter delete \
-    topic= partitions= replication-factor= replica-assignment= config= if-not-exists if-exists exclude-internal \
+    topic= topic-id= partitions= replication-factor= replica-assignment= config= if-not-exists if-exists exclude-internal \
     topics-with-overrides under-replicated-partitions unavailable-partitions under-min-isr-partitions at-min-isr-partitions \
     yes y dry-run";
 
@@ -24,6 +24,7 @@ const COLLISION_WARNING: &str = "WARNING: Due to limitations in metric names, to
 #[derive(Deserialize)]
 struct ListedTopic {
     name: String,
+    id: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -139,6 +140,21 @@ async fn existing(call: &mut Call, pattern: Option<String>) -> Result<Vec<String
     Ok(names)
 }
 
+/// Like [`existing`], for the topic of `--topic-id`.
+async fn existing_with_id(call: &mut Call, id: &str) -> Result<Vec<String>, ScriptError> {
+    let is_optional = call.options.flag("if-exists");
+    let mut line = vec!["topic", "list"];
+    line.extend((!call.options.flag("exclude-internal")).then_some("--include-internal"));
+    call.connect().await?;
+
+    let mut topics: Vec<ListedTopic> = call.items(&line).await?;
+    topics.retain(|topic| topic.id.as_deref() == Some(id));
+    if topics.is_empty() && !is_optional {
+        return Err(CliError::failed(format!("topic id '{id}' does not exist")).into());
+    }
+    Ok(topics.into_iter().map(|topic| topic.name).collect())
+}
+
 async fn list(call: &mut Call) -> Result<(), ScriptError> {
     let pattern = call.options.value("topic")?;
     let has_internal = !call.options.flag("exclude-internal");
@@ -187,13 +203,25 @@ async fn describe(call: &mut Call) -> Result<(), ScriptError> {
         return Err(CliError::usage("--topics-with-overrides excludes the filters of partitions").into());
     }
 
-    let names = existing(call, pattern).await?;
+    // As in Kafka, the id takes precedence over the name, unless it is the id that stands for none.
+    let id = call.options.value("topic-id")?.filter(|id| *id != TopicId::ZERO.to_string());
+    let names = match &id {
+        Some(id) => existing_with_id(call, id).await?,
+        None => existing(call, pattern).await?,
+    };
     if names.is_empty() {
         return Ok(());
     }
     let line = [&["topic", "describe", "--all-configs", "--"], &words(&names)[..]].concat();
     let mut topics: Vec<DescribedTopic> = call.items(&line).await?;
     add_reassignments(call, &mut topics).await?;
+    if id.is_some() {
+        // Kafka's tool looks up an id with a request that has no eligible leader replicas.
+        for partition in topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
+            partition.eligible_leader_replicas = None;
+            partition.last_known_eligible = None;
+        }
+    }
     topics
         .iter()
         .flat_map(|topic| description(topic, &filters, only_overrides))

@@ -151,10 +151,14 @@ fn is_unstarted_broker_container(call: &Call) -> bool {
     is_broker_container && !is_running
 }
 
-/// Prints the quotas and the credentials of users or clients.
+/// Prints the quotas and the credentials of users, clients or addresses.
 pub(super) async fn describe(call: &mut Call, kind: &str, selected: &EntityName) -> Result<(), ScriptError> {
     call.connect().await?;
-    let label = if kind == "user" { "user-principal" } else { "client-id" };
+    let label = match kind {
+        "user" => "user-principal",
+        "client" => "client-id",
+        other => other,
+    };
     let mut quotas: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for ListedQuota { entity, key, value } in call.items(&["quota", "list"]).await? {
         // Quotas for a combination of user and client have two parts, and are left out.

@@ -111,6 +111,16 @@ fn health_checks_pass_only_while_the_cluster_runs() {
             "kafka-metadata-quorum --bootstrap-server BROKER --command-config FILE describe --status",
             "LeaderId:               1\n",
         ),
+        ("kafka-cluster api-versions -b BROKER -c FILE", "\n\tApiVersions(18): 0 to "),
+        ("kafka-cluster list-endpoints -b BROKER -c FILE --include-fenced-brokers", " unfenced   broker "),
+        (
+            "kafka-metadata-quorum --bootstrap-server BROKER --command-config FILE describe --status",
+            "[{\"id\": 1, \"endpoints\": [\"CONTROLLER://127.0.0.1:",
+        ),
+        (
+            "kafka-metadata-quorum --bootstrap-server BROKER --command-config FILE describe --replication",
+            "\tLeader\t\n",
+        ),
         ("cub kafka-ready -b BROKER 1 0", ""),
     ];
     let checks = checks.map(|(line, part)| (line.replace("FILE", &file.display().to_string()), part));
@@ -161,16 +171,74 @@ fn users_come_from_the_format_of_the_storage_and_from_kafka_configs() {
 fn other_options_and_scripts_print_the_translated_line() {
     let scripts = Scripts { user: User::new(), bootstrap: "broker.invalid:1".to_owned() };
     for (line, hint) in [
+        ("kafka-metadata-quorum --bootstrap-server BROKER remove-controller -i 3", "`kr quorum remove"),
         (
-            "kafka-metadata-quorum --bootstrap-server BROKER describe --replication",
-            "`kr quorum replication --bootstrap-server broker.invalid:1`",
+            "kafka-metadata-quorum --bootstrap-server BROKER describe --status --replication",
+            "support --replication",
         ),
+        (
+            "kafka-metadata-quorum --bootstrap-server BROKER describe --status --human-readable",
+            "support --human-readable",
+        ),
+        ("kafka-cluster cluster-id -b BROKER --include-fenced-brokers", "support --include-fenced-brokers"),
+        ("kafka-configs --bootstrap-server BROKER --alter --ip-defaults --add-config a=1", "`kr quota set`"),
+        ("kafka-consumer-groups --bootstrap-server BROKER --list --type share", "classic or consumer"),
         ("kafka-topics --bootstrap-server BROKER --list --partitions 3", "`kr topic"),
         ("kafka-topics --zookeeper zk.invalid --list", "--bootstrap-server"),
         ("kafka-cluster unregister --id 3", "`kr broker unregister 3`"),
         ("kafka-share-groups.sh --describe --group g", "`kr group describe g`"),
     ] {
         assert!(scripts.fails(line).1.contains(hint), "{line}");
+    }
+}
+
+#[test]
+fn api_versions_names_a_dead_node_and_succeeds() {
+    let scripts = Scripts::start_nodes(3, "");
+    let status = scripts.user.item(&words("dev status"));
+    let line = format!("kafka-cluster api-versions -C 127.0.0.1:{}", status["nodes"][0]["controller_port"]);
+    let counts = || {
+        let printed = scripts.done(&line);
+        [" -> (\n", "(id: 3 rack: null isFenced: false) -> ERROR: "].map(|part| printed.matches(part).count())
+    };
+    assert_eq!(counts(), [3, 0]);
+
+    scripts.user.done(&words("dev kill 3 --wait"));
+    scripts.user.done(&words("wait --for broker=3:fenced"));
+    assert_eq!(counts(), [2, 1]);
+}
+
+#[test]
+fn reading_options_select_by_id_type_and_entity() {
+    let scripts = Scripts::start("--topic t:1 --topic other:1");
+    let done = |line: &str| scripts.done(&format!("{line} --bootstrap-server BROKER"));
+    done("kr group reset g --topic t --to earliest --yes");
+    done("kr quota set --ip-default connection_creation_rate=500 --yes");
+    done("kr config set client-metrics/m interval.ms=5000 --yes");
+
+    let topic = scripts.user.item(&words("topic describe t"));
+    let by_id = format!("kafka-topics --describe --topic other --topic-id={}", topic["id"].as_str().unwrap());
+    assert_eq!(done(&by_id), done("kafka-topics --describe --topic t").replace("Elr: ", "Elr: N/A"));
+    assert!(scripts.done("kafka-configs --bootstrap BROKER --describe --topic t").contains("for topic t"));
+    let absent = "kafka-topics --describe --topic-id AAAAAAAAAAAAAAAAAAAAAg --bootstrap-server BROKER";
+    assert!(scripts.fails(absent).1.contains("does not exist"));
+    assert_eq!(scripts.done(&format!("{absent} --if-exists")), "");
+
+    for (line, wanted) in [
+        ("kafka-consumer-groups --list --state --type classic", "GROUP TYPE STATE g Classic Empty"),
+        ("kafka-consumer-groups --list --type consumer", "GROUP TYPE"),
+        ("kafka-get-offsets --topic t --time earliest-local", "t:0:0"),
+        (
+            "kafka-configs --describe --ip-defaults",
+            "Quota configs for the default ip are connection_creation_rate=500.0",
+        ),
+        (
+            "kafka-configs --describe --entity-type client-metrics",
+            "Dynamic configs for client-metric m are: interval.ms=5000 sensitive=false \
+             synonyms={DYNAMIC_CLIENT_METRICS_CONFIG:interval.ms=5000}",
+        ),
+    ] {
+        assert_eq!(done(line).split_whitespace().collect::<Vec<_>>().join(" "), wanted);
     }
 }
 

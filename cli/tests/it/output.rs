@@ -414,6 +414,7 @@ fn script_completes_the_values_of_its_options() {
         ("kr kafka-console-consumer --property print.key=t", "print.key=true"),
         ("kr kafka-console-producer --property parse.k", "parse.key="),
         ("kr kafka-cluster cl", "cluster-id"),
+        ("kr kafka-cluster api", "api-versions"),
         ("kr kafka-cluster cluster-id cl", ""),
         ("kr kafka-storage random-uuid -", ""),
         ("kr topic describe kafka-topics pay", "payments"),

@@ -1,6 +1,6 @@
 //! Checks that every option of Apache Kafka's tools has an equivalent command in `kr`, or is not supported ("no") or not
 //! needed ("unneeded"), with a reason. `docs/reference/parity.md` is generated from `docs/reference/parity.tsv`; `UPDATE=1`
-//! updates it. The options are those in the `--help` of the tools of Kafka 4.3.1, and those announced for 4.4
+//! updates it. The options are those in the `--help` of the tools of Kafka 4.3.1 and, for the scripts that `kr` runs, of 4.4
 //! (`tests/data/apache-flags.tsv`).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,6 +51,31 @@ fn every_row_has_a_valid_command_or_a_reason() {
         })
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.into_iter().collect::<Vec<_>>().join("\n"));
+}
+
+/// The help of a script lists the options that it runs. No other may pass, not even as an abbreviation of one of them.
+#[test]
+fn script_runs_each_option_of_kafka_or_names_its_equivalent() {
+    const RUN: [&str; 6] =
+        ["api-versions", "cluster-id", "list-endpoints", "describe", "format", "random-uuid"];
+    let mut refused = 0;
+    for (tool, flag, equivalent) in rows() {
+        let mut line: Vec<&str> = tool.split(' ').collect();
+        let help = super::kr(&[line[0], "--help"]).stdout;
+        let Some(listed) = help.strip_prefix(&format!("{} supports ", line[0])) else { continue };
+        let is_listed = listed.split(".\n").next().unwrap().split(", ").any(|option| option == flag);
+        if is_listed || ["--help", "--version"].contains(&flag.as_str()) || RUN.contains(&flag.as_str()) {
+            continue;
+        }
+
+        line.push(&flag);
+        let ran = super::kr(&line);
+        let advice = equivalent.split_once(": ").map_or(equivalent.as_str(), |(_, reason)| reason);
+        assert!(ran.stderr.contains(&format!("does not support {flag} here")), "{line:?}: {}", ran.stderr);
+        assert!(ran.stderr.contains(advice), "{line:?}: {}", ran.stderr);
+        refused += 1;
+    }
+    assert!(refused > 20, "{refused}");
 }
 
 /// Returns the first part of a command line that does not exist; hidden commands do not count.

@@ -40,6 +40,39 @@ GROUPS = ["billing", "billing", "web", "my team,eu", LONG_GROUP, "live", "new"]
 PARTITIONS = ["events", "orders", "orders", "orders:1", "orders:0,2", LONG_TOPIC, "idle", "idle:0", "orders:1,7", "absent", "absent:0"]
 DESERIALIZERS = "org.apache.kafka.common.serialization."
 
+# Lines that only read, and that controllers answer too.
+CONTROLLER_READINGS = [
+    "kafka-acls --list",
+    "kafka-cluster api-versions",
+    "kafka-cluster cluster-id",
+    "kafka-cluster list-endpoints",
+    "kafka-cluster list-endpoints --include-fenced-brokers",
+    "kafka-configs --describe --broker-defaults",
+    "kafka-metadata-quorum describe --status",
+    "kafka-metadata-quorum describe --replication",
+    "kafka-metadata-quorum describe --replication --human-readable",
+    "kafka-metadata-quorum describe --status --human-readable",
+    "kafka-metadata-quorum describe --status --replication",
+]
+# Lines that only read, and need a broker.
+READINGS = [
+    "kafka-configs --describe --entity-type ips",
+    "kafka-configs --describe --ip 127.0.0.9",
+    "kafka-configs --describe --ip-defaults",
+    "kafka-configs --describe --entity-type client-metrics",
+    "kafka-configs --describe --client-metrics slow --all",
+    "kafka-consumer-groups --list --type",
+    "kafka-consumer-groups --list --type classic --state",
+    "kafka-consumer-groups --list --type Consumer",
+    "kafka-get-offsets --topic single",
+    "kafka-get-offsets --topic spread --time earliest-local",
+    "kafka-get-offsets --topic spread --time -5",
+    "kafka-topics --describe --topic-id=TOPIC_ID",
+    "kafka-topics --describe --topic-id=TOPIC_ID --topic single --under-replicated-partitions",
+    "kafka-topics --describe --topic-id AAAAAAAAAAAAAAAAAAAAAg",
+    "kafka-topics --describe --topic-id AAAAAAAAAAAAAAAAAAAAAg --if-exists",
+]
+
 
 def records() -> bytes:
     """Returns the records of `events` and `orders` as JSON lines."""
@@ -183,7 +216,8 @@ class Lines:
 
     def list_groups(self) -> Line:
         states = self.maybe("--state") or self.maybe("--state", "stable", "Empty", "empty,stable", "Dead", "wrong", probability=0.7)
-        return Line("kafka-consumer-groups", [("--list",), *states])
+        types = self.maybe("--type", probability=0.2) or self.maybe("--type", "classic", "Consumer", probability=0.2)
+        return Line("kafka-consumer-groups", [("--list",), *states, *types])
 
     def change_topics(self) -> Line:
         names = ["tmp-a", "tmp-a", "tmp.b", "tmp_c"]

@@ -43,7 +43,7 @@ class QuorumSuite(unittest.TestCase):
         before, ours, after = self.kafka_tool(), self.script(), self.kafka_tool()
 
         self.assertEqual(list(before), list(ours))
-        for field in ("ClusterId", "LeaderId", "LeaderEpoch"):
+        for field in ("ClusterId", "LeaderId", "LeaderEpoch", "CurrentVoters"):
             self.assertEqual(before[field], ours[field], field)
         if not self.dead:
             until("the lag is 0", lambda: self.status()["max_voter_lag"] == 0 and self.script()["MaxFollowerLag"] == "0")

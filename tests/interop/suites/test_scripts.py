@@ -186,6 +186,66 @@ def each_name_alone(output: str) -> str:
     return re.sub(r"\('|'\)|: '|', '|'$", "\n", output, flags=re.MULTILINE)
 
 
+class Readings(unittest.TestCase):
+    """Options that only read. Both sides ask the same cluster, before and after a broker has died."""
+
+    maxDiff = None
+
+    def setUp(self) -> None:
+        self.cluster = self.enterContext(Cluster("readings", "--quorum", "dynamic"))
+        self.tools = self.enterContext(KafkaTools(NEWEST, self.cluster.home))
+        # Kafka's tools wait this long for the dead node.
+        self.properties = self.cluster.home / "client.properties"
+        self.properties.write_text("default.api.timeout.ms=15000\nrequest.timeout.ms=15000\n")
+        for line in (
+            "topic create spread --assign 1:2,2:3",
+            "topic create single --assign 1,3",
+            "group reset billing --topic spread --to earliest --yes",
+            "quota set --ip 127.0.0.9 connection_creation_rate=5 --yes",
+            "quota set --ip-default connection_creation_rate=500 --yes",
+            "config set client-metrics/slow interval.ms=5000 --yes",
+            "acl add --allow User:ann --topic spread --operation read --yes",
+        ):
+            self.cluster.admin(*line.split())
+        self.cluster.admin("produce", "single", "-p", "0", stdin=b"a\nb\n")
+
+    def compare(self, line: str, *address: str) -> None:
+        script, *words = line.split()
+        address = (*address, "--command-config", str(self.properties))
+        # Only this script takes the address before its subcommand.
+        words = [*address, *words] if script == "kafka-metadata-quorum" else [*words, *address]
+        expected = self.tools.call(script, *words, check=False)
+        done = run([KR, script, *words], env=self.cluster.env, check=False)
+        with self.subTest(line, address=address):
+            self.assertEqual(expected.status, str(done.returncode), done.stderr)
+            if expected.status == "0":
+                self.assertEqual(steady(script, expected.out), steady(script, done.stdout.decode()))
+
+    def compare_all(self) -> None:
+        node = self.cluster.status()["nodes"][0]
+        topic_id = json.loads(self.cluster.admin("topic", "describe", "spread", "-o", "json").stdout)["items"][0]["id"]
+        for line in script_lines.READINGS + script_lines.CONTROLLER_READINGS:
+            self.compare(line.replace("TOPIC_ID", topic_id), "--bootstrap-server", f"127.0.0.1:{node['broker_port']}")
+        for line in script_lines.CONTROLLER_READINGS:
+            self.compare(line, "--bootstrap-controller", f"127.0.0.1:{node['controller_port']}")
+
+    def test_healthy_cluster(self) -> None:
+        self.compare_all()
+
+    def test_dead_broker(self) -> None:
+        self.cluster.kill(3)
+        self.cluster.admin("wait", "--for", "broker=3:fenced")
+        self.compare_all()
+
+
+def steady(script: str, output: str) -> object:
+    """Masks the offsets and times of the quorum, which change between two calls, and the padding that depends on them."""
+    if script == "kafka-metadata-quorum":
+        return re.sub(r"(?<=\t)\d+( ms ago)? *|^((?:HighWatermark|MaxFollowerLag\w*): +)\d+", r"\1\2N", output, flags=re.MULTILINE)
+    # The reason why a node does not answer is in the words of `kr`.
+    return re.sub(r"(?<=ERROR: ).*", "", output) if script == "kafka-cluster" else sorted(output.splitlines())
+
+
 class Moves(unittest.TestCase):
     """Runbooks for reassignments and elections. In a plan or an output, HOME stands for the directory of the cluster."""
 

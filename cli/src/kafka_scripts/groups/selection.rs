@@ -12,6 +12,7 @@ use crate::kafka_scripts::options::ScriptOptions;
 pub(super) struct ListedGroup {
     pub(super) group: String,
     pub(super) state: Option<String>,
+    pub(super) r#type: Option<String>,
     protocol_type: Option<String>,
 }
 
