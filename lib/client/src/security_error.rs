@@ -99,6 +99,16 @@ pub enum SecurityError {
         /// Verb phrase that describes the problem.
         problem: &'static str,
     },
+    /// The broker's certificate, or that of an authority above it, uses an algorithm that this client lacks.
+    #[error("TLS: the {part} of certificate \"{subject}\" uses {algorithm}, which kr does not support")]
+    UnsupportedAlgorithm {
+        /// Subject of the certificate.
+        subject: String,
+        /// `key` or `signature`.
+        part: &'static str,
+        /// Name of the algorithm.
+        algorithm: String,
+    },
     /// The broker supports none of the enabled TLS versions.
     #[error("TLS: the broker supports none of the enabled versions ({enabled})")]
     Version {
@@ -355,12 +365,16 @@ impl SecurityError {
                 "add the authority to a file and set ssl.truststore.location=FILE (PEM, PKCS12 or JKS)"
             }
             Self::OtherAuthority { .. } => {
-                "the authority was probably renewed: add its current certificate to ssl.truststore.location"
+                "add the certificate of the authority that signed it to ssl.truststore.location; a renewed authority may have a new key"
             }
             Self::Expired { .. } => {
                 "renew the certificate of the broker; also check the clock of this machine"
             }
             Self::Certificate { .. } => "the broker needs another certificate",
+            Self::UnsupportedAlgorithm { part: "key", .. } => {
+                "use a certificate whose key is RSA with 2048 to 8192 bits, P-256, P-384 or Ed25519"
+            }
+            Self::UnsupportedAlgorithm { .. } => "have the certificate signed with SHA-256 or SHA-384",
             Self::Version { .. } => {
                 "enable TLSv1.2 and TLSv1.3 in ssl.enabled.protocols, here and on the broker; older versions are not supported"
             }

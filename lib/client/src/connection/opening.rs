@@ -24,7 +24,7 @@ use super::dial::{Dialled, Duplex, NotConnected, dial};
 use super::fallback;
 use super::prepared::{PreparedSecurity, prepared};
 use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram};
-use super::tls::Tls;
+use super::tls::{Tls, is_unexplained_refusal, probe};
 use crate::calls::{Call, decode, our_versions};
 use crate::error::Error;
 use crate::login_history::SecretHistory;
@@ -81,9 +81,21 @@ pub async fn secure(stream: Box<dyn Duplex>, address: &Address, options: &Option
         Ok(Err(source)) if NotConnected::reason_in(&source).is_some() => {
             Err(Error::Connect { address: address.clone(), source })
         }
+        Ok(Err(error)) if is_unexplained_refusal(&error) => {
+            let cause = Box::pin(unsupported_key(address, options)).await;
+            Err(failed(cause.unwrap_or_else(|| tls.explain(&error, true))))
+        }
         Ok(Err(error)) => Err(failed(tls.explain(&error, true))),
         Err(_) => Err(failed(SecurityError::TooSlow { step: "the TLS handshake", after: wait })),
     }
+}
+
+/// Returns an error if a second connection shows that the broker's key is not supported. If that connection fails, the
+/// caller reports the error of the first.
+async fn unsupported_key(address: &Address, options: &Options) -> Option<SecurityError> {
+    let stream = connect(address, options).await.ok()?.stream;
+    let wait = options.deadline.limit(options.connect_timeout);
+    timeout(wait, probe::unsupported_key(stream, &address.host)).await.ok()?
 }
 
 /// Authenticates if the options require SASL or the login of a node. A password that this broker has rejected is sent

@@ -11,8 +11,13 @@
 
 use ring::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY};
 
+use super::der::element;
+
 /// First bytes of a JKS file.
 pub const MAGIC: [u8; 4] = [0xFE, 0xED, 0xFE, 0xED];
+
+/// First bytes of a JCEKS file, which this module does not read.
+pub const JCEKS_MAGIC: [u8; 4] = [0xCE; 4];
 
 const SALT: &[u8] = b"Mighty Aphrodite";
 const SHA1_BYTES: usize = 20;
@@ -93,22 +98,6 @@ fn octets(der: &[u8]) -> Option<&[u8]> {
     let (0x30, _, after) = element(inner)? else { return None };
     let (0x04, octets, _) = element(after)? else { return None };
     Some(octets)
-}
-
-/// Returns tag and content of the first DER element, and the data after it.
-pub fn element(der: &[u8]) -> Option<(u8, &[u8], &[u8])> {
-    let (&tag, rest) = der.split_first()?;
-    let (&first, rest) = rest.split_first()?;
-    let (length, rest) = match first {
-        0..=0x7F => (usize::from(first), rest),
-        0x81..=0x84 => {
-            let (digits, rest) = rest.split_at_checked(usize::from(first & 0x7F))?;
-            (digits.iter().fold(0, |length, digit| length << 8 | usize::from(*digit)), rest)
-        }
-        _ => return None,
-    };
-    let (content, rest) = rest.split_at_checked(length)?;
-    Some((tag, content, rest))
 }
 
 fn utf16(text: &str) -> Vec<u8> {

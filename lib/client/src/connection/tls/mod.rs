@@ -3,31 +3,40 @@
 //!
 //! Revocation lists, OCSP and TLS versions below 1.2 are not supported.
 
+mod algorithms;
 pub mod certificate;
+mod der;
+mod encryption;
 mod jks;
+mod key;
 mod path;
 mod pem;
+mod pkcs12;
+pub(super) mod probe;
 pub mod server;
 mod store;
 mod verify;
+
+#[cfg(test)]
+mod tests;
 
 use std::io;
 use std::sync::Arc;
 
 use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::{CertificateDer, ServerName};
-use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::sign::SingleCertAndKey;
 use rustls::{
     AlertDescription, ClientConfig, PeerIncompatible, SupportedCipherSuite, SupportedProtocolVersion,
 };
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::{Connect, TlsConnector};
-use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::dial::Duplex;
 use crate::options::security::TlsOptions;
 use crate::security_error::{PrepareError, SecurityError};
 use certificate::CertificateView;
+use key::certified_key;
 use verify::CertificateVerifier;
 
 pub use store::{authorities, identity, private_key};
@@ -64,8 +73,8 @@ impl Tls {
         };
         let words = describe(&identity.chain, &identity.location);
         let location = identity.location.clone();
-        let key = certified_key(identity, &provider)
-            .map_err(|reason| PrepareError::Store { location, reason: reason.to_owned() })?;
+        let key =
+            certified_key(identity, &provider).map_err(|reason| PrepareError::Store { location, reason })?;
         let config = builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
         Ok(Self { config: Arc::new(config), identity: Some(words.into()), versions: enabled })
     }
@@ -85,10 +94,7 @@ impl Tls {
     /// Explains an error of a TLS stream, during the handshake or later. The original message of the library is logged.
     pub fn explain(&self, error: &io::Error, during_handshake: bool) -> SecurityError {
         tracing::debug!(%error, during_handshake, "TLS failed");
-        let is_closed = matches!(
-            error.kind(),
-            io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset | io::ErrorKind::ConnectionAborted
-        );
+        let is_closed = is_closed(error);
         match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
             Some(tls) => verify::explained(tls).unwrap_or_else(|| self.cause(tls, during_handshake)),
             None if is_closed && during_handshake => SecurityError::ClosedDuringTls,
@@ -142,6 +148,20 @@ impl Tls {
     }
 }
 
+/// Returns true if the server ended the handshake without a specific reason, which [`probe`] may find.
+pub(super) fn is_unexplained_refusal(error: &io::Error) -> bool {
+    let cause = error.get_ref().and_then(|inner| inner.downcast_ref());
+    is_closed(error)
+        || matches!(cause, Some(rustls::Error::AlertReceived(AlertDescription::HandshakeFailure)))
+}
+
+fn is_closed(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset | io::ErrorKind::ConnectionAborted
+    )
+}
+
 /// Facts about a TLS connection, for `kr doctor`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsView {
@@ -167,21 +187,6 @@ pub fn view(stream: &TlsStream<Box<dyn Duplex>>) -> TlsView {
             .iter()
             .filter_map(CertificateView::of)
             .collect(),
-    }
-}
-
-/// Combines the client's key with its certificate, which may have any X.509 version.
-fn certified_key(identity: store::Identity, provider: &CryptoProvider) -> Result<CertifiedKey, &'static str> {
-    let key = provider.key_provider.load_private_key(identity.key);
-    let key = key.map_err(|_| "unsupported key: use RSA with at least 2048 bits, ECDSA or Ed25519")?;
-    let is_of_key = |certificate: &CertificateDer<'_>| {
-        let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
-        Some(key.public_key().is_none_or(|public| public.as_ref() == certificate.public_key().raw))
-    };
-    match identity.chain.first().and_then(is_of_key) {
-        Some(true) => Ok(CertifiedKey::new(identity.chain, key)),
-        Some(false) => Err("the key does not belong to the certificate"),
-        None => Err("cannot read the certificate"),
     }
 }
 

@@ -12,10 +12,10 @@ use x509_parser::extensions::{ExtendedKeyUsage, ParsedExtension, X509Extension};
 use x509_parser::oid_registry::OID_X509_EXT_POLICY_CONSTRAINTS;
 use x509_parser::prelude::{ASN1Time, FromDer, X509Version};
 
-use super::jks::element;
+use super::der::element;
 
 /// Maximum number of authorities between a peer's certificate and the trust store.
-const MAX_AUTHORITIES: u32 = 8;
+pub const MAX_AUTHORITIES: u32 = 8;
 
 /// Maximum number of signatures to check per peer, which limits the time that a chain can take.
 const MAX_SIGNATURES: u32 = 64;
@@ -243,7 +243,7 @@ pub fn algorithm_of_key(info: &[u8]) -> Option<&[u8]> {
 }
 
 /// Returns the algorithm field between the signed part and the signature.
-fn algorithm_of_signature<'a>(certificate: &'a [u8], signed: &[u8]) -> Option<&'a [u8]> {
+pub fn algorithm_of_signature<'a>(certificate: &'a [u8], signed: &[u8]) -> Option<&'a [u8]> {
     let (_, certificate, _) = element(certificate)?;
     element(certificate.get(signed.len()..)?).map(|(_, algorithm, _)| algorithm)
 }

@@ -10,10 +10,10 @@ use base64::engine::general_purpose::STANDARD;
 pub struct Section {
     /// Label such as `CERTIFICATE` or `PRIVATE KEY`.
     pub label: String,
-    /// Decoded content; empty if it uses OpenSSL's old encryption.
+    /// Decoded content.
     pub der: Vec<u8>,
-    /// True if it uses the old encryption of OpenSSL (`Proc-Type: 4,ENCRYPTED`).
-    pub is_old_encryption: bool,
+    /// Value of the header `DEK-Info`, if the content has OpenSSL's traditional encryption.
+    pub dek_info: Option<String>,
 }
 
 const BEGIN: &str = "-----BEGIN ";
@@ -31,17 +31,20 @@ pub fn sections(text: &str) -> Result<Vec<Section>, String> {
         let end = format!("{END}{label}{DASHES}");
         let (body, after) =
             body.split_once(&end).ok_or_else(|| format!("PEM section {label} is incomplete"))?;
-        let is_old_encryption = body.contains("Proc-Type:");
-        let plain: String = if is_old_encryption {
-            String::new()
-        } else {
-            body.chars().filter(|c| !c.is_whitespace()).collect()
-        };
+        let (dek_info, body) = split_headers(body);
+        let plain: String = body.chars().filter(|c| !c.is_whitespace()).collect();
         let der = STANDARD.decode(&plain).map_err(|_| format!("PEM section {label} is not base64"))?;
-        sections.push(Section { label: label.to_owned(), der, is_old_encryption });
+        sections.push(Section { label: label.to_owned(), der, dek_info: dek_info.map(str::to_owned) });
         rest = after;
     }
     Ok(sections)
+}
+
+/// Returns the value of `DEK-Info`, which is the last header, and the text after it.
+fn split_headers(body: &str) -> (Option<&str>, &str) {
+    let header = body.split_once("DEK-Info:");
+    let split = header.and_then(|(_, rest)| rest.trim_start().split_once(char::is_whitespace));
+    split.map_or((None, body), |(value, rest)| (Some(value), rest))
 }
 
 #[cfg(test)]

@@ -48,7 +48,7 @@ pub fn server_config(
     let location = identity.location.clone();
     let view = identity.chain.first().and_then(CertificateView::of);
     let view = view.ok_or_else(|| failed(&location, "cannot read the certificate"))?;
-    let key = certified_key(identity, &provider).map_err(|reason| failed(&location, reason))?;
+    let key = certified_key(identity, &provider).map_err(|reason| failed(&location, &reason))?;
     let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
         .with_protocol_versions(&versions(&options.versions))
         .map_err(|error| failed("ssl.enabled.protocols and ssl.cipher.suites", &error.to_string()))?;

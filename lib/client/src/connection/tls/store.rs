@@ -4,13 +4,13 @@
 
 use std::path::Path;
 
-use p12_keystore::Pkcs12Archive;
 use rustls_pki_types::{
     CertificateDer, PrivateKeyDer, PrivatePkcs1KeyDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer,
 };
 
 use super::certificate::CertificateView;
-use super::{jks, pem};
+use super::encryption::{self, Budget, DecryptError};
+use super::{der, jks, pem, pkcs12};
 use crate::options::Secret;
 use crate::options::security::{Material, MaterialLocation, TlsOptions};
 use crate::security_error::PrepareError;
@@ -94,14 +94,11 @@ pub fn private_key(
     key.map_err(|reason| PrepareError::Store { location: material.describe(), reason })
 }
 
-/// First byte of PKCS12 files and of DER certificates.
-const DER_SEQUENCE: u8 = 0x30;
-
 /// Content of a store before its key is decrypted.
 enum Contents {
     Pem(String),
     Certificate(CertificateDer<'static>),
-    Pkcs12(Box<Pkcs12Archive>),
+    Pkcs12(pkcs12::Archive),
     Jks(Vec<jks::Entry>),
 }
 
@@ -121,15 +118,18 @@ fn parse(data: Vec<u8>, password: Option<&str>) -> Result<Contents, String> {
     if data.starts_with(&jks::MAGIC) {
         return Ok(Contents::Jks(jks::read(&data, password)?));
     }
-    if data.first() == Some(&DER_SEQUENCE) {
+    if data.starts_with(&jks::JCEKS_MAGIC) {
+        return Err(
+            "JCEKS is not supported; convert the store to PKCS12 with `keytool -importkeystore`".to_owned()
+        );
+    }
+    if data.first() == Some(&der::SEQUENCE) {
         let certificate = CertificateDer::from(data.as_slice());
         if CertificateView::of(&certificate).is_some() {
             return Ok(Contents::Certificate(certificate.into_owned()));
         }
-        let archive = Pkcs12Archive::from_pkcs12(&data, password.unwrap_or_default());
-        return archive
-            .map(|archive| Contents::Pkcs12(Box::new(archive)))
-            .map_err(|error| pkcs12(&error, password));
+        let archive = pkcs12::Archive::read(&data, password.unwrap_or_default());
+        return archive.map(Contents::Pkcs12).map_err(|error| explain_pkcs12(&error, password));
     }
     // The text around the sections can contain names in any encoding.
     let text = kr_text::file::decode_or_latin1(data).map_err(|error| error.to_string())?;
@@ -140,16 +140,13 @@ fn parse(data: Vec<u8>, password: Option<&str>) -> Result<Contents, String> {
     }
 }
 
-fn pkcs12(error: &p12_keystore::error::Error, password: Option<&str>) -> String {
-    use p12_keystore::error::Error;
+fn explain_pkcs12(error: &DecryptError, password: Option<&str>) -> String {
     match (error, password) {
-        (Error::MacError(_) | Error::UnpadError | Error::Pkcs5Error(_), None) => {
+        (DecryptError::WrongPassword, None) => {
             "the file requires a password (ssl.truststore.password or ssl.keystore.password)".to_owned()
         }
-        (Error::MacError(_) | Error::UnpadError | Error::Pkcs5Error(_), Some(_)) => {
-            "the password is wrong, or the file is damaged".to_owned()
-        }
-        (other, _) => format!("cannot read this PKCS12 file: {other}"),
+        (DecryptError::Damaged, _) => "the file is neither a valid PKCS12 store nor a certificate".to_owned(),
+        (other, _) => other.to_string(),
     }
 }
 
@@ -158,9 +155,7 @@ impl Contents {
         Ok(match self {
             Self::Pem(text) => pem_certificates(&text)?,
             Self::Certificate(certificate) => vec![certificate],
-            Self::Pkcs12(archive) => {
-                archive.certs.iter().map(|bag| bag.cert.as_der().to_vec().into()).collect()
-            }
+            Self::Pkcs12(archive) => archive.certificates.into_iter().map(|bag| bag.der.into()).collect(),
             Self::Jks(entries) => {
                 let certificate = |entry| match entry {
                     jks::Entry::Certificate(der) => Some(CertificateDer::from(der)),
@@ -175,7 +170,7 @@ impl Contents {
         match self {
             Self::Pem(text) => Ok((pem_certificates(&text)?, pem_key(&text, password, "ssl.key.password")?)),
             Self::Certificate(_) => Err("the file contains a certificate but no key".to_owned()),
-            Self::Pkcs12(archive) => pkcs12_key(&archive),
+            Self::Pkcs12(archive) => pkcs12_key(&archive, password.map(Secret::expose)),
             Self::Jks(entries) => {
                 let mut keys = entries.into_iter().filter_map(|entry| match entry {
                     jks::Entry::Key { alias, encrypted, chain } => Some((alias, encrypted, chain)),
@@ -193,24 +188,29 @@ impl Contents {
 }
 
 /// Returns the first key with its certificate and the certificates of its issuers.
-fn pkcs12_key(archive: &Pkcs12Archive) -> Result<ChainAndKey, String> {
-    let key = archive.keys.first().ok_or("the file contains no key")?;
-    let alias = key.friendly_name.as_deref().unwrap_or("without a name");
-    let id = key.local_key_id.as_ref().map(|id| id.0.as_slice());
-    let own = archive.certs.iter().find(|bag| bag.local_key_id.as_deref() == id && id.is_some());
-    let mut link =
-        own.or(archive.certs.first()).ok_or_else(|| format!("key \"{alias}\" has no certificate"))?;
-    let mut chain = vec![link];
-    while let Some(issuer) = archive.certs.iter().find(|bag| bag.cert.subject() == link.cert.issuer()) {
-        // A root certificate is its own issuer, and certificates may refer to each other in a circle.
-        if chain.iter().any(|seen| seen.cert == issuer.cert) {
-            break;
-        }
-        chain.push(issuer);
-        link = issuer;
+fn pkcs12_key(archive: &pkcs12::Archive, password: Option<&str>) -> Result<ChainAndKey, String> {
+    let key = archive.key.as_ref().ok_or("the file contains no key")?;
+    let plain = archive.decrypt(key, password).map_err(|error| match (error, password) {
+        (DecryptError::WrongPassword, Some(_)) => "the password of the key is wrong".to_owned(),
+        (other, _) => explain_pkcs12(&other, password),
+    })?;
+
+    let own = archive.certificates.iter().position(|bag| bag.key_id.is_some() && bag.key_id == key.key_id);
+    let parse = |bag: &pkcs12::Bag| {
+        let der = CertificateDer::from(bag.der.clone());
+        CertificateView::of(&der).map(|view| (der, view))
+    };
+    let unused: Option<Vec<_>> = archive.certificates.iter().map(parse).collect();
+    let mut unused = unused.ok_or("cannot read the certificate")?;
+    let mut next = own.or((!unused.is_empty()).then_some(0));
+    let mut chain = Vec::new();
+    while let Some(index) = next {
+        let (der, view) = unused.remove(index);
+        chain.push(der);
+        let is_root = view.subject == view.issuer;
+        next = unused.iter().position(|(_, issuer)| !is_root && issuer.subject == view.issuer);
     }
-    let chain = chain.iter().map(|bag| bag.cert.as_der().to_vec().into()).collect();
-    Ok((chain, PrivatePkcs8KeyDer::from(key.key.as_der().to_vec()).into()))
+    Ok((chain, PrivatePkcs8KeyDer::from(plain).into()))
 }
 
 fn pem_certificates(text: &str) -> Result<Vec<CertificateDer<'static>>, String> {
@@ -232,23 +232,26 @@ fn pem_key(
     let sections = pem::sections(text)?;
     let section = sections.into_iter().find(|section| section.label.ends_with("PRIVATE KEY"));
     let section = section.ok_or("the file contains no private key")?;
-    if section.is_old_encryption {
-        return Err("the key uses OpenSSL's old encryption; convert it with `openssl pkcs8 -topk8`".into());
-    }
-    match section.label.as_str() {
-        "PRIVATE KEY" => Ok(PrivatePkcs8KeyDer::from(section.der).into()),
-        "RSA PRIVATE KEY" => Ok(PrivatePkcs1KeyDer::from(section.der).into()),
-        "EC PRIVATE KEY" => Ok(PrivateSec1KeyDer::from(section.der).into()),
-        "ENCRYPTED PRIVATE KEY" => {
-            let missing = || format!("the key is encrypted, but {password_property} is not set");
-            let password = password.ok_or_else(missing)?;
-            let info = pkcs8::EncryptedPrivateKeyInfoRef::try_from(section.der.as_slice())
-                .map_err(|_| "unsupported key encryption; use PBES2")?;
-            let plain = info
-                .decrypt(password.expose())
-                .map_err(|_| format!("{password_property} is wrong, or the key is damaged"))?;
-            Ok(PrivatePkcs8KeyDer::from(plain.as_bytes().to_vec()).into())
+
+    let password = password.map(Secret::expose);
+    let password =
+        password.ok_or_else(|| format!("the key is encrypted, but {password_property} is not set"));
+    let der = match &section.dek_info {
+        Some(dek_info) => encryption::decrypt_traditional(dek_info, &section.der, password?),
+        None if section.label == "ENCRYPTED PRIVATE KEY" => {
+            encryption::decrypt_pkcs8(&section.der, password?, Budget::default())
         }
+        None => Ok(section.der),
+    };
+    let der = der.map_err(|error| match error {
+        DecryptError::WrongPassword => format!("{password_property} is wrong, or the key is damaged"),
+        other => other.to_string(),
+    })?;
+
+    match section.label.as_str() {
+        "PRIVATE KEY" | "ENCRYPTED PRIVATE KEY" => Ok(PrivatePkcs8KeyDer::from(der).into()),
+        "RSA PRIVATE KEY" => Ok(PrivatePkcs1KeyDer::from(der).into()),
+        "EC PRIVATE KEY" => Ok(PrivateSec1KeyDer::from(der).into()),
         other => Err(format!("unsupported kind of key: {other}")),
     }
 }

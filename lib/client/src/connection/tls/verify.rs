@@ -15,7 +15,7 @@ use rustls::{CertificateError, DigitallySignedStruct, Error, OtherError, RootCer
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::certificate::{CertificateView, is_name_of};
-use super::path;
+use super::{algorithms, path};
 use crate::security_error::SecurityError;
 
 /// Certificate verifier.
@@ -64,6 +64,12 @@ impl CertificateVerifier {
     pub fn accepting_any(provider: Arc<CryptoProvider>) -> Self {
         Self { chain: None, check_host: false, provider }
     }
+
+    /// Replaces the error of a handshake signature if the key that made it is not supported.
+    fn explain_signature(&self, error: Error, certificate: &CertificateDer<'_>) -> Error {
+        let supported = self.provider.signature_verification_algorithms.all;
+        algorithms::unsupported_key(certificate, supported).map_or(error, wrap)
+    }
 }
 
 impl ServerCertVerifier for CertificateVerifier {
@@ -94,7 +100,8 @@ impl ServerCertVerifier for CertificateVerifier {
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
         if !path::is_needed(cert) {
-            return rustls::crypto::verify_tls12_signature(message, cert, dss, algorithms);
+            return rustls::crypto::verify_tls12_signature(message, cert, dss, algorithms)
+                .map_err(|error| self.explain_signature(error, cert));
         }
 
         let bad = || Error::InvalidCertificate(CertificateError::BadSignature);
@@ -110,7 +117,11 @@ impl ServerCertVerifier for CertificateVerifier {
         let key = &key.subject_public_key.data;
         let signature = dss.signature();
         let is_valid = fitting.any(|algorithm| algorithm.verify_signature(key, message, signature).is_ok());
-        if is_valid { Ok(HandshakeSignatureValid::assertion()) } else { Err(bad()) }
+        if is_valid {
+            Ok(HandshakeSignatureValid::assertion())
+        } else {
+            Err(self.explain_signature(bad(), cert))
+        }
     }
 
     fn verify_tls13_signature(
@@ -121,12 +132,14 @@ impl ServerCertVerifier for CertificateVerifier {
     ) -> Result<HandshakeSignatureValid, Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
         if !path::is_needed(cert) {
-            return rustls::crypto::verify_tls13_signature(message, cert, dss, algorithms);
+            return rustls::crypto::verify_tls13_signature(message, cert, dss, algorithms)
+                .map_err(|error| self.explain_signature(error, cert));
         }
         let bad = |_| Error::InvalidCertificate(CertificateError::BadEncoding);
         let (_, parsed) = X509Certificate::from_der(cert).map_err(bad)?;
         let key = SubjectPublicKeyInfoDer::from(parsed.public_key().raw);
         rustls::crypto::verify_tls13_signature_with_raw_key(message, &key, dss, algorithms)
+            .map_err(|error| self.explain_signature(error, cert))
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -221,21 +234,24 @@ impl PresentedChain<'_> {
                 }
                 SecurityError::WrongHost { wanted: self.server_name.to_str().into_owned(), names }
             }
-            Error::InvalidCertificate(error) => {
-                let is_about_issuer =
-                    matches!(error, CertificateError::UnknownIssuer | CertificateError::BadSignature);
-                match self.out_of_date() {
-                    Some(expired) if is_expiry(error) => expired,
-                    _ if is_about_issuer => self.unknown_issuer(subject, chain),
-                    _ => SecurityError::Certificate { subject, problem: problem(error) },
-                }
-            }
+            Error::InvalidCertificate(error) => match self.out_of_date() {
+                Some(expired) if is_expiry(error) => expired,
+                _ if is_about_issuer(error) => self.explain_issuer(subject, chain),
+                _ => SecurityError::Certificate { subject, problem: problem(error) },
+            },
             _ => SecurityError::Certificate { subject, problem: "cannot be read" },
         };
-        Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(explained))))
+        wrap(explained)
     }
 
-    fn unknown_issuer(&self, subject: String, chain: &ChainVerifier) -> SecurityError {
+    fn explain_issuer(&self, subject: String, chain: &ChainVerifier) -> SecurityError {
+        let Self { end_entity, intermediates, .. } = *self;
+        if let Some(error) =
+            algorithms::unsupported_in_chain(end_entity, intermediates, &chain.trusted, chain.algorithms)
+        {
+            return error;
+        }
+
         let issuer = self.views().last().map_or_else(|| "?".to_owned(), |last| last.issuer);
         let trust = chain.location.clone();
         let mut trusted = chain.trusted.iter().filter_map(CertificateView::of);
@@ -245,6 +261,17 @@ impl PresentedChain<'_> {
             SecurityError::UnknownAuthority { subject, issuer, trust }
         }
     }
+}
+
+fn is_about_issuer(error: &CertificateError) -> bool {
+    use CertificateError as Wrong;
+    matches!(
+        error,
+        Wrong::UnknownIssuer
+            | Wrong::BadSignature
+            | Wrong::UnsupportedSignatureAlgorithmContext { .. }
+            | Wrong::UnsupportedSignatureAlgorithmForPublicKeyContext { .. }
+    )
 }
 
 fn is_expiry(error: &CertificateError) -> bool {
@@ -265,12 +292,13 @@ fn problem(error: &CertificateError) -> &'static str {
         Wrong::InvalidPurpose | Wrong::InvalidPurposeContext { .. } => {
             "is not a server certificate (key usage or extended key usage)"
         }
-        Wrong::UnsupportedSignatureAlgorithmContext { .. }
-        | Wrong::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
-            "is signed with a rejected algorithm such as SHA-1, or has too short a key"
-        }
         _ => "is invalid, or its issuer's certificate is",
     }
+}
+
+/// Wraps an error so that it passes through rustls.
+pub fn wrap(error: SecurityError) -> Error {
+    Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(error))))
 }
 
 /// Extracts this module's error from an error of rustls.
