@@ -145,7 +145,9 @@ fn explain_pkcs12(error: &DecryptError, password: Option<&str>) -> String {
         (DecryptError::WrongPassword, None) => {
             "the file requires a password (ssl.truststore.password or ssl.keystore.password)".to_owned()
         }
-        (DecryptError::Damaged, _) => "the file is neither a valid PKCS12 store nor a certificate".to_owned(),
+        (DecryptError::Damaged, _) => {
+            "cannot read the file as a PKCS12 store or a certificate in DER".to_owned()
+        }
         (other, _) => other.to_string(),
     }
 }
@@ -207,8 +209,7 @@ fn pkcs12_key(archive: &pkcs12::Archive, password: Option<&str>) -> Result<Chain
     while let Some(index) = next {
         let (der, view) = unused.remove(index);
         chain.push(der);
-        let is_root = view.subject == view.issuer;
-        next = unused.iter().position(|(_, issuer)| !is_root && issuer.subject == view.issuer);
+        next = unused.iter().position(|(_, issuer)| issuer.subject == view.issuer);
     }
     Ok((chain, PrivatePkcs8KeyDer::from(plain).into()))
 }
