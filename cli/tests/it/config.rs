@@ -69,7 +69,8 @@ fn contexts_are_listed_chosen_and_used() {
           "last_write_ms": null,
           "written": null,
           "groups": null,
-          "groups_complete": null
+          "groups_complete": null,
+          "highest_replication_factor": null
         }
       ],
       "errors": []
