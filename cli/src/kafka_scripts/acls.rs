@@ -57,6 +57,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         return list(call, &words(&line)).await;
     }
 
+    call.require_brokers(action)?;
+    let options = &mut call.options;
     line.extend(call.consent.is_unsafe.then(|| "--unsafe".to_owned()));
     // Kafka's script asks before a removal too.
     if action == "remove" {

@@ -88,6 +88,11 @@ pub(super) struct Call {
     pub(super) is_link: bool,
 }
 
+/// Returns true if no broker was reached, unless the reason is one such as an untrusted certificate.
+fn may_pass(error: &CliError) -> bool {
+    error.kind == Kind::Unreachable && error.client_error().is_none_or(kr_client::Error::is_temporary)
+}
+
 impl Call {
     /// Takes the options for the connection, which must be the last ones, and waits for a broker like Kafka's tools.
     pub(super) async fn connect(&mut self) -> Result<(), CliError> {
@@ -129,6 +134,15 @@ impl Call {
         Ok(())
     }
 
+    /// Refuses a change through the controllers. They do not take every change, and hints would name the current context.
+    pub(super) fn require_brokers(&self, action: &str) -> Result<(), CliError> {
+        if !self.options.has("bootstrap-controller") {
+            return Ok(());
+        }
+        let what = format!("--{action} with --bootstrap-controller");
+        Err(self.options.replaced(&what, Some("use --bootstrap-server".to_owned())))
+    }
+
     /// Returns a client property of the options or their file.
     pub(super) fn property(&self, key: &str) -> Option<&str> {
         let values = self.context.config.properties().filter(|(name, _)| *name == key);
@@ -140,7 +154,7 @@ impl Call {
         let began = Instant::now();
         loop {
             match self.context.client_without_waiting().await {
-                Err(error) if error.kind == Kind::Unreachable && began.elapsed() < timeout => pause().await?,
+                Err(error) if may_pass(&error) && began.elapsed() < timeout => pause().await?,
                 outcome => return outcome.map(drop),
             }
         }

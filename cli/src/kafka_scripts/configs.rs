@@ -37,6 +37,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         };
     }
 
+    call.require_brokers(action)?;
+    let options = &mut call.options;
     if let Some((_, command)) = READ_ONLY.iter().find(|(other, _)| *other == kind) {
         return Err(options
             .replaced(&format!("--alter with --{kind}"), Some(format!("use `kr {command}`")))

@@ -1,5 +1,8 @@
 //! Tests of the conditions that scripts meet: late brokers, forwarded ports, closed pipes and second runs.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use kr_test_support::fake::Reply;
 use kr_test_support::machine::CLOSED_ADDRESS;
 
@@ -52,6 +55,21 @@ fn server_that_is_no_broker_is_not_awaited() {
     cluster.script(|_, _| Some(Reply::Raw(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec())));
     let ran = run(&cluster, "topic list --timeout 10s");
     assert!(ran.code == 4 && !ran.stderr.contains("waiting up to"), "{}", ran.page());
+}
+
+#[test]
+fn script_of_kafka_does_not_repeat_a_connection_that_cannot_succeed() {
+    let cluster = FakeCluster::start(1);
+    let attempts = Arc::new(AtomicUsize::new(0));
+    let counted = Arc::clone(&attempts);
+    cluster.script(move |_, _| {
+        counted.fetch_add(1, Ordering::Relaxed);
+        Some(Reply::Raw(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()))
+    });
+
+    let ran = kr(&["kafka-topics", "--list", "--bootstrap-server", &cluster.bootstrap().join(",")]);
+
+    assert!(ran.code != 0 && (1..5).contains(&attempts.load(Ordering::Relaxed)), "{}", ran.page());
 }
 
 #[test]
@@ -138,4 +156,16 @@ fn changes_with_equal_ids_in_an_old_journal_are_undone_separately() {
     let first_start = journal.trim_start().lines().next().unwrap();
     std::fs::write(&file, format!("{first_start}\n{journal}")).unwrap();
     expect(&run("undo show same.2"), 1, "cannot be undone");
+}
+
+#[test]
+fn scripts_of_kafka_change_nothing_through_a_controller() {
+    for line in [
+        "kafka-configs --alter --broker 2 --add-config log.cleaner.threads=2",
+        "kafka-acls --add --allow-principal User:a --topic t",
+    ] {
+        let line = format!("{line} --bootstrap-controller {CLOSED_ADDRESS}");
+        let ran = kr(&Vec::from_iter(line.split(' ')));
+        assert!(ran.code != 0 && ran.stderr.contains("use --bootstrap-server"), "{}", ran.page());
+    }
 }
