@@ -18,6 +18,7 @@ pub mod options;
 pub mod page;
 pub mod progress;
 pub(crate) mod render;
+pub(crate) mod result_file;
 pub mod rows;
 pub mod schemas;
 pub(crate) mod severity;

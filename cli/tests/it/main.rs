@@ -51,6 +51,7 @@ mod process;
 mod pty;
 mod reassignments;
 mod released;
+mod result_files;
 mod schema_commands;
 mod schemas;
 mod screen;

@@ -140,6 +140,11 @@ impl Conversion {
     }
 }
 
+/// Returns true for the result of [`Conversion::checkpoint`]. A controller's own snapshot has the time of its last batch.
+pub fn is_checkpoint(bytes: &[u8]) -> bool {
+    kr_metadata::snapshot::Snapshot::read(bytes).is_ok_and(|snapshot| snapshot.last_contained_ms == 0)
+}
+
 /// Writes the planned `metadata.version` and some records as a checkpoint.
 fn write_checkpoint(settings: &Settings, records: impl Iterator<Item = MetadataRecord>) -> Vec<u8> {
     let level =

@@ -51,6 +51,16 @@ pub use route::{
 pub use service::controller_services;
 pub use upgrade::Upgrade;
 
+const PLAN_TITLE: &str = "From ZooKeeper to KRaft";
+const ROLLBACK_TITLE: &str = "Back to ZooKeeper";
+
+/// Returns true for the heading of a runbook in Markdown, in a script or in a playbook.
+pub fn is_heading(line: &str) -> bool {
+    line.strip_prefix("# ").is_some_and(|heading| {
+        [PLAN_TITLE, ROLLBACK_TITLE].contains(&heading) || heading.contains("Run one step at a time: ")
+    })
+}
+
 /// Minutes that a node needs to stop and to start again, without its logs.
 const RESTART_MINUTES: usize = 3;
 /// Partitions on a broker that make a restart a minute longer.

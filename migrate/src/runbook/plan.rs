@@ -66,7 +66,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
 
     let is_measured = cluster.restart_seconds.is_some();
     Runbook {
-        title: "From ZooKeeper to KRaft".to_owned(),
+        title: super::PLAN_TITLE.to_owned(),
         cautions,
         notes,
         is_measured,

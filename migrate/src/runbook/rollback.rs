@@ -76,7 +76,7 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
     cautions.extend(cluster.missing_credentials());
 
     Ok(Runbook {
-        title: "Back to ZooKeeper".to_owned(),
+        title: super::ROLLBACK_TITLE.to_owned(),
         cautions,
         notes: Vec::new(),
         is_measured: cluster.restart_seconds.is_some(),

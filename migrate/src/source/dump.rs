@@ -28,7 +28,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use crate::tree::{Acl, Stat, Tree, TreeError};
 
 /// Value of `kind` in the document.
-const KIND: &str = "kr.migrate.dump/v1";
+pub const KIND: &str = "kr.migrate.dump/v1";
 
 /// ZooKeeper tree with information about its creation.
 #[derive(Clone, Debug, Default)]

@@ -13,8 +13,8 @@ use kr_text::count::counted;
 use ratatui::buffer::Buffer;
 use unicode_width::UnicodeWidthStr;
 
-use crate::model::Model;
 use crate::model::export_format::ExportFormat;
+use crate::model::{Model, Screen};
 use crate::theme::Palette;
 use crate::view;
 
@@ -32,6 +32,27 @@ pub fn page(model: &Model, form: ExportFormat) -> Option<String> {
         (ExportFormat::Csv, None) => table::csv(model),
         (ExportFormat::Json, None) => table::json(model),
     })
+}
+
+/// Returns true if the text is an exported page, in any format.
+pub fn is_page(text: &str) -> bool {
+    let start: Vec<&str> = text.lines().take(5).collect();
+    let begins = |line: usize, with: &str| start.get(line).is_some_and(|line| line.starts_with(with));
+
+    let is_text = begins(0, " kr ");
+    let is_picture = begins(0, "<svg ") && begins(1, r#"<rect x="0.5" y="0.5" "#);
+    let is_html = begins(4, "<style>body{background:") && text.contains("pre{font:14px/1.3 ui-monospace");
+    let is_list = begins(1, r#"  "kind": "kr.tui.list/"#);
+    let has_records = begins(0, "[") && begins(1, r#"{"topic":"#) || text == "[\n\n]\n";
+    let is_csv = text.split_once("\r\n").is_some_and(|(header, _)| {
+        // A later release may add columns.
+        let header: Vec<&str> = header.split(',').collect();
+        let is_of = |screen: Screen| {
+            header.iter().all(|id| screen.table().columns.iter().any(|column| column.id == *id))
+        };
+        header == records::COLUMNS || header.len() > 2 && Screen::ALL.into_iter().any(is_of)
+    });
+    is_text || is_picture || is_html || is_list || has_records || is_csv
 }
 
 fn is_light(model: &Model) -> bool {

@@ -7,7 +7,7 @@ use kr_records::json::{self, JsonStyle};
 use super::table::line;
 use crate::model::records::RecordBrowser;
 
-const COLUMNS: [&str; 9] = [
+pub(super) const COLUMNS: [&str; 9] = [
     "topic",
     "partition",
     "offset",

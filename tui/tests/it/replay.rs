@@ -141,3 +141,18 @@ fn page_without_a_list_has_no_rows_to_export() {
     robot.press("c").expect("this page has no list");
     assert!(export::page(&robot.model, ExportFormat::Text).is_some());
 }
+
+#[test]
+fn export_of_every_page_is_known_as_one() {
+    let mut robot = Robot::new(100, 30, Palette::Dark);
+    for key in ["1", "2", "3", "4", "5", "6", "7", "8", "9", "0"] {
+        robot.press(key);
+        for page in ExportFormat::ALL.into_iter().filter_map(|format| export::page(&robot.model, format)) {
+            assert!(export::is_page(&page), "{page}");
+        }
+    }
+    for other in ["notes\n", "name,price,count\r\na,1,2\r\n", "[\n1\n]\n", "<svg ></svg>", "<!doctype html>"]
+    {
+        assert!(!export::is_page(other), "{other}");
+    }
+}

@@ -7,6 +7,7 @@ use kr_text::shell;
 
 use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
+use crate::output::result_file::ResultKind;
 
 /// Reads a saved plan; `-` is standard input.
 pub fn read(path: &Path, context: &mut Context) -> Result<SavedPlan, CliError> {
@@ -20,13 +21,7 @@ pub fn check_replaceable(path: &Path) -> Result<(), CliError> {
         return Err(CliError::usage("--plan-out needs a file, because the changes are printed")
             .hint("use --plan-out plan.json"));
     }
-    let text = if path.is_file() { std::fs::read(path).unwrap_or_default() } else { Vec::new() };
-    let text = String::from_utf8_lossy(&text);
-    if text.trim().is_empty() || text.contains(SavedPlan::KIND) {
-        return Ok(());
-    }
-    Err(CliError::usage(format!("did not replace {}: it is not a saved plan", path.display()))
-        .hint("choose another name for --plan-out"))
+    ResultKind::SavedPlan.check_replaceable(path)
 }
 
 /// Writes a plan, and replaces an earlier one.

@@ -1,7 +1,7 @@
 //! `kr migrate dry-run`: shows how Kafka's migration driver would convert the metadata, or where it would stop.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::io::Write as _;
 use std::path::PathBuf;
 
 use kr_kafka::finding::Severity;
@@ -19,7 +19,9 @@ use super::readiness::Question;
 use super::report::{self, Form};
 use super::source::HEADING;
 use crate::commands::prelude::*;
+use crate::config::secrets::{ExistingFile, open_private};
 use crate::output::answer::{Answer, Block};
+use crate::output::result_file::ResultKind;
 
 declare!("migrate dry-run", selects: Migration, needs: []);
 
@@ -237,6 +239,7 @@ published!(DryRun, "migrate dry-run");
 /// Runs `kr migrate dry-run`.
 pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut inputs = args.inputs.read(context).await?;
+    args.out.iter().try_for_each(|path| ResultKind::Checkpoint.check_replaceable(path))?;
     let has_only_files = inputs.zookeeper.is_none() && !inputs.properties.is_empty() && args.out.is_none();
     use_live_properties(&mut inputs, context);
     let verdict = inputs.verdict();
@@ -266,7 +269,9 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     note_assumptions(&inputs, context);
     if let Some((path, conversion)) = args.out.as_ref().zip(conversion) {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
-        fs::write(path, conversion.checkpoint(&inputs.settings)).map_err(failed)?;
+        // The records include credentials and sensitive configs.
+        let mut file = open_private(path, ExistingFile::Overwrite).map_err(failed)?;
+        file.write_all(&conversion.checkpoint(&inputs.settings)).map_err(failed)?;
         context.note(&format!("records written to {}", path.display()));
     }
     Ok(match end {

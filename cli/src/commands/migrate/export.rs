@@ -12,6 +12,7 @@ use kr_os::private_file::replace_private;
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::error::{ignore_closed_pipe, stdout_error};
+use crate::output::result_file::ResultKind;
 
 declare!("migrate export", selects: Cluster, needs: []);
 
@@ -39,6 +40,9 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     if args.out.is_none() && context.io.stdout_is_terminal {
         return Err(CliError::usage("the document contains credentials and is not printed to a terminal")
             .hint("write it to a file with --out FILE, or to a pipe"));
+    }
+    if let Some(path) = &args.out {
+        ResultKind::Dump.check_replaceable(path)?;
     }
     let dump = Dump { taken_ms: Timestamp::now().as_millisecond(), ..args.source.tree(context).await? };
     match &args.out {

@@ -12,6 +12,7 @@ use kr_migrate::runbook::text::plain;
 use super::finding::Finding;
 use crate::config::secrets::{ExistingFile, open_private};
 use crate::error::CliError;
+use crate::output::result_file::{CHECKS_ELEMENT, CHECKS_HEADING, ResultKind};
 
 /// Format of a report, determined by the file extension.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,8 +64,9 @@ impl Target {
         Self { path: path.with_extension(form.ending()), form }
     }
 
-    /// Writes the report.
+    /// Writes the report, and replaces an earlier one.
     pub(super) fn write(&self, text: &str) -> Result<(), CliError> {
+        ResultKind::Report.check_replaceable(&self.path)?;
         let failed =
             |error| CliError::failed(format!("cannot write {}", self.path.display())).caused_by(error);
         // The configs in the report may be confidential.
@@ -123,8 +125,7 @@ fn groups(results: &[CheckResult]) -> impl Iterator<Item = (&'static str, Vec<&C
 /// Formats the checks as JUnit XML with a suite per category and a case per check. Findings of at least severity
 /// `fail_on` are failures, others are text. Checks without their input are skipped.
 pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
-    let mut text =
-        String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"kr migrate check\">\n");
+    let mut text = format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n{CHECKS_ELEMENT}>\n");
     for (name, of_group) in groups(results) {
         let failures = of_group.iter().filter(|result| fails(result, fail_on)).count();
         let skipped = of_group.iter().filter(|result| !result.missing.is_empty()).count();
@@ -194,7 +195,7 @@ fn xml(text: &str) -> String {
 
 /// Formats findings by group, then skipped checks, as Markdown.
 pub(super) fn markdown(results: &[CheckResult]) -> String {
-    let mut text = String::from("# Checks before a migration to KRaft\n");
+    let mut text = format!("{CHECKS_HEADING}\n");
     for (name, of_group) in groups(results) {
         let found: Vec<(&CheckResult, &Finding)> = of_group
             .iter()

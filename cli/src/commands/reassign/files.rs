@@ -9,6 +9,7 @@ use kr_ops::reassign::plan::{RequestedReplicas, read_assignments, read_file};
 use crate::context::Context;
 use crate::error::CliError;
 use crate::inputs::files::read_text;
+use crate::output::result_file::ResultKind;
 
 /// Reads a plan from one file, or from assignments such as `orders-0=2,3,1`. A file with such a name wins.
 pub fn read_plan(
@@ -43,12 +44,13 @@ fn read_plan_file(
     })
 }
 
-/// Writes a plan. An existing file is replaced.
+/// Writes a plan, and replaces an earlier one.
 pub fn write(path: &str, text: &str, context: &mut Context) -> Result<(), CliError> {
     let line = format!("{text}\n");
     if path == "-" {
         return context.io.print_result(line);
     }
+    ResultKind::Reassignment.check_replaceable(Path::new(path))?;
     std::fs::write(path, line)
         .map_err(|error| CliError::failed(format!("cannot write the plan {path}")).caused_by(error))
 }

@@ -21,6 +21,7 @@ use kr_tui::theme::Theme;
 use super::args::TuiArgs;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
+use crate::output::result_file::ResultKind;
 
 /// Recording with the position to show.
 pub(super) struct OpenedRecording {
@@ -83,6 +84,7 @@ impl OpenedRecording {
             CliError::usage("this page contains no table")
                 .hint("use .svg, .html or .txt, or select another page with --press")
         })?;
+        ResultKind::Page.check_replaceable(to)?;
         std::fs::write(to, page)
             .map_err(|error| CliError::failed(format!("cannot write {}", to.display())).caused_by(error))?;
         Ok(Exit::DONE)
