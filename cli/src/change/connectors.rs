@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::undo::UndoData;
+use kr_client::undo::{ConnectorChange, UndoData};
 use kr_connect::{Arrival, Connect, Summary, TargetState};
 use kr_ops::connectors::ConnectorAction;
 use kr_ops::error::Kind;
+use kr_ops::observer::{Event, Observer};
 use kr_ops::report::{Failure, Report};
 use kr_text::shell::operand;
 
@@ -31,7 +32,7 @@ pub async fn send<T>(
             Some(error) => {
                 Err(Failure::new("NOT_SENT", name, format!("did not change connector \"{name}\": {error}")))
             }
-            None => match action.send(connect, name).await {
+            None => match send_one(context, connect, name, action, &mut changes).await {
                 Ok(()) => Ok(()),
                 Err(error) if actions.len() == 1 => return Err(error.into()),
                 Err(error) => {
@@ -42,21 +43,38 @@ pub async fn send<T>(
             },
         };
 
-        match sent {
-            Ok(()) => {
-                changes.extend(action.undo().map(|change| (name.clone(), change)));
-                record_completed_part(
-                    context,
-                    UndoData::Connectors { urls: connect.urls(), changes: changes.clone() },
-                );
-            }
-            Err(failure) => {
-                report.items.retain(|item| !is_of(item, name));
-                report.failures.push(failure);
-            }
+        if let Err(failure) = sent {
+            report.items.retain(|item| !is_of(item, name));
+            report.failures.push(failure);
         }
     }
     Ok(None)
+}
+
+/// Sends an action, and adds its undo to `changes` and to the journal. Data that the worker discards is also kept if the
+/// outcome is unknown, because there may be no other copy.
+async fn send_one(
+    context: &mut Context,
+    connect: &Connect,
+    name: &str,
+    action: &ConnectorAction,
+    changes: &mut BTreeMap<String, ConnectorChange>,
+) -> Result<(), kr_connect::Error> {
+    let mut with_action = changes.clone();
+    with_action.extend(action.undo().map(|change| (name.to_owned(), change)));
+    let undo = UndoData::Connectors { urls: connect.urls(), changes: with_action.clone() };
+    if action.discards_data() {
+        context.notify(Event::PartStarted(undo.clone()));
+    }
+
+    let sent = action.send(connect, name).await;
+    let may_have_discarded =
+        action.discards_data() && sent.as_ref().is_err_and(kr_connect::Error::may_have_been_done);
+    if sent.is_ok() || may_have_discarded {
+        *changes = with_action;
+        record_completed_part(context, undo);
+    }
+    sent
 }
 
 /// Results of [`Connect::wait_for`].

@@ -415,3 +415,73 @@ fn version_that_is_registered_during_the_question_is_never_deleted() {
         assert_eq!(project.registry.call("GET", "/subjects/orders-value/versions", &Value::Null), left);
     }
 }
+
+#[test]
+fn history_that_the_level_rejects_is_restored_wholly_or_not_at_all() {
+    let project = Project::new();
+    project.registry.call("PUT", "/config", &json!({ "compatibility": "FULL" }));
+    project.items("schema delete orders-value --yes");
+    let undo = format!("undo {}", project.run("journal -o name").stdout.trim());
+
+    for option in ["--dry-run", "--yes"] {
+        project.expect(&format!("{undo} {option}"), 1, "orders-value@2 is not FULL compatible");
+    }
+    assert_eq!(project.versions(), "");
+
+    project.items("schema compatibility set orders-value NONE");
+    project.items(&undo);
+    assert_eq!(project.versions(), "orders-value@3=1 orders-value@4=2");
+}
+
+#[test]
+fn undo_names_a_reference_that_an_earlier_undo_has_renumbered() {
+    let project = Project::new();
+    project.write("orders.avsc", r#"{"type":"array","items":"shop.Order"}"#);
+    project.items("schema register batches ~/orders.avsc --reference shop.Order=orders-value");
+    project.items("schema delete batches --yes");
+    project.items("schema delete orders-value --yes");
+    project.items("undo last");
+    project.expect("undo last --dry-run", 1, "it refers to orders-value@2");
+}
+
+#[test]
+fn undo_of_a_first_version_warns_of_the_level_of_its_subject() {
+    let project = Project::new();
+    project.write("a.avsc", order(""));
+    for (subject, is_first) in [("new", true), ("orders-value", false)] {
+        project.items(&format!("schema compatibility set {subject} BACKWARD_TRANSITIVE"));
+        project.items(&format!("schema register {subject} ~/a.avsc"));
+        let page = project.run("undo last --dry-run").page();
+        assert_eq!(page.contains(&format!("set {subject} BACKWARD_TRANSITIVE`")), is_first, "{page}");
+    }
+}
+
+#[test]
+fn other_settings_of_a_subject_are_removed_only_after_a_confirmation() {
+    let project = Project::new();
+    project.items("schema compatibility set orders-value FULL");
+    project.registry.call("PUT", "/config/orders-value", &json!({ "normalize": true }));
+    for line in ["schema compatibility unset orders-value", "schema delete orders-value", "undo last"] {
+        project.expect(line, 6, "cannot restore them: normalize");
+    }
+    assert!(!project.run("schema delete orders-value@2 --dry-run").page().contains("normalize"));
+
+    project.registry.call("PUT", "/config", &json!({ "normalize": true }));
+    project.expect("schema compatibility unset orders-value", 0, "changed");
+}
+
+#[test]
+fn permanent_deletion_of_latest_needs_a_number_after_a_soft_one() {
+    let project = Project::new();
+    project.items("schema delete orders-value@latest --yes");
+    project.expect(
+        "schema delete orders-value@latest --permanent --yes",
+        1,
+        "version 2, which is soft-deleted",
+    );
+    assert_eq!(project.versions(), "orders-value@1=1");
+
+    project.items("schema delete orders-value@2 --permanent --yes");
+    project.items("schema delete orders-value@latest --permanent --yes");
+    assert_eq!(project.versions(), "");
+}

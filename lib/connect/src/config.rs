@@ -116,12 +116,21 @@ impl Config {
             .collect()
     }
 
+    /// Returns the keys whose stars count as a mask, although their current values are not known as secrets.
+    pub fn doubtful_masks(&self, current: &Self) -> Vec<&str> {
+        let is_doubtful = |(key, value): &(&String, &String)| {
+            let is_public = |now: &String| now != *value && current.get(key).as_ref() == Some(now);
+            is_mask_of_stars(key, value) && current.values.get(*key).is_some_and(is_public)
+        };
+        self.values.iter().filter(is_doubtful).map(|(key, _)| key.as_str()).collect()
+    }
+
     /// Replaces each masked value by the current value that it stands for.
     ///
     /// # Errors
     /// Returns a key whose masked value stands for none, because it is new or was edited.
     pub fn unmasked(mut self, current: Option<&Self>) -> Result<Self, String> {
-        for (key, value) in self.values.iter_mut().filter(|(_, value)| is_mask(value)) {
+        for (key, value) in self.values.iter_mut().filter(|(key, value)| is_mask(key, value)) {
             let is_partly_visible = value.contains(HIDDEN) && value != HIDDEN;
             let known =
                 current.filter(|current| !is_partly_visible || current.get(key).as_ref() == Some(value));
@@ -179,10 +188,15 @@ fn hide(text: &str, secret: &str) -> String {
 }
 
 /// Returns true if a value stands for one that was not shown, by `kr` or by another tool.
-fn is_mask(value: &str) -> bool {
+fn is_mask(key: &str, value: &str) -> bool {
+    value.contains(HIDDEN) || value == "[hidden]" || is_mask_of_stars(key, value)
+}
+
+/// Returns true for stars, except in the replacement of a transformation such as `MaskField`, where they are usual.
+fn is_mask_of_stars(key: &str, value: &str) -> bool {
     const STARS_MIN: usize = 4;
-    let is_stars = value.len() >= STARS_MIN && value.bytes().all(|byte| byte == b'*');
-    value.contains(HIDDEN) || value == "[hidden]" || is_stars
+    let is_replacement = key.starts_with("transforms.") && key.ends_with(".replacement");
+    !is_replacement && value.len() >= STARS_MIN && value.bytes().all(|byte| byte == b'*')
 }
 
 impl fmt::Debug for Config {
@@ -243,6 +257,18 @@ mod tests {
         assert_eq!(config(&[("url", "db://(hidden)@other")]).unmasked(Some(&current)).unwrap_err(), "url");
         assert_eq!(config(&[("password", "(hidden)")]).unmasked(None).unwrap_err(), "password");
         assert!(config(&[("tables", "*")]).unmasked(None).is_ok());
+    }
+
+    #[test]
+    fn stars_are_a_value_in_a_replacement_and_doubtful_in_a_public_key() {
+        const REPLACEMENT: &str = "transforms.m.replacement";
+        let current = config(&[(REPLACEMENT, "XXXX"), ("password", "geheim"), ("user", "ann")]);
+        let starred = config(&[(REPLACEMENT, "****"), ("password", "****"), ("user", "****")]);
+        assert_eq!(starred.doubtful_masks(&current), ["user"]);
+
+        let wanted = config(&[(REPLACEMENT, "****"), ("password", "geheim"), ("user", "ann")]);
+        assert_eq!(starred.unmasked(Some(&current)).unwrap().exposed(), wanted.exposed());
+        assert!(config(&[(REPLACEMENT, "****")]).unmasked(None).is_ok());
     }
 
     #[test]

@@ -183,7 +183,14 @@ impl Connect {
 
         let mut summaries = Vec::new();
         for name in names {
-            summaries.extend(self.find(name).await?.map(|connector| connector.summary()));
+            let Some(mut connector) = self.read(name, self.time_limit()).await? else { continue };
+            // A summary has no config, so a failing plugin need not block a pause or a restart.
+            match self.password_keys(connector.config.class()).await {
+                Ok(keys) => connector.config.add_password_keys(&keys),
+                Err(error) if error.is_unanswered() => return Err(error),
+                Err(_) => {}
+            }
+            summaries.push(connector.summary());
         }
         Ok(summaries)
     }

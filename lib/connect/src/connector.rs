@@ -110,6 +110,9 @@ pub struct Summary {
     pub state: State,
     /// State that it is meant to have, as far as the worker shows it.
     pub target: TargetState,
+    /// True if the worker does not show that state, because the connector itself has failed, restarts or has no worker.
+    #[serde(skip)]
+    pub is_target_unknown: bool,
     /// True if the connector itself has failed.
     pub has_failed_itself: bool,
     /// Number of its tasks.
@@ -210,6 +213,7 @@ impl Connector {
             class: self.config.class().to_owned(),
             state: self.state(),
             target: self.target(),
+            is_target_unknown: !self.instance.state.eq_ignore_ascii_case(self.target().name()),
             has_failed_itself: self.instance.has_failed(),
             tasks: self.tasks.len(),
             running_tasks: self.tasks.iter().filter(|task| task.state == "RUNNING").count(),
@@ -236,6 +240,11 @@ impl Connector {
 }
 
 impl Summary {
+    /// Returns the state that the connector is meant to have, if the worker shows it.
+    pub fn known_target(&self) -> Option<TargetState> {
+        (!self.is_target_unknown).then_some(self.target)
+    }
+
     /// Names the parts that have failed, such as `2 of 3 tasks`. Empty if there is none.
     pub fn failed_parts(&self) -> String {
         let tasks = match self.failed_tasks.as_slice() {
@@ -268,6 +277,18 @@ mod tests {
         let tasks: Vec<_> = (0..).zip(tasks).map(|(id, state)| json!({"id": id, "state": state})).collect();
         let expanded = json!({"status": {"connector": {"state": own}, "tasks": tasks}});
         Connector::new("a".to_owned(), serde_json::from_value(expanded).unwrap())
+    }
+
+    #[test]
+    fn target_is_known_only_from_the_connector_itself() {
+        for (own, target) in [
+            ("RUNNING", Some(TargetState::Running)),
+            ("PAUSED", Some(TargetState::Paused)),
+            ("FAILED", None),
+            ("UNASSIGNED", None),
+        ] {
+            assert_eq!(connector(own, &["UNASSIGNED", "FAILED"]).summary().known_target(), target, "{own}");
+        }
     }
 
     #[test]

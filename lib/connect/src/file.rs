@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_client::undo::TargetState;
 use kr_maps::CollectMap;
-use serde_json::{Map, Value};
+use serde_json::{Map, Number, Value};
 
 use crate::config::{Config, check_key_count};
 
@@ -68,6 +68,9 @@ pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> 
     }
     let mut document: Value =
         kr_text::document::json(text).map_err(|error| format!("it is not valid JSON: {error}"))?;
+    if let Some(index) = text.lines().position(has_rewritten_number) {
+        return Err(format!("a number in line {} would not be sent as written; put it in quotes", index + 1));
+    }
     // This is the output of `kr connect describe -o json`.
     if let Some(items) = document.get_mut("items") {
         document = items.take();
@@ -80,6 +83,15 @@ pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> 
         return Err("it has several connectors, which cannot share --name".to_owned());
     }
     objects.into_iter().map(|object| of_json(object, name)).collect()
+}
+
+/// Returns true if a line of valid JSON has a number that parsing changes, such as `1.10` or `1e3`.
+fn has_rewritten_number(line: &str) -> bool {
+    let without_escapes = line.replace(r"\\", "").replace(r#"\""#, "");
+    let outside_strings = without_escapes.split('"').step_by(2);
+    let mut words =
+        outside_strings.flat_map(|part| part.split([',', ':', '[', ']', '{', '}'])).map(str::trim);
+    words.any(|word| word.parse::<Number>().is_ok_and(|number| number.to_string() != word))
 }
 
 /// Returns true if a text has a nested block or a quoted value of YAML. Properties may have `key: value` too.
@@ -214,6 +226,17 @@ mod tests {
         ] {
             let text = format!(r#"{{{envelope}, "config": {{"connector.class": "C"}}}}"#);
             assert_eq!(parse(&text, Some("a")).unwrap()[0].initial_state, state, "{envelope}");
+        }
+    }
+
+    #[test]
+    fn number_is_sent_as_written_or_refused() {
+        let parsed = |value: &str| parse(&format!(r#"{{"connector.class": "C", "n": {value}}}"#), Some("a"));
+        for value in ["1.10", "1e3", "12345678901234567890123"] {
+            assert!(parsed(value).unwrap_err().contains("put it in quotes"), "{value}");
+        }
+        for value in ["-1", "0.5", r#""1.10""#, r#""a\":1.10,\\""#] {
+            assert!(parsed(value).is_ok(), "{value}");
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_http::{Call, Error, Method, segment};
+use kr_http::{Call, Error, ErrorKind, Method, segment};
 use serde::Deserialize;
 
 use crate::config::Config;
@@ -64,11 +64,11 @@ impl Connect {
     /// Returns the keys that a plugin declares as passwords. There are none before Kafka 3.2, or if the plugin is missing.
     pub(crate) async fn password_keys(&self, class: &str) -> Result<BTreeSet<String>, Error> {
         let call = Call::get(format!("/connector-plugins/{}/config", segment(class))).once();
-        match self.call::<Vec<Definition>>(call, "read the keys of the plugin").await {
+        match self.call::<Vec<Definition>>(call, "ask the plugin which keys are passwords").await {
             Ok(definitions) => Ok(definitions.into_iter().filter_map(Definition::password_key).collect()),
-            // A worker that lacks the answer is not the same as one that was not reached, which would leave a secret unmasked.
-            Err(error) if error.is_unanswered() => Err(error),
-            Err(_) => Ok(BTreeSet::new()),
+            Err(error) if matches!(error.kind(), ErrorKind::Rejected(_)) => Ok(BTreeSet::new()),
+            // After any other failure, the plugin may have passwords, which would stay unmasked.
+            Err(error) => Err(error),
         }
     }
 

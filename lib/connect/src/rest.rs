@@ -46,6 +46,9 @@ fn rejection(status: StatusCode, body: &ErrorBody) -> Option<Error> {
             "list the installed plugins with `kr connect plugins`; a new one belongs in plugin.path of every worker",
         ));
     }
+    if message.contains("Failed to load plugin class") {
+        return Some(rejected(message));
+    }
     if message.contains("Unrecognized field \"initial_state\"") {
         let error = Error::new(
             ErrorKind::Rejected(UNKNOWN_PATH),

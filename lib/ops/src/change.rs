@@ -49,6 +49,8 @@ pub struct Intent {
     pub keeps_throttles: bool,
     /// True if the configs are throttles, which may only change while no running move needs them.
     pub clears_stale_throttles: bool,
+    /// Warnings of effects that the command line does not ask for. They need a confirmation, even in a script.
+    pub side_effects: Vec<String>,
     /// Id of the journal entry that the changes undo.
     pub undoes: Option<String>,
 }

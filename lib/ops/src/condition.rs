@@ -65,7 +65,7 @@ impl ConnectorCondition {
 
     /// Returns true if the condition holds, and a description of the current state.
     pub async fn check(&self, connect: &Connect) -> Result<(bool, String), OpsError> {
-        let summary = connect.find(&self.name).await?.map(|connector| connector.summary());
+        let summary = connect.list_named(&[self.name.as_str()].into()).await?.pop();
         let seen = summary.as_ref().map_or_else(|| "it does not exist".to_owned(), Summary::describe);
         Ok((summary.map(|summary| summary.state) == self.state, seen))
     }

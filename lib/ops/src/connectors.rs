@@ -15,8 +15,6 @@ pub struct ConnectorSteps {
     pub actions: BTreeMap<String, ConnectorAction>,
     /// Id of the workers' Kafka cluster, if it is not the selected one.
     pub other_cluster: Option<String>,
-    /// Warnings of effects that the command line does not ask for. They need a confirmation, even in a script.
-    pub side_effects: Vec<String>,
 }
 
 /// Change of one connector.
@@ -30,8 +28,8 @@ pub enum ConnectorAction {
     Configure { current: Box<Connector>, config: Config },
     /// Restarts it with its tasks, or only what has failed.
     Restart { current: Summary, is_only_failed: bool },
-    /// Pauses, resumes or stops it.
-    SetState { before: TargetState, after: TargetState },
+    /// Pauses, resumes or stops it. `before` is `None` if the worker does not show it.
+    SetState { before: Option<TargetState>, after: TargetState },
     /// Deletes it.
     Delete(Box<Connector>),
     /// Removes its offsets.
@@ -80,6 +78,11 @@ impl ConnectorAction {
         }
     }
 
+    /// Returns true if the worker forgets a config or offsets, so that only the journal has them afterwards.
+    pub fn discards_data(&self) -> bool {
+        matches!(self, Self::Configure { .. } | Self::Delete(_) | Self::ResetOffsets { .. })
+    }
+
     /// Returns the keys whose secrets are gone afterwards. The journal cannot keep them.
     pub fn lost_secrets(&self) -> Vec<String> {
         match self {
@@ -104,7 +107,7 @@ impl ConnectorAction {
                 after: config.masked(),
                 lost_secrets: self.lost_secrets(),
             }),
-            Self::SetState { before, after } if before != after => {
+            Self::SetState { before: Some(before), after } if before != after => {
                 Some(ConnectorChange::State { before: *before, after: *after })
             }
             Self::Delete(current) => {

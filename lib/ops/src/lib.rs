@@ -37,6 +37,7 @@ pub mod report;
 pub mod resend;
 pub mod review;
 pub mod send;
+pub mod subject_settings;
 mod target;
 pub mod topic;
 pub mod topic_creation;

@@ -7,7 +7,7 @@ use kr_http::{Call, Error, ErrorKind, Method, segment};
 use kr_schema::Level;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
 use crate::registry::Registry;
 use crate::subjects::found;
@@ -62,6 +62,31 @@ impl Registry {
         let inherited = self.reported_level(subject, INHERITED).await?;
         let is_own = inherited.is_none_or(|inherited| inherited == level);
         Ok(is_own.then_some(level))
+    }
+
+    /// Returns the names of a subject's settings besides its level, such as `normalize`. They are removed together with it.
+    pub async fn other_settings(&self, subject: &str) -> Result<Vec<String>, Error> {
+        let mut own = self.settings_besides_level(Some(subject)).await?;
+        if !own.is_empty() {
+            // Servers report inherited settings too.
+            let inherited = self.settings_besides_level(None).await?;
+            own.retain(|name, value| inherited.get(name) != Some(&*value));
+        }
+        Ok(own.keys().cloned().collect())
+    }
+
+    async fn settings_besides_level(&self, subject: Option<&str>) -> Result<Map<String, Value>, Error> {
+        let action = format!("get {}", level_name(subject));
+        let mut settings: Map<String, Value> = match self.call(Call::get(config_path(subject)), &action).await
+        {
+            Err(error) if error.is_unavailable() => return Err(error),
+            // There is no config, or the user may not read it.
+            outcome => outcome.unwrap_or_default(),
+        };
+        settings.retain(|name, value| {
+            !value.is_null() && name != "compatibilityLevel" && name != "compatibility"
+        });
+        Ok(settings)
     }
 
     /// Returns the level that applies to a subject without one of its own.

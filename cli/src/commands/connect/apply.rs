@@ -81,6 +81,11 @@ async fn add_to_plan(
 ) -> Result<(), CliError> {
     let Definition { name, config, initial_state, .. } = definition;
     let current = connect.find(&name).await?;
+    for key in current.iter().flat_map(|current| config.doubtful_masks(&current.config)) {
+        context.warn(&format!(
+            "warning: {key} of connector \"{name}\" keeps its value, because the stars in the file count as a mask"
+        ));
+    }
     let mut config = config.unmasked(current.as_ref().map(|current| &current.config)).map_err(|key| {
         CliError::usage(format!("cannot apply connector \"{name}\": the value of {key} is masked, and the worker has no stored value for it"))
             .hint("write the real value into the file, or a reference such as ${file:PATH:KEY}")
@@ -114,6 +119,11 @@ async fn add_to_plan(
             ConnectorAction::Configure { current: current.into(), config }
         }
         None => {
+            if initial_state == TargetState::Running && config.get("initial_state").is_some() {
+                context.warn(&format!(
+                    "warning: connector \"{name}\" starts running, because \"initial_state\" counts only beside \"config\" in JSON"
+                ));
+            }
             if initial_state != TargetState::Running {
                 let state = initial_state.name();
                 context.note(&format!("note: the new connector \"{name}\" is {state}, as in its file"));

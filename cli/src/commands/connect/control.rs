@@ -115,8 +115,8 @@ pub async fn set_state(
     let connect = context.required_connect().await?;
     let mut plan = Plan::default();
     for connector in args.selection.read(&connect, &mut plan).await? {
-        // A worker shows only the failure of such a connector, and not whether it was paused.
-        let is_target_known = !connector.has_failed_itself && connector.state != State::Unassigned;
+        let before = connector.known_target();
+        let needs_request = before != Some(after) || connector.state == State::Unassigned;
         let is_stopped_and_unnamed = args.selection.all && connector.target == TargetState::Stopped;
         // Pausing would start the tasks of a stopped connector.
         let stays_stopped = is_stopped_and_unnamed && after == TargetState::Paused;
@@ -125,8 +125,8 @@ pub async fn set_state(
             context.warn(&format!("warning: --all also starts connector \"{name}\", which is stopped"));
         }
 
-        if (connector.target != after || !is_target_known) && !stays_stopped {
-            plan.add(&connector.name, ConnectorAction::SetState { before: connector.target, after });
+        if needs_request && !stays_stopped {
+            plan.add(&connector.name, ConnectorAction::SetState { before, after });
         } else if !args.selection.all {
             plan.keep(&connector);
         }

@@ -213,9 +213,9 @@ impl Plan {
         let steps = ConnectorSteps {
             actions: actions.clone(),
             other_cluster: context.other_cluster_of(connect).await,
-            side_effects,
         };
-        let reviewed = change::review(context, Change::Connectors(steps).into()).await?;
+        let reviewed =
+            change::review(context, Intent { side_effects, ..Change::Connectors(steps).into() }).await?;
         change::carry_out(context, &reviewed, change, &mut report, async |context, report| {
             connectors::send(context, connect, &actions, report, |row, name| row.connector == name).await
         })

@@ -3,6 +3,7 @@
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use kr_client::undo::{RegistryChange, UndoData};
 use kr_ops::change::CompatibilityLevel;
+use kr_ops::subject_settings::loss_of_others;
 use kr_registry::{Deleted, Registry};
 use kr_schema::Level;
 
@@ -199,7 +200,11 @@ async fn set(
     let target = subject.as_deref().unwrap_or(DEFAULT).to_owned();
     let planned =
         CompatibilityLevel { target, before: before.map(str::to_owned), after: after.map(str::to_owned) };
-    let reviewed = change::review(context, Change::SetCompatibility(vec![planned]).into()).await?;
+    let mut intent = Intent::from(Change::SetCompatibility(vec![planned]));
+    if let (Some(subject), Some(_), None) = (&subject, before, after) {
+        intent.side_effects.extend(loss_of_others(&registry, subject).await?);
+    }
+    let reviewed = change::review(context, intent).await?;
 
     let report = Report::of(vec![LevelChangeRow { subject: subject.clone(), before, after }]);
     change::make(context, &reviewed, args, report, async |context, _| {

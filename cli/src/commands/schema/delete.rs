@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use kr_client::undo::{RegistryChange, UndoData};
 use kr_maps::CollectMap;
 use kr_ops::change::DeletedSchemas;
+use kr_ops::subject_settings::loss_of_others;
 use kr_registry::{Deleted, Error, Registry, Version};
 use kr_schema::Level;
+use kr_text::shell::operand;
 
 use super::source::{failure, parse_subject};
 use crate::commands::prelude::*;
@@ -52,6 +54,9 @@ struct SchemaDeleteRow {
     /// Versions of the subject that are not deleted yet.
     #[serde(skip)]
     live: Vec<i32>,
+    /// Soft-deleted version that `@latest` may also mean, because it is newer than all others.
+    #[serde(skip)]
+    deleted_latest: Option<i32>,
     /// Level of the subject, which is deleted with it.
     #[serde(skip)]
     level: Option<Level>,
@@ -77,6 +82,8 @@ impl SchemaDeleteRow {
         let live = registry.versions(subject, Deleted::Hidden).await?;
         let mut versions =
             if permanent { registry.versions(subject, Deleted::Included).await? } else { live.clone() };
+        let is_by_latest = matches!(wanted, Some(Version::Latest));
+        let deleted_latest = versions.last().copied().filter(|newest| is_by_latest && !live.contains(newest));
         versions.retain(|number| match wanted {
             None => true,
             Some(Version::Latest) => live.last() == Some(number),
@@ -95,12 +102,22 @@ impl SchemaDeleteRow {
             target: target.to_owned(),
             is_whole: wanted.is_none(),
             live,
+            deleted_latest,
             level,
         })
     }
 
     /// Returns the reason why the registry would refuse the deletion after those of the `earlier` rows.
     async fn obstacle(&self, registry: &Registry, earlier: &[Self]) -> Option<Failure> {
+        if let (Some(deleted), Some(live)) = (self.deleted_latest, self.live.last()) {
+            let message = format!(
+                "did not delete {}: it can mean version {deleted}, which is soft-deleted, or version {live}, which is not",
+                self.target
+            );
+            let name = operand(&format!("{}@{deleted}", self.subject));
+            let hint = format!("specify the number, as in `kr schema delete --permanent {name}`");
+            return Some(Failure::new("AMBIGUOUS_VERSION", &self.target, message).hint(hint));
+        }
         if self.versions.is_empty() {
             let message = match self.is_whole {
                 true => format!("there is no subject \"{}\"", self.subject),
@@ -133,14 +150,29 @@ impl SchemaDeleteRow {
 
     async fn send(&self, registry: &Registry) -> Result<(), Error> {
         let version = if self.is_whole { None } else { self.versions.first().copied() };
-        if registry.has_soft_deletion() && self.versions.iter().any(|number| self.live.contains(number)) {
+        let needs_soft_deletion =
+            registry.has_soft_deletion() && self.versions.iter().any(|number| self.live.contains(number));
+        if needs_soft_deletion {
             registry.delete(&self.subject, version, false).await?;
         }
         if self.permanent {
-            registry.delete(&self.subject, version, true).await?;
+            let done = if needs_soft_deletion { "; it is now soft-deleted" } else { "" };
+            let deleted = registry.delete(&self.subject, version, true).await;
+            deleted.map_err(|error| error.map_message(|message| format!("{message}{done}")))?;
         }
         Ok(())
     }
+}
+
+/// Returns the subjects that lose their last version.
+fn emptied_subjects(rows: &[SchemaDeleteRow]) -> BTreeSet<&str> {
+    let is_emptied = |row: &&SchemaDeleteRow| {
+        let is_deleted = |version| {
+            rows.iter().any(|other| other.subject == row.subject && other.versions.contains(version))
+        };
+        !row.live.is_empty() && row.live.iter().all(is_deleted)
+    };
+    rows.iter().filter(is_emptied).map(|row| row.subject.as_str()).collect()
 }
 
 /// Returns the data to undo deletions. The versions of a subject stand together, in the place of its last deletion.
@@ -198,9 +230,11 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
         ids: row.ids.clone(),
         is_permanent: row.permanent,
     };
-    let reviewed =
-        change::review(context, Change::DeleteSchemas(report.items.iter().map(deleted).collect()).into())
-            .await?;
+    let mut intent = Intent::from(Change::DeleteSchemas(report.items.iter().map(deleted).collect()));
+    for subject in emptied_subjects(&report.items) {
+        intent.side_effects.extend(loss_of_others(&registry, subject).await?);
+    }
+    let reviewed = change::review(context, intent).await?;
 
     change::make(context, &reviewed, &args.change, report, async |context, report| {
         for row in std::mem::take(&mut report.items) {

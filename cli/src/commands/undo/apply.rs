@@ -16,7 +16,7 @@ use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data
 use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::undo_plan::UndoPlan;
 use kr_ops::undo::value::RestoredValue;
-use kr_ops::undo::{connectors, intent, parts, registry, replaced};
+use kr_ops::undo::{connectors, intent, parts, registry, registry_checks, replaced};
 use kr_registry::Registry;
 use kr_text::size::parse_bytes;
 
@@ -283,7 +283,10 @@ async fn apply_to_registry(
         check_unchanged(entry, &items)?;
     }
     let irreversible = registry::leftovers(selected, entry, changes).await?;
-    let reviewed = change::review(context, intent::of_registry(entry, changes)).await?;
+    registry_checks::require_restorable(selected, &entry.id, changes).await?;
+    let side_effects = registry_checks::side_effects(selected, changes).await?;
+    let reviewed =
+        change::review(context, Intent { side_effects, ..intent::of_registry(entry, changes) }).await?;
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
     change::carry_out(context, &reviewed, &args.change, &mut report, async |_, report| {
         registry::send(selected, changes, report).await.map(|()| None)

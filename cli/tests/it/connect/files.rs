@@ -22,3 +22,11 @@ fn file_named_yaml_is_accepted_only_if_it_is_json() {
     project.write("a.yaml", "name: a\nconnector.class: FileStreamSink\n");
     project.expect("connect apply ~/a.yaml --dry-run", 2, "it is YAML");
 }
+
+#[test]
+fn initial_state_in_the_config_is_named() {
+    let project = Project::new();
+    project
+        .write("a.json", r#"{"name": "a", "connector.class": "FileStreamSink", "initial_state": "STOPPED"}"#);
+    project.expect("connect apply ~/a.json --dry-run", 0, "starts running");
+}

@@ -3,6 +3,7 @@
 mod files;
 mod outages;
 mod topic_users;
+mod undo;
 pub mod worker;
 
 use std::fs;
@@ -298,7 +299,7 @@ fn deleted_connector_is_restored_with_a_supplied_secret() {
 }
 
 #[test]
-fn changed_secret_does_not_block_the_undo_of_other_keys() {
+fn undo_changes_no_key_without_the_earlier_secret() {
     let project = Project::new();
     let before = project.config("archive");
     project.write("secret", SECRET);
@@ -308,7 +309,7 @@ fn changed_secret_does_not_block_the_undo_of_other_keys() {
     let undo = format!("undo apply {} --yes", project.run("journal -o name").stdout.trim());
 
     project.expect(&undo, 1, "without the earlier value of password");
-    assert_eq!(project.config("archive")["file"], before["file"]);
+    assert_eq!(project.config("archive")["file"], "/out");
     assert_eq!(project.config("archive")["password"], "newer");
 
     project.expect(&format!("{undo} --secret archive:password=file:~/secret"), 3, "password=(hidden)");

@@ -38,6 +38,8 @@ pub struct State {
     pub is_old: bool,
     /// Answers to the next requests, with their bodies as text.
     pub next_answers: VecDeque<(u16, String)>,
+    /// Method and path of a request that is carried out, but answered with status 500.
+    pub failing_request: Option<&'static str>,
     /// Method and path of each request.
     pub requests: Vec<String>,
 }
@@ -89,6 +91,9 @@ impl Service for Server {
         let (status, text) = state.next_answers.pop_front().unwrap_or_else(|| {
             let (status, body) =
                 state.answer(&line, serde_json::from_slice(request.body()).unwrap_or_default());
+            if state.failing_request == Some(line.as_str()) {
+                return (500, error(500, "Request timed out").1.to_string());
+            }
             (status, if body.is_null() { String::new() } else { body.to_string() })
         });
         http::response(StatusCode::from_u16(status).unwrap(), "application/json", text)

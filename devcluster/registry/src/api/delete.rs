@@ -18,7 +18,7 @@ pub(super) fn version(call: &Call<'_>) -> Decided {
         return Err(already_deleted(Code::VERSION_SOFT_DELETED, &name));
     }
     call.require_writable(Some(subject))?;
-    require_unreferenced(state, &[version])?;
+    require_unreferenced(state, &[version], is_permanent)?;
     if is_permanent && version.is_live() {
         return Err(not_yet_deleted(Code::VERSION_NOT_SOFT_DELETED, &name));
     }
@@ -51,7 +51,7 @@ pub(super) fn subject(call: &Call<'_>) -> Decided {
     call.require_writable(Some(subject))?;
     let versions: Vec<_> =
         state.versions(subject).filter(|version| is_permanent || version.is_live()).collect();
-    require_unreferenced(state, &versions)?;
+    require_unreferenced(state, &versions, is_permanent)?;
 
     let records = match latest {
         Some(_) if is_permanent => return Err(not_yet_deleted(Code::SUBJECT_NOT_SOFT_DELETED, &name)),
@@ -73,9 +73,12 @@ fn not_yet_deleted(code: Code, name: &str) -> ApiError {
     code.because(format!("{name} was not deleted first before being permanently deleted"))
 }
 
-/// Fails if a live version refers to one of these versions, unless it is deleted together with them.
-fn require_unreferenced(state: &State, versions: &[&Version]) -> Result<(), ApiError> {
-    let stays = |other: &&Version| other.is_live() && !versions.iter().any(|own| std::ptr::eq(*own, *other));
+/// Fails if a version refers to one of these versions, unless it is deleted together with them. A soft-deleted one counts
+/// only for a permanent deletion, after which its records could no longer be decoded.
+fn require_unreferenced(state: &State, versions: &[&Version], is_permanent: bool) -> Result<(), ApiError> {
+    let stays = |other: &&Version| {
+        (is_permanent || other.is_live()) && !versions.iter().any(|own| std::ptr::eq(*own, *other))
+    };
     let name = |version: &Version| {
         format!("version {} of subject {:?}", version.record.version, version.record.subject)
     };

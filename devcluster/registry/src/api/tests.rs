@@ -222,6 +222,20 @@ fn referenced_version_must_exist_and_cannot_be_deleted() {
     assert_eq!(machine.register("others", with_order(2)), Err(42201));
 }
 
+#[test]
+fn version_that_a_soft_deleted_one_refers_to_is_deleted_only_softly() {
+    let mut machine = Machine::default();
+    machine.register("orders", avro(&["x"])).unwrap();
+    machine.register("invoices", with_order(1)).unwrap();
+    machine.ask("DELETE /subjects/invoices").unwrap();
+    machine.ask("DELETE /subjects/orders").unwrap();
+    assert_eq!(machine.ask("DELETE /subjects/orders?permanent=true"), Err(42206));
+    assert_eq!(machine.ask("DELETE /subjects/orders/versions/1?permanent=true"), Err(42206));
+
+    machine.ask("DELETE /subjects/invoices?permanent=true").unwrap();
+    assert_eq!(machine.ask("DELETE /subjects/orders?permanent=true"), Ok(json!([1])));
+}
+
 /// Clients would otherwise resolve the name to another version than the one that the registry has checked.
 #[test]
 fn first_reference_with_a_name_counts_even_if_it_is_indirect() {

@@ -318,6 +318,7 @@ pub(crate) fn with_sink(state: State, other_cluster: Option<&str>, problem: Opti
         class: String::new(),
         state,
         target: TargetState::Running,
+        is_target_unknown: false,
         has_failed_itself: false,
         tasks: 1,
         running_tasks: 0,

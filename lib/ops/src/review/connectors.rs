@@ -8,7 +8,7 @@ use kr_text::list::comma_separated;
 use super::verdict::{Review, Risk, Step, Warning};
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 
-/// Describes the actions on connectors as one step with the highest of their risks. Warns of secrets that an undo cannot
+/// Describes the actions on connectors as one step with the highest of their risks. Warns of what an undo cannot
 /// restore, and of workers that belong to another Kafka cluster.
 pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
     let mut step = Step::default();
@@ -36,16 +36,13 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
         if !lost.is_empty() {
             let keys = comma_separated(&lost);
             warnings.push(format!(
-                "an undo cannot restore connector \"{name}\" completely without --secret, because the journal keeps no secrets: {keys}"
+                "an undo cannot restore connector \"{name}\" without --secret, because the journal keeps no secrets: {keys}"
             ));
         }
+        warnings.extend(limit_of_undo(name, action));
     }
     step.action = format!("{} {}", verbs.join(" or "), counted(steps.actions.len(), "connector"));
 
-    if !steps.side_effects.is_empty() {
-        warnings.extend_from_slice(&steps.side_effects);
-        step.risk = Risk::Lossy;
-    }
     if !steps.actions.is_empty()
         && let Some(id) = &steps.other_cluster
     {
@@ -54,6 +51,25 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
     }
     review.warnings.extend(warnings.into_iter().map(|text| vec![Warning::predicted(text)]));
     step
+}
+
+/// Returns a warning if the journal cannot keep the earlier state or offsets of a connector.
+fn limit_of_undo(name: &str, action: &ConnectorAction) -> Option<String> {
+    let unknown_state = || {
+        format!("the worker does not show if connector \"{name}\" is meant to be running, paused or stopped")
+    };
+    match action {
+        ConnectorAction::ResetOffsets { .. } if action.undo().is_none() => Some(format!(
+            "an undo cannot restore the offsets of connector \"{name}\", because they may contain a secret, and the journal keeps no secrets"
+        )),
+        ConnectorAction::SetState { before: None, after } if *after != TargetState::Running => {
+            Some(format!("{}, so an undo leaves it {}", unknown_state(), after.name()))
+        }
+        ConnectorAction::Delete(current) if current.summary().is_target_unknown => {
+            Some(format!("{}, so an undo creates it running", unknown_state()))
+        }
+        _ => None,
+    }
 }
 
 fn verb_and_risk(action: &ConnectorAction) -> (&'static str, Risk) {
@@ -90,7 +106,9 @@ fn add_effects(name: &str, action: &ConnectorAction, step: &mut Step) {
         ConnectorAction::Restart { current, .. } => {
             format!("restarts the connector and {}", counted(current.tasks, "task"))
         }
-        ConnectorAction::SetState { before, after } => format!("{} -> {}", before.name(), after.name()),
+        ConnectorAction::SetState { before, after } => {
+            format!("{} -> {}", before.map_or("unknown", TargetState::name), after.name())
+        }
         ConnectorAction::Delete(_) => {
             "its offsets remain, and a new connector with this name continues at them".to_owned()
         }

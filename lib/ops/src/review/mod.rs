@@ -112,6 +112,10 @@ fn review(before: &State, intent: &Intent) -> Review {
     if let Some(targets) = &intent.targets {
         review.targets.clone_from(targets);
     }
+    if !intent.side_effects.is_empty() {
+        review.warn(intent.side_effects.iter().cloned().map(verdict::Warning::predicted));
+        review.raise(Risk::Lossy);
+    }
     if intent.source == Source::Computed {
         review.raise(Risk::Careful);
     }

@@ -7,7 +7,7 @@ use kr_connect::{Arrival, Config, Connect, Connector, State, TargetState};
 use kr_text::count::counted;
 use kr_text::shell::operand;
 
-use super::connector_secrets::{EarlierConfig, SuppliedSecrets, earlier_config, failure};
+use super::connector_secrets::{EarlierConfig, MissingSecrets, SuppliedSecrets, earlier_config, failure};
 use super::value::RestoredValue;
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 use crate::error::OpsError;
@@ -25,7 +25,9 @@ struct Restoration {
     /// `None` if nothing is left to do.
     action: Option<ConnectorAction>,
     /// Keys whose earlier secrets are unknown.
-    missing: Vec<String>,
+    missing: MissingSecrets,
+    /// True if the connector was deleted after the change.
+    is_gone: bool,
 }
 
 /// Undo of a change of connectors.
@@ -35,7 +37,7 @@ pub struct ConnectorUndo {
     pub values: Vec<RestoredValue>,
     /// Actions that restore them.
     pub steps: ConnectorSteps,
-    /// Connectors that need secrets from the user. An existing one still gets its other keys back.
+    /// Connectors that stay as they are, because they need secrets from the user or no longer exist.
     pub incomplete: Vec<Failure>,
 }
 
@@ -48,7 +50,7 @@ pub async fn plan(
 ) -> Result<ConnectorUndo, OpsError> {
     let mut undo = ConnectorUndo::default();
     for (name, change) in changes {
-        let Restoration { now, then, is_as_left, action, missing } =
+        let Restoration { now, then, is_as_left, action, missing, is_gone } =
             restoration(connect, name, change, supplied).await?;
         let object = Target::Connector(name.clone());
         undo.values.push(RestoredValue {
@@ -61,6 +63,9 @@ pub async fn plan(
         undo.steps.actions.extend(action.map(|action| (name.clone(), action)));
         if !missing.is_empty() {
             undo.incomplete.push(failure(id, name, &missing));
+        }
+        if is_gone {
+            undo.incomplete.push(Failure::of_service(name, &Connect::missing(name)));
         }
     }
     Ok(undo)
@@ -75,7 +80,7 @@ async fn restoration(
     supplied: &SuppliedSecrets,
 ) -> Result<Restoration, OpsError> {
     let Some(current) = connect.find(name).await? else {
-        return restoration_of_absent(name, change, supplied);
+        return Ok(restoration_of_absent(name, change, supplied));
     };
 
     Ok(match change {
@@ -84,11 +89,11 @@ async fn restoration(
             then: ABSENT.to_owned(),
             is_as_left: has_config(&current, config),
             action: Some(ConnectorAction::Delete(current.into())),
-            missing: Vec::new(),
+            ..Restoration::default()
         },
         ConnectorChange::Configured { before, after, lost_secrets } => {
             let earlier = earlier_config(name, before, lost_secrets, &current.config, supplied);
-            // An earlier undo may have restored everything but the secrets.
+            // Everything but the secrets may be restored already.
             let lacks_only_secrets =
                 current.config.differences(&earlier.config).iter().all(|one| lost_secrets.contains(&one.key));
             Restoration {
@@ -107,30 +112,32 @@ async fn restoration(
                 now: state.name().to_owned(),
                 then: before.name().to_owned(),
                 is_as_left: state == *after,
-                action: Some(ConnectorAction::SetState { before: state, after: *before }),
-                missing: Vec::new(),
+                action: Some(ConnectorAction::SetState {
+                    before: current.summary().known_target(),
+                    after: *before,
+                }),
+                ..Restoration::default()
             }
         }
         ConnectorChange::OffsetsReset { before } => {
             require_stopped(connect, &current).await?;
             let offset_count = connect.offsets(name).await?.len();
+            // A worker replaces only the offsets of the partitions that it gets.
+            let kept =
+                if offset_count > 0 && !before.is_empty() { ", and those of other partitions" } else { "" };
             Restoration {
                 now: counted(offset_count, "offset"),
-                then: counted(before.len(), "offset"),
+                then: counted(before.len(), "offset") + kept,
                 is_as_left: offset_count == 0,
                 action: Some(ConnectorAction::SetOffsets(before.as_slice().into())),
-                missing: Vec::new(),
+                ..Restoration::default()
             }
         }
     })
 }
 
-/// Returns the undo for a connector that does not exist. Fails unless the change has created or deleted it.
-fn restoration_of_absent(
-    name: &str,
-    change: &ConnectorChange,
-    supplied: &SuppliedSecrets,
-) -> Result<Restoration, OpsError> {
+/// Returns the undo for a connector that does not exist.
+fn restoration_of_absent(name: &str, change: &ConnectorChange, supplied: &SuppliedSecrets) -> Restoration {
     let stays_absent = Restoration {
         now: ABSENT.to_owned(),
         then: ABSENT.to_owned(),
@@ -138,20 +145,20 @@ fn restoration_of_absent(
         ..Restoration::default()
     };
     let (masked, state) = match change {
-        ConnectorChange::Created { .. } => return Ok(stays_absent),
+        ConnectorChange::Created { .. } => return stays_absent,
         ConnectorChange::Deleted { config, state } => (config, *state),
-        _ => return Err(Connect::missing(name).into()),
+        _ => return Restoration { is_as_left: false, is_gone: true, ..stays_absent },
     };
 
     let EarlierConfig { config, missing } = earlier_config(name, masked, &[], &Config::default(), supplied);
     if !missing.is_empty() {
-        return Ok(Restoration { missing, ..stays_absent });
+        return Restoration { missing, ..stays_absent };
     }
-    Ok(Restoration {
+    Restoration {
         then: state.name().to_owned(),
         action: Some(ConnectorAction::Restore(config, state)),
         ..stays_absent
-    })
+    }
 }
 
 /// Returns an error unless a connector is stopped, which a change of its offsets needs.
@@ -192,7 +199,17 @@ fn of_config(mut current: Connector, earlier: EarlierConfig) -> Restoration {
     let then: Vec<String> =
         differences.iter().filter_map(|one| Some(format!("{}={}", one.key, one.after.as_ref()?))).collect();
 
-    let action =
-        (!differences.is_empty()).then(|| ConnectorAction::Configure { current: current.into(), config });
-    Restoration { now: now.join(", "), then: then.join(", "), is_as_left: action.is_none(), action, missing }
+    let unchanged = Restoration {
+        now: now.join(", "),
+        then: now.join(", "),
+        is_as_left: differences.is_empty(),
+        missing,
+        ..Restoration::default()
+    };
+    // Earlier keys with a current secret, such as the URL of another database, are a config that never existed.
+    if differences.is_empty() || !unchanged.missing.is_empty() {
+        return unchanged;
+    }
+    let action = ConnectorAction::Configure { current: current.into(), config };
+    Restoration { then: then.join(", "), action: Some(action), ..unchanged }
 }

@@ -15,6 +15,7 @@ mod offsets;
 pub mod parts;
 mod quotas;
 pub mod registry;
+pub mod registry_checks;
 pub mod replaced;
 pub mod undo_plan;
 pub mod value;

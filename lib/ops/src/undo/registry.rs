@@ -11,6 +11,7 @@ use kr_registry::{Deleted, Error, Registry, Version};
 use kr_schema::Level;
 
 use super::leftovers::not_restored;
+use super::registry_checks::BY_HAND;
 use super::value::RestoredValue;
 use crate::error::OpsError;
 use crate::report::{Failure, Report};
@@ -170,7 +171,13 @@ pub async fn send(
 ) -> Result<(), OpsError> {
     let mut renumbered = BTreeMap::new();
     for (index, change) in changes.iter().rev().enumerate() {
-        match apply(registry, change, &mut renumbered).await {
+        let applied = apply(registry, change, &mut renumbered).await;
+        // A second undo cannot continue, because a registration replaces the soft-deleted version.
+        let with_advice = |error: Error| match renumbered.is_empty() {
+            true => error,
+            false => error.with_hint(format!("an outdated schema may now be the latest; {BY_HAND}")),
+        };
+        match applied.map_err(with_advice) {
             Ok(()) => {}
             Err(error) if error.may_have_been_done() => return Err(error.into()),
             Err(error) => {
