@@ -334,7 +334,7 @@ pub struct SkippedRecords {
     pub topic: String,
     /// Number of records.
     pub records: u64,
-    /// False for partitions in which the group gets its first offset.
+    /// False if the group gets its first offsets in the target.
     pub has_offset: bool,
 }
 
@@ -347,6 +347,8 @@ pub struct SupersededSchema {
     pub version: i32,
     /// Version of the source that becomes the latest.
     pub source_version: i32,
+    /// True if the target has had that schema, and has deleted it.
+    pub was_deleted: bool,
 }
 
 /// Topic that gets copied records.

@@ -4,7 +4,7 @@
 
 mod source;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use kr_client::ProducerOptions;
 use kr_client::safety::Operation;
@@ -14,6 +14,7 @@ use kr_copy::{Source, TopicCopy};
 use kr_maps::CollectMap;
 use kr_ops::observer::Observer;
 use kr_ops::topic::partition_set::PartitionSet;
+use kr_os::file::FileId;
 use kr_records::rate::{Rate, parse_rate};
 
 use crate::args::GlobalArgs;
@@ -240,10 +241,23 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
         .hint("leave out --from or --to to use these options for that cluster, or store them in its context"));
     }
 
-    if args.to_archive.as_deref().is_some_and(|path| path.as_os_str() == "-") {
-        check_archive_on_stdout(args, context)?;
+    match args.to_archive.as_deref() {
+        Some(path) if path.as_os_str() == "-" => check_archive_on_stdout(args, context),
+        Some(path) if is_stdout(path) => Err(CliError::usage(format!(
+            "{} is also the standard output, so the report would damage the archive",
+            path.display()
+        ))
+        .hint("use `--to-archive -`, or redirect the output to another file")),
+        _ => Ok(()),
     }
-    Ok(())
+}
+
+/// Returns true if a path leads to the standard output, and that is not discarded.
+fn is_stdout(path: &Path) -> bool {
+    let stdout = kr_os::terminal::unbuffered_stdout().and_then(|file| FileId::from_file(&file));
+    let is_same =
+        |path: &Path| FileId::from_path(path).is_ok_and(|id| stdout.as_ref().is_ok_and(|own| *own == id));
+    is_same(path) && !is_same(Path::new("/dev/null"))
 }
 
 /// Rejects what conflicts with an archive on standard output.
@@ -296,7 +310,8 @@ async fn to_cluster(
         rewrites_keys: args.rewrite_keys,
         only_compares: args.verify && args.change.dry_run,
         follows_source: allows(&[Operation::TOPIC_ADD_PARTITIONS, Operation::TOPIC_CONFIG]),
-        replaces_offsets: allows(&[]),
+        can_confirm: allows(&[]),
+        has_yes: args.change.confirm.yes,
         has_group_option: args.all_groups || !args.groups.is_empty(),
         source_cluster,
         cluster: cluster_identity(&client, &context.environment),
@@ -330,7 +345,7 @@ fn can_confirm(args: &CopyArgs, operations: &[Operation], context: &Context) -> 
 async fn to_archive(
     args: &CopyArgs,
     source: Source,
-    path: Option<&std::path::Path>,
+    path: Option<&Path>,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let previous = match &args.previous {

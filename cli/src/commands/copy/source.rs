@@ -220,7 +220,14 @@ async fn of_archive(
     // A topic that a later one has replaced is restored only if the user names it.
     let mut replaced = BTreeSet::new();
     if !args.list {
-        let unnamed = archive.contents.topics.iter().filter(|(name, _)| is_selected(name) && !is_named(name));
+        let is_part_of_named = |name: &str, state| {
+            matches!(state, TopicState::Lost | TopicState::Replaced)
+                && !excluded.contains(name)
+                && name.rsplit_once('.').is_some_and(|(original, _)| is_named(original))
+        };
+        let unnamed = archive.contents.topics.iter().filter(|(name, topic)| {
+            (is_selected(name) || is_part_of_named(name, topic.state)) && !is_named(name)
+        });
         replaced = report_deleted(unnamed.map(|(name, topic)| (name, topic.state)), context);
     }
 

@@ -131,3 +131,30 @@ fn older_archive_after_a_newer_one_fails() {
         clusters.forget();
     }
 }
+
+#[test]
+fn path_that_cannot_hold_an_archive_is_refused_in_the_plan() {
+    let clusters = Clusters::with_orders("");
+    let backup = "copy orders -c old --to-archive";
+    clusters.says(&format!("{backup} . --dry-run"), 1, &["is a directory"]);
+    clusters.says(&format!("{backup} missing/a.kra --dry-run"), 1, &["its directory does not exist"]);
+    clusters.says(&format!("{backup} a.kra --dry-run --verify"), 1, &["only compares"]);
+
+    for (output, code) in [("a.kra", 2), ("report.txt", 0)] {
+        let home = clusters.0.home.path();
+        let mut command = clusters.0.command(&words(&format!("{backup} a.kra")));
+        command.current_dir(home).stdout(std::fs::File::create(home.join(output)).unwrap());
+        assert_eq!(command.status().unwrap().code(), Some(code));
+    }
+    clusters.says(&format!("{backup} a.kra --previous typo.kra"), 0, &["typo.kra does not exist"]);
+}
+
+#[test]
+fn restore_of_a_named_topic_mentions_the_one_that_it_has_replaced() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("copy orders -c old --to-archive a.kra");
+    clusters.done("topic delete orders -c old --yes");
+    clusters.done("topic create orders -c old -p 1");
+    clusters.done("copy orders -c old --to-archive a.kra");
+    clusters.says("copy orders --from-archive a.kra -c new", 0, &["left out \"orders.deleted-1\""]);
+}

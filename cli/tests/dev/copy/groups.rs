@@ -111,3 +111,45 @@ fn copy_within_one_cluster_changes_groups_only_on_request() {
         assert_eq!(copied["offsets"][0]["target"], 3);
     }
 }
+
+#[test]
+fn restore_into_the_original_topic_does_not_move_a_rewound_group_unasked() {
+    let clusters = Clusters::with_orders("");
+    let restore = "copy --from-archive a.kra -c old";
+    clusters.done("copy orders -c old --to-archive a.kra");
+    clusters.done("group reset billing -c old -t orders:0 --to 3 --yes");
+
+    clusters.says(restore, 6, &["did not replace the offsets"]);
+    assert_eq!(clusters.done("offset export billing -c old"), "orders,0,3\n");
+    clusters.says(&format!("{restore} --yes"), 0, &["are replaced"]);
+    assert_eq!(clusters.done("offset export billing -c old"), "orders,0,5\n");
+}
+
+#[test]
+fn consumer_that_reaches_an_offset_of_an_earlier_run_is_not_rewound() {
+    let clusters = Clusters::with_orders("");
+    clusters.done(COPY);
+    clusters.done("group reset billing -c old -t orders:0 --to 3 --yes");
+    clusters.done(COPY);
+    assert_eq!(clusters.values("orders -c new -g billing --commit -n 2"), "3 4");
+    clusters.says(COPY, 0, &["keeps offset 3 in orders-0"]);
+}
+
+#[test]
+fn group_with_an_offset_in_another_partition_skips_records_only_after_a_confirmation() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("topic create orders -c new -p 2");
+    clusters.produce("orders -c new -p 0", 100..104);
+    clusters.done("group create billing -c new -t orders:1 --to 0 --yes");
+    clusters.says(&format!("{COPY} --append"), 6, &["past 4 unread records"]);
+}
+
+#[test]
+fn offset_of_a_share_group_is_not_taken_for_that_of_its_consumers() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("group config set workers share.auto.offset.reset=earliest -c old --yes");
+    clusters.done("consume orders -c old --share workers -n 3");
+    clusters.done(COPY);
+    clusters.done("group reset workers -t orders:0 --to 7 -c new --yes");
+    clusters.says(&format!("{COPY} --verify"), 0, &["it skips records unless"]);
+}

@@ -205,3 +205,57 @@ fn review_warns_if_an_older_schema_would_become_the_latest() {
         assert!(message.contains("gets a new version") && !message.contains("latest"), "{message}");
     }
 }
+
+#[test]
+fn subject_that_only_the_records_name_is_reviewed_or_stops_the_copy() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.register("Pay -c old", "id:int");
+    clusters.register("Pay -c new", "id:int");
+    clusters.register("Pay -c new", "id:long");
+    clusters.done("schema delete Pay@1 -c new --yes");
+    clusters.done("schema compatibility set Pay NONE -c new --yes");
+    clusters.done("topic create first later -c old -p 1");
+    clusters.produce("later -c old", 0..1);
+    clusters.done("copy later -c old --to-archive a.kra");
+    for topic in ["first", "later"] {
+        clusters.send(&format!("{topic} -c old --value-schema Pay"), r#"{"id":1}"#);
+    }
+    clusters.done("copy later -c old --to-archive a.kra");
+
+    let effect = "becomes the latest schema of subject \"Pay\"";
+    clusters.says("copy first --from old --to new --dry-run", 0, &[effect]);
+    // The plan reads only the first frame of the archive.
+    let output = clusters.kr("copy --from-archive a.kra -c new");
+    assert!(!output.status.success() && super::text(&output.stderr).contains("the review has not shown"));
+    assert!(clusters.done("schema show Pay -c new").contains("long"));
+    clusters.says("copy --from-archive a.kra -c new --as other --yes", 0, &[effect]);
+}
+
+#[test]
+fn subject_that_only_the_records_name_keeps_its_level() {
+    let clusters = Clusters::up("--schema-registry");
+    let copy = "copy pay --from old --to new --verify --strict";
+    clusters.register("Pay -c old", "id:int");
+    clusters.done("schema compatibility set Pay FULL -c old --yes");
+    clusters.done("topic create pay -c old -p 1");
+    clusters.send("pay -c old --value-schema Pay", r#"{"id":1}"#);
+    clusters.done(copy);
+    clusters.done("schema compatibility set Pay NONE -c new --yes");
+    clusters.says(copy, 3, &["has the compatibility level NONE, and its source FULL"]);
+}
+
+#[test]
+fn review_warns_if_a_deleted_version_would_return_and_lists_no_schema_of_a_refused_topic() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.done("topic create orders refused -c old -p 1");
+    clusters.register("orders-value -c old", "id:int");
+    clusters.register("orders-value -c old", "id:long");
+    clusters.done("copy orders --from old --to new");
+    clusters.done("schema delete orders-value@2 -c new --yes");
+    clusters.register("refused-value -c old", "id:int");
+    clusters.done("topic create refused -c new -p 1");
+    clusters.produce("refused -c new", 0..1);
+
+    let review = super::text(&clusters.kr("copy orders refused --from old --to new --dry-run").stderr);
+    assert!(review.contains("the target has deleted it") && !review.contains("refused-value"), "{review}");
+}

@@ -89,13 +89,20 @@ fn missed_tombstone_is_found_and_written() {
     clusters.done(&format!("topic create users -c old {COMPACTED} -C delete.retention.ms=1"));
     clusters.send("users -c old -K :", "gone:1\nkept:1");
     let lines = [
-        "copy users --from old --to new",
+        "copy users --from old --to new --yes",
         "copy users -c old --to-archive a.kra",
-        "copy --from-archive a.kra -c new --as restored",
+        "copy --from-archive a.kra -c new --as restored --yes",
     ];
-    lines.iter().for_each(|line| clusters.says(line, 0, &[]));
+    let unconfirmed = "copy users --from old --to new --as unconfirmed";
+    let forgetful = "copy users --from old --to new --as forgetful --yes";
+    lines.iter().chain([&unconfirmed, &forgetful]).for_each(|line| clusters.says(line, 0, &[]));
 
     clusters.erase("gone");
+    clusters.says(unconfirmed, 0, &["keeps 1 key that the source has deleted"]);
+    clusters.says(&format!("{forgetful} --progress-dir b"), 0, &["keeps 1 key that the source lacks"]);
+    for topic in ["unconfirmed", "forgetful"] {
+        assert_eq!(clusters.values(&format!("{topic} -c new --latest-per-key -f %k\\n")), "gone kept filler");
+    }
     for line in &lines[..2] {
         clusters.says(
             &format!("{line} --verify --dry-run"),
@@ -108,4 +115,26 @@ fn missed_tombstone_is_found_and_written() {
     for topic in ["users", "restored"] {
         assert_eq!(clusters.values(&format!("{topic} -c new --latest-per-key -f %k\\n")), "kept filler");
     }
+}
+
+#[test]
+fn partial_copy_that_is_copied_back_deletes_no_key_of_the_original() {
+    let clusters = Clusters::up("");
+    clusters.done("topic create users -c old -p 1 -C cleanup.policy=compact");
+    clusters.send("users -c old -K :", "a:1\nb:1");
+    clusters.done("copy users --from old --to new --tail 1");
+    // The marker of the transaction leaves an offset for a tombstone.
+    clusters.send("users -c new -K : --transactional-id shop", "c:1");
+    clusters.says("copy users --from new --to old --yes", 0, &["keeps 1 key that the source lacks"]);
+    assert_eq!(clusters.values("users -c old -f %k\\n"), "a b c");
+}
+
+#[test]
+fn originals_with_append_time_are_no_replaced_timestamps() {
+    let clusters = Clusters::up("");
+    clusters.done("topic create orders -c old -p 1 -C message.timestamp.type=LogAppendTime");
+    clusters.produce("orders -c old", 0..3);
+    clusters.done("copy orders --from old --to new");
+    clusters.produce("orders -c new", 3..5);
+    clusters.done("copy orders --from new --to old --yes --verify --strict");
 }

@@ -156,6 +156,12 @@ impl Archive {
             lost.offsets.insert(index, range.start.max(first_lost)..range.end);
             *range = range.start.min(first_lost)..first_lost;
 
+            // A run that leaves a group out keeps its offset, which must not pass the records that replace the lost ones.
+            let committed = self.contents.groups.values_mut().flat_map(|group| &mut group.offsets);
+            for committed in committed.filter(|at| at.topic == *from && at.partition == index) {
+                committed.offset = committed.offset.min(first_lost);
+            }
+
             let Some(gaps) = self.history.gaps.get_mut(&partition_of(from, index)) else { continue };
             let all_gaps = gaps.clone();
             gaps.retain(|start, _| *start < first_lost);

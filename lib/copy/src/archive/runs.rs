@@ -277,9 +277,10 @@ impl Archive {
         let older_ends = std::mem::replace(&mut self.contents.known_ends, known_ends);
         self.contents.known_ends.fill_from(older_ends);
 
-        // In the partitions of this run, its committed offsets replace the earlier ones.
+        // In the partitions of this run, its committed offsets replace the earlier ones of the groups that it has read.
+        let may_lack_groups = has_unread_groups || !has_all_groups;
         for (id, group) in &mut self.contents.groups {
-            if has_unread_groups && !groups.contains_key(id) {
+            if may_lack_groups && !groups.contains_key(id) {
                 continue;
             }
             let is_renewed = |name: &String, index: &i32| {
@@ -383,6 +384,9 @@ fn has_valid_partitions(topic: &SourceTopic) -> bool {
 
 /// Adds what earlier runs have stored of a topic to its description in a new run. Their partitions keep their ranges.
 fn merge_earlier_runs(topic: &mut SourceTopic, earlier: SourceTopic) {
+    if topic.configs.is_none() {
+        (topic.configs, topic.effective_configs) = (earlier.configs, earlier.effective_configs);
+    }
     for (index, count) in earlier.hidden_offsets {
         let is_in_new_run = topic.offsets.contains_key(&index);
         if !is_in_new_run {

@@ -8,7 +8,7 @@ use super::Archive;
 use super::frame::{EndMark, Frame, FrameWriter};
 use crate::batch::tests::batch_of;
 use crate::batch::{Piece, Run};
-use crate::contents::{Contents, SourceTopic, partition_of};
+use crate::contents::{Contents, SourceOffset, SourceTopic, partition_of};
 
 fn run(offsets: std::ops::Range<i64>, pieces: &[(&[Run], i64)]) -> Vec<Frame> {
     let topic = SourceTopic { partitions: 1, offsets: [(0, offsets)].into(), ..SourceTopic::default() };
@@ -128,5 +128,25 @@ async fn repeated_truncations_inside_batches_keep_every_record_once() {
         let partition = partition_of(name, 0);
         assert_eq!(ranges[&partition], offsets, "{name}");
         assert_eq!(archive.stored(&partition, &offsets).records, records, "{name}");
+    }
+}
+
+#[tokio::test]
+async fn later_run_replaces_only_the_groups_and_configs_that_it_has_read() {
+    for has_read_all in [false, true] {
+        let (mut first, mut later) = (run(0..2, &[(&[Run(0, 2)], 2)]), run(2..2, &[]));
+        let (Frame::Contents(old), Frame::Contents(new)) = (&mut first[0], &mut later[0]) else {
+            panic!("a run starts with its contents")
+        };
+        let offset = SourceOffset { topic: "t".to_owned(), partition: 0, offset: 1, metadata: String::new() };
+        old.groups.entry("g".to_owned()).or_default().offsets.push(offset);
+        old.topics.get_mut("t").unwrap().configs =
+            Some([("retention.ms".to_owned(), "-1".to_owned())].into());
+        new.has_all_groups = has_read_all;
+        new.topics.get_mut("t").unwrap().configs = has_read_all.then(|| [].into());
+
+        let contents = open(&encoded(first.into_iter().chain(later))).await.unwrap().contents;
+        assert_eq!(contents.groups.is_empty(), has_read_all);
+        assert_eq!(contents.topics["t"].configs.as_ref().unwrap().is_empty(), has_read_all);
     }
 }

@@ -63,6 +63,7 @@ impl ArchiveCopy {
         ArchivePaths { path, previous }: ArchivePaths<'_>,
         observer: &mut dyn Observer,
     ) -> Result<Self, OpsError> {
+        path.map_or(Ok(()), check_place)?;
         let earlier = match path.filter(|path| has_content(path)) {
             Some(path) => Some(earlier::open(path, &source, observer).await?),
             None => None,
@@ -100,6 +101,12 @@ impl ArchiveCopy {
             && (copy.earlier.is_none() || !unknown.is_empty())
         {
             copy.follow_previous_file(previous, unknown, observer).await?;
+        } else if let Some(missing) = previous.filter(|previous| !previous.exists()) {
+            let name = missing.display();
+            warn_each(
+                observer,
+                [format!("the previous archive {name} does not exist; only a new archive needs it")],
+            );
         }
         copy.forget_unselected_topics();
         copy.source.warn_of_unchecked_offsets(observer);
@@ -233,4 +240,17 @@ impl ArchiveCopy {
         let failures = messages.filter(|message| affected.may_concern(message, still_exists)).collect();
         EndMark { failures, affected, ..EndMark::default() }
     }
+}
+
+/// Fails if a path cannot name a file, so that a dry run shows that too.
+fn check_place(path: &Path) -> Result<(), OpsError> {
+    let directory = path.parent().filter(|directory| !directory.as_os_str().is_empty());
+    let problem = if path.is_dir() {
+        "it is a directory"
+    } else if directory.is_some_and(|directory| matches!(directory.try_exists(), Ok(false))) {
+        "its directory does not exist"
+    } else {
+        return Ok(());
+    };
+    Err(OpsError::failed(format!("cannot write {}: {problem}", path.display())))
 }

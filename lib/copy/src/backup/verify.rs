@@ -99,8 +99,13 @@ impl ArchiveCopy {
     async fn reopen(&self, observer: &mut dyn Observer) -> Result<Option<Archive>, OpsError> {
         let Some(path) = &self.path else { return Ok(None) };
         let name = path.display().to_string();
-        let file = File::open(path)
-            .map_err(|error| OpsError::failed(format!("cannot read {name}")).caused_by(error))?;
+        let file = File::open(path).map_err(|error| {
+            let error = OpsError::failed(format!("cannot read {name}")).caused_by(error);
+            if self.written.is_some() {
+                return error;
+            }
+            error.hint("--verify with --dry-run only compares an existing archive; leave out --verify to see the plan")
+        })?;
         let mut archive = Archive::open(file, &name, observer).await?;
 
         // After a dry run, the file still has the replaced records under their old names.
@@ -158,7 +163,8 @@ impl ArchiveCopy {
             if let Some(configs) = &mut old.configs {
                 configs.retain(|key, _| !self.source.selection.excludes_config(key));
             }
-            if old.partitions != topic.partitions || old.configs != topic.configs {
+            if old.partitions != topic.partitions || (topic.configs.is_some() && old.configs != topic.configs)
+            {
                 found.push(Difference::Harmless(lacks("partitions or configs of topic", name)));
             }
         }

@@ -58,7 +58,8 @@ fn describe(partition: &TopicPartition, kind: DifferenceKind, records: Records) 
         DifferenceKind::DeletedKey => (
             "deleted key",
             "with a value in the target",
-            "copy again; if that adds no tombstone, delete the key in the source once more, or copy to a new target",
+            "copy again with --yes; if that adds no tombstone, the source may have lost the key or never had it; \
+             if it was really deleted, delete it there once more",
         ),
     };
 

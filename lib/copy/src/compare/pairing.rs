@@ -78,6 +78,8 @@ pub(crate) struct Pairing {
     pub foreign: Unpaired,
     /// True if paired records lack the mark of this copy, as those of release 0.4 or of another tool do.
     pub has_unmarked_copies: bool,
+    /// True if the records of a pair have different timestamps.
+    pub has_other_timestamps: bool,
 }
 
 impl Pairing {
@@ -90,5 +92,6 @@ impl Pairing {
         self.equal += 1;
         self.mapping.push(Run(source.offset, 1), target.offset);
         self.has_unmarked_copies |= !target.is_own;
+        self.has_other_timestamps |= source.timestamp != target.timestamp;
     }
 }

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use kr_maps::CollectMap;
 use kr_ops::change::{Change, CompatibilityLevel, SupersededSchema};
-use kr_ops::error::OpsError;
-use kr_ops::observer::Observer;
+use kr_ops::error::{Kind, OpsError};
+use kr_ops::observer::{Observer, warn_each};
+use kr_ops::review::copies::describe_superseded;
 use kr_records::schemas::RecordField;
 use kr_registry::{Deleted, Registry, SchemaSource, SubjectVersion};
 use kr_schema::{Level, Reference, Schema, SchemaId};
@@ -22,8 +23,14 @@ pub(crate) struct TargetSchemas {
     pub registry: Registry,
     /// True if keys may get other ids, which changes the partitions that producers choose for them.
     pub rewrites_keys: bool,
+    /// True if a subject may get another latest schema although the review has not shown that.
+    pub has_yes: bool,
     /// Indexes of the schemas that records use.
-    used: BTreeSet<usize>,
+    pub used: BTreeSet<usize>,
+    /// Subjects whose change of the latest schema the user has been told.
+    announced: BTreeSet<String>,
+    /// Warnings that have not been reported.
+    warnings: Vec<String>,
     /// New names of the subjects of the copied topics.
     subjects: BTreeMap<String, String>,
     /// Versions by the index of the schema in the source.
@@ -44,7 +51,10 @@ impl TargetSchemas {
             registry,
             subjects,
             rewrites_keys: false,
+            has_yes: false,
             used: BTreeSet::new(),
+            announced: BTreeSet::new(),
+            warnings: Vec::new(),
             versions: BTreeMap::new(),
             levels: BTreeMap::new(),
             registered: Vec::new(),
@@ -100,13 +110,31 @@ impl TargetSchemas {
         Ok(self.versions.contains_key(&index))
     }
 
-    /// Looks up the subjects of the topics, and returns the changes that the registry needs.
-    pub async fn plan(&mut self, source: &SourceSchemas) -> Result<Vec<Change>, OpsError> {
+    /// Looks up the subjects of the topics.
+    pub async fn look_up_topics(&mut self, source: &SourceSchemas) -> Result<(), OpsError> {
+        for index in Self::needed(source, &|subject| self.subjects.contains_key(subject))? {
+            self.look_up(source, index).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the changes that the registry needs for the topics and the used schemas, which have been looked up, and the
+    /// latest versions that give way.
+    pub async fn plan(
+        &mut self,
+        source: &SourceSchemas,
+    ) -> Result<(Vec<Change>, Vec<SupersededSchema>), OpsError> {
+        let missing = self.used.iter().filter(|index| !self.versions.contains_key(index));
+        let of_records: BTreeSet<&String> = missing.map(|index| &source.stored[*index].subject).collect();
+        let needed = Self::needed(source, &|subject| {
+            self.subjects.contains_key(subject) || of_records.contains(subject)
+        })?;
+
         let mut subjects: Vec<String> = Vec::new();
         let mut levels = Vec::new();
-        for index in Self::needed(source, &|subject| self.subjects.contains_key(subject))? {
+        for &index in &needed {
             let subject = self.subject(source, index).to_owned();
-            if self.look_up(source, index).await? || subjects.contains(&subject) {
+            if self.versions.contains_key(&index) || subjects.contains(&subject) {
                 continue;
             }
             let level = self.new_level(source, index).await?;
@@ -119,13 +147,20 @@ impl TargetSchemas {
             subjects.push(subject);
         }
         let levels = (!levels.is_empty()).then_some(Change::SetCompatibility(levels));
-        Ok(levels.into_iter().chain([Change::RegisterSchemas(subjects)]).collect())
+        let superseded = self.superseded(source, &needed).await?;
+        self.announced.extend(superseded.iter().map(|found| found.subject.clone()));
+        Ok((levels.into_iter().chain([Change::RegisterSchemas(subjects)]).collect(), superseded))
     }
 
-    /// Returns the subjects whose latest version is not known to be older than the last one that the [plan](Self::plan) adds.
-    pub async fn superseded(&self, source: &SourceSchemas) -> Result<Vec<SupersededSchema>, OpsError> {
+    /// Returns the subjects whose latest version gives way to one of the `needed` schemas that may be older, or that the
+    /// target has deleted.
+    async fn superseded(
+        &self,
+        source: &SourceSchemas,
+        needed: &BTreeSet<usize>,
+    ) -> Result<Vec<SupersededSchema>, OpsError> {
         let mut last_missing = BTreeMap::new();
-        for index in Self::needed(source, &|subject| self.subjects.contains_key(subject))? {
+        for &index in needed {
             if !self.versions.contains_key(&index) {
                 last_missing.insert(self.subject(source, index), index);
             }
@@ -133,14 +168,46 @@ impl TargetSchemas {
 
         let mut superseded = Vec::new();
         for (subject, index) in last_missing {
-            if let Some(version) = self.registry.versions(subject, Deleted::Hidden).await?.pop()
-                && !self.is_earlier_in_source(subject, version, index)
-            {
+            let Some(version) = self.registry.versions(subject, Deleted::Hidden).await?.pop() else {
+                continue;
+            };
+            let was_deleted = match self.translated(source, index) {
+                Some(schema) => self.registry.lookup_with_deleted(subject, &schema).await?.is_some(),
+                None => false,
+            };
+            if was_deleted || !self.is_earlier_in_source(subject, version, index) {
                 let source_version = source.stored[index].version;
-                superseded.push(SupersededSchema { subject: subject.to_owned(), version, source_version });
+                superseded.push(SupersededSchema {
+                    subject: subject.to_owned(),
+                    version,
+                    source_version,
+                    was_deleted,
+                });
             }
         }
         Ok(superseded)
+    }
+
+    /// Fails if registering a subject of the source would change a latest schema in a way that the review has not shown.
+    /// With `--yes`, it warns instead.
+    async fn check_announced(&mut self, source: &SourceSchemas, wanted: &str) -> Result<(), OpsError> {
+        let needed = Self::needed(source, &|subject| subject == wanted)?;
+        for &index in &needed {
+            self.look_up(source, index).await?;
+        }
+        for found in self.superseded(source, &needed).await? {
+            if self.announced.contains(&found.subject) {
+                continue;
+            }
+            let effect = describe_superseded(&found);
+            if !self.has_yes {
+                let message = format!("stopped at a record whose schema the review has not shown: {effect}");
+                return Err(OpsError::new(Kind::Refused, message).hint("repeat with --yes to allow that"));
+            }
+            self.warnings.push(effect);
+            self.announced.insert(found.subject);
+        }
+        Ok(())
     }
 
     /// Returns true if a version in the target is a schema that the source has before the one with this index.
@@ -289,6 +356,7 @@ impl TargetSchemas {
     ) -> Result<SchemaId, OpsError> {
         let own = &source.stored[index].subject;
         if !self.versions.contains_key(&index) && registers {
+            Box::pin(self.check_announced(source, own)).await?;
             Box::pin(self.register(source, own)).await?;
         } else if self.used.insert(index) {
             for index in Self::needed(source, &|subject| subject == own)? {
@@ -316,6 +384,7 @@ impl TargetSchemas {
         indexes.extend(&self.used);
 
         let mut found = Vec::new();
+        let mut with_level = BTreeSet::new();
         for index in indexes {
             let stored = &source.stored[index];
             let subject = self.subject(source, index).to_owned();
@@ -327,20 +396,27 @@ impl TargetSchemas {
                 continue;
             }
 
-            // The remaining checks apply once to each subject of a topic, at its latest version.
-            let has_later = source.stored[index + 1..].iter().any(|later| later.subject == stored.subject);
-            if appends || has_later || !self.subjects.contains_key(&stored.subject) {
+            let is_of_topic = self.subjects.contains_key(&stored.subject);
+            if appends || !(is_of_topic || self.used.contains(&index)) {
                 continue;
             }
 
-            let latest = self.registry.versions(&subject, Deleted::Hidden).await?.pop();
-            if latest != Some(self.versions[&index].version) {
+            // Of other subjects, the source may know only the first versions.
+            let has_later = source.stored[index + 1..].iter().any(|later| later.subject == stored.subject);
+            if is_of_topic
+                && !has_later
+                && self.registry.versions(&subject, Deleted::Hidden).await?.pop()
+                    != Some(self.versions[&index].version)
+            {
                 let hint =
                     format!("compare the two with `kr schema show {}` on each side", operand(&subject));
                 let text = "has another latest version than in the source".to_owned();
                 found.push(Difference::Harmless(differs(text).hint(hint)));
             }
-            if let Some(wanted) = &stored.compatibility
+            let newest =
+                source.stored.iter().rfind(|other| other.subject == stored.subject).unwrap_or(stored);
+            if with_level.insert(subject.clone())
+                && let Some(wanted) = &newest.compatibility
                 && let Ok(level) = self.registry.level(&subject).await
                 && level.name() != wanted
             {
@@ -355,6 +431,7 @@ impl TargetSchemas {
 
     /// Reports the versions that were registered since the last call.
     pub fn report_versions(&mut self, observer: &mut dyn Observer) {
+        warn_each(observer, std::mem::take(&mut self.warnings));
         self.registered.drain(..).for_each(|version| observer.note(format!("registered {version}")));
     }
 }

@@ -44,10 +44,11 @@ impl ClusterCopy {
         let found = &self.topics[&*partition.topic].progress.state.found;
         let was_found = found.contains(&(group.to_owned(), partition.partition.0, committed.offset.0));
 
-        // A run also commits offsets in the partitions to which it has added no records.
-        let whole_topic = partition_of(&partition.topic, 0)..=partition_of(&partition.topic, i32::MAX);
-        let has_other_run = self.discovered.range(whole_topic).next().is_some();
-        !is_of_consumer(committed) && (has_other_run || was_found)
+        // A run also commits offsets in the partitions to which it has added no records. Equal records without the mark
+        // show no run, because they may be the originals. An empty partition can show none, and has no records to skip.
+        let has_other_run = self.with_other_runs.contains(&partition.topic);
+        let is_found_empty = self.discovered.contains(partition) && self.logs[partition].is_empty();
+        !is_of_consumer(committed) && (has_other_run || is_found_empty || was_found)
     }
 
     /// Finds the groups whose offsets can be set, and holds back those that need the user's consent. Offsets that other
@@ -73,7 +74,7 @@ impl ClusterCopy {
             let others = self.other_offsets(&id, &current, &translated);
             let replaces = others.moves_consumers || others.overrides_tool;
             let needs_consent = replaces || unread_records(&self.skips, &id) > 0;
-            let is_held_back = needs_consent && !self.options.replaces_offsets;
+            let is_held_back = needs_consent && !self.options.can_confirm;
 
             // `Commit` makes an offset count as this copy's own. `Found` leaves that open until the user decides.
             for (source, target) in others.of_copies {

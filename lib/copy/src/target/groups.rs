@@ -19,7 +19,7 @@ use kr_text::count::counted;
 use kr_wire::ids::Offset;
 
 use super::ClusterCopy;
-use super::group_plan::NOT_CONFIRMED;
+use super::group_plan::{NOT_CONFIRMED, is_of_consumer};
 use super::progress::{Entry, ProgressFile};
 use super::skips::unread_records;
 use crate::contents::{SourceOffset, partition_of};
@@ -66,10 +66,24 @@ impl ClusterCopy {
             .collect_map()
     }
 
-    /// Returns true if this copy has committed a target offset for a group in a source partition.
-    pub(super) fn has_committed(&self, group: &str, partition: &TopicPartition, offset: i64) -> bool {
+    /// Returns true if a commit in the target is known to be a consumer's. The offsets of share groups have a leader epoch
+    /// whoever has set them.
+    pub(super) fn has_consumed(&self, group: &str, committed: &CommittedOffset) -> bool {
+        let is_share_group = self.source.contents.groups.get(group).is_some_and(|group| group.is_share_group);
+        is_of_consumer(committed) && !is_share_group
+    }
+
+    /// Returns true if this copy has made a commit of a group in the target of a source partition. A consumer can reach
+    /// the same offset.
+    pub(super) fn has_committed(
+        &self,
+        group: &str,
+        partition: &TopicPartition,
+        committed: &CommittedOffset,
+    ) -> bool {
         let commits = &self.topics[&*partition.topic].progress.state.commits;
-        commits.contains(&(group.to_owned(), partition.partition.0, offset))
+        commits.contains(&(group.to_owned(), partition.partition.0, committed.offset.0))
+            && !self.has_consumed(group, committed)
     }
 
     /// Returns the partition of the target, and its current offset unless this copy has committed that.
@@ -81,12 +95,12 @@ impl ClusterCopy {
     ) -> Option<(TopicPartition, Option<i64>)> {
         let topic = self.topics.get(&source.topic)?;
         let target = partition_of(&topic.name, source.partition);
-        let is_own =
-            |offset| self.has_committed(group, &partition_of(&source.topic, source.partition), offset);
+        let partition = partition_of(&source.topic, source.partition);
 
         // An offset in a topic that does not exist yet is left from a deleted one.
-        let offset = current.get(&target).map(|committed| committed.offset.0);
-        let other = offset.filter(|offset| !is_own(*offset) && topic.new.is_none());
+        let committed = current.get(&target).filter(|_| topic.new.is_none());
+        let other = committed.filter(|committed| !self.has_committed(group, &partition, committed));
+        let other = other.map(|committed| committed.offset.0);
         Some((target, other))
     }
 

@@ -73,8 +73,11 @@ pub struct TargetOptions {
     pub only_compares: bool,
     /// True if existing topics may get more partitions, and configs with which they keep more.
     pub follows_source: bool,
-    /// True if groups may lose offsets that this copy has not set, or skip records that it has not written.
-    pub replaces_offsets: bool,
+    /// True if the review can get a confirmation. Only then may the target get missed tombstones, and may groups lose
+    /// offsets that this copy has not set, or skip records that it has not written.
+    pub can_confirm: bool,
+    /// True if the user has confirmed in advance, which also covers the subjects that only later records show.
+    pub has_yes: bool,
     /// True if the user has asked for groups. Otherwise a copy within one cluster leaves them out.
     pub has_group_option: bool,
     /// Identity of the source cluster.
@@ -104,6 +107,8 @@ pub struct ClusterCopy {
     logs: Ranges,
     /// Source partitions whose progress was found in the target, and not in a file.
     discovered: BTreeSet<TopicPartition>,
+    /// Source topics whose targets have records with the mark of this copy that no progress file has noted.
+    with_other_runs: BTreeSet<Arc<str>>,
     seen_topics: Option<SeenTopics>,
     /// Source partitions that are new since the previous run, and have no target yet.
     new_partitions: BTreeSet<TopicPartition>,
@@ -146,6 +151,7 @@ impl ClusterCopy {
             topics: BTreeMap::new(),
             logs: Ranges::new(),
             discovered: BTreeSet::new(),
+            with_other_runs: BTreeSet::new(),
             seen_topics: None,
             new_partitions: BTreeSet::new(),
             unchecked_for_tombstones: BTreeSet::new(),
@@ -168,6 +174,7 @@ impl ClusterCopy {
         copy.plan_new_partitions();
         copy.plan_following(observer);
         copy.source.contents.drop_other_offsets();
+        copy.plan_schema_changes().await?;
 
         for (name, topic) in &copy.topics {
             copy.tally.add_topic(&copy.source.contents, name, &topic.name, topic.new.is_some());

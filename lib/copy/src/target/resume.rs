@@ -15,7 +15,7 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::ProducerId;
 
 use super::ClusterCopy;
-use super::failures::{lost_records, older_records, other_records, unknown_gap};
+use super::failures::{lost_records, older_records, other_records, repair_steps, unknown_gap};
 use super::progress::{Entry, PartitionProgress};
 use crate::batch::{count_of, take_first};
 use crate::compare::{
@@ -73,7 +73,30 @@ impl ClusterCopy {
         }
         warn_each(observer, warnings);
         self.warn_of_tail_gaps(observer);
+        self.warn_of_unknown_starts(observer);
         Ok(())
+    }
+
+    /// Warns of the partitions in which an earlier run has left no record that shows where a moving `--offset` was then.
+    fn warn_of_unknown_starts(&self, observer: &mut dyn Observer) {
+        let selection = &self.source.selection;
+        if !selection.has_moving_start() || selection.tail.is_some() {
+            return;
+        }
+        let is_unknown = |partition: &TopicPartition| {
+            self.with_other_runs.contains(&partition.topic)
+                && self.discovered.contains(partition)
+                && self.logs[partition].is_empty()
+                && self.selected(partition).start > 0
+        };
+        let warnings = self.ranges().into_keys().filter(is_unknown).map(|partition| {
+            format!(
+                "{partition} starts at offset {}, and may have a gap: --offset has moved since an earlier run, whose \
+                 progress file is missing",
+                self.selected(&partition).start
+            )
+        });
+        warn_each(observer, warnings);
     }
 
     fn warn_of_tail_gaps(&self, observer: &mut dyn Observer) {
@@ -144,7 +167,8 @@ impl ClusterCopy {
             return None;
         }
         Some(format!(
-            "{target} has deleted copied records that the source still has; to get them again, delete the topic and copy again"
+            "{target} has deleted copied records that the source still has; to get them again, {}",
+            repair_steps(&target.topic)
         ))
     }
 
@@ -535,6 +559,9 @@ impl ClusterCopy {
         self.record_next_sequence(partition, target);
         self.record_leader_epoch(partition);
         self.topic_mut(partition).is_continued = true;
+        if target.newest_own.is_some() {
+            self.with_other_runs.insert(partition.topic.clone());
+        }
         self.discovered.insert(partition.clone());
     }
 

@@ -27,7 +27,7 @@ pub(super) struct GroupMove {
     partition: TopicPartition,
     /// Offsets that the group passes in the target.
     offsets: Range<i64>,
-    /// False if the group has no committed offset in the target, so that it counts from the log start offset.
+    /// False if the group has no committed offset in any partition of the target.
     pub has_offset: bool,
 }
 
@@ -59,7 +59,7 @@ impl ClusterCopy {
                     group: group.to_owned(),
                     partition,
                     offsets,
-                    has_offset: committed.is_some(),
+                    has_offset: !current.is_empty(),
                 });
             }
         }

@@ -16,7 +16,7 @@ use crate::reader::ReadStep;
 use crate::schemas::{SchemaCopy, SourceSchemas, StrayIds, TargetSchemas, changed_keys};
 
 impl ClusterCopy {
-    /// Loads the subjects of the topics, and plans the changes in the `registry` of the target. Drops topics whose schemas
+    /// Loads the subjects of the topics, and looks them up in the `registry` of the target. Drops topics whose schemas
     /// cannot be loaded or whose keys would change. Without a registry, reports that the schemas are not copied.
     pub(super) async fn plan_schemas(
         &mut self,
@@ -51,11 +51,43 @@ impl ClusterCopy {
         let names = self.topics.iter().map(|(name, topic)| (name.as_str(), topic.name.as_str()));
         let mut target = TargetSchemas::new(registry, names);
         target.rewrites_keys = self.options.rewrites_keys;
+        target.has_yes = self.options.has_yes;
         self.drop_topics_with_changing_keys(&schemas, &mut target).await?;
 
-        self.schema_changes = target.plan(&schemas).await?;
-        self.superseded_schemas = target.superseded(&schemas).await?;
+        target.look_up_topics(&schemas).await?;
         self.source.converter.schemas = Some(SchemaCopy::new(schemas, Some(target)));
+        Ok(())
+    }
+
+    /// Plans the changes in the registry, for the subjects of the topics and those of the first records to copy.
+    pub(super) async fn plan_schema_changes(&mut self) -> Result<(), OpsError> {
+        let Some(SchemaCopy { target: Some(target), .. }) = &mut self.source.converter.schemas else {
+            return Ok(());
+        };
+        // The comparisons so far have also seen records that are not copied.
+        let compared = std::mem::take(&mut target.used);
+        if !self.options.only_compares {
+            self.read_first_records().await?;
+        }
+
+        if let Some(SchemaCopy { source, target: Some(target), .. }) = &mut self.source.converter.schemas {
+            (self.schema_changes, self.superseded_schemas) = target.plan(source).await?;
+            target.used.extend(compared);
+        }
+        Ok(())
+    }
+
+    /// Reads one piece of each partition that has records to copy, which resolves their schema ids. The copy itself reports
+    /// what cannot be read.
+    async fn read_first_records(&mut self) -> Result<(), OpsError> {
+        let mut ranges = self.ranges();
+        ranges.retain(|_, range| !range.is_empty());
+        let mut reader = self.source.read(ranges, Purpose::Compare)?;
+        while let Some(step) = reader.next().await {
+            if let ReadStep::Records(piece) = step {
+                reader.stop(&piece.partition);
+            }
+        }
         Ok(())
     }
 

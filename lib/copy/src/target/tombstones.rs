@@ -2,7 +2,8 @@
 
 use kr_client::admin::TopicPartition;
 use kr_ops::error::OpsError;
-use kr_ops::observer::Observer;
+use kr_ops::observer::{Observer, warn_each};
+use kr_text::count::counted;
 use kr_wire::fetch::IsolationLevel;
 
 use super::ClusterCopy;
@@ -11,6 +12,9 @@ use crate::tombstones::{UndeletedValues, ranges_of, read_missed};
 
 impl ClusterCopy {
     /// Compares the compacted partitions that may have lost tombstones since the last run, and plans to add those.
+    ///
+    /// A key is deleted only if the progress shows that the source had its value. Without that, the source may never have
+    /// had the key, or may have lost it in a truncation that nothing records.
     pub(super) async fn plan_tombstones(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         let partitions = self.may_lack_tombstones();
         if partitions.is_empty() {
@@ -23,14 +27,37 @@ impl ClusterCopy {
         self.tally = tally;
         let compared = compared?;
 
+        let noted = self.noted_copies()?;
         let mut undeleted = UndeletedValues::new();
+        let mut warnings = Vec::new();
         for partition in &partitions {
-            if let Some(found) = compared.get(partition) {
-                undeleted.insert(self.target_of(partition), found.comparison.undeleted.clone());
-            } else {
+            let Some(found) = compared.get(partition) else {
                 self.unchecked_for_tombstones.insert(partition.topic.clone());
+                continue;
+            };
+            let is_noted = |offset: &i64| noted.get(partition).is_some_and(|noted| noted.has_target(*offset));
+            let (deleted, unexplained): (Vec<i64>, Vec<i64>) =
+                found.comparison.undeleted.iter().copied().partition(is_noted);
+
+            let target = self.target_of(partition);
+            if !unexplained.is_empty() {
+                warnings.push(format!(
+                    "{target} keeps {} that the source lacks: no progress file tells a deletion from a loss, or from a key \
+                     that the source never had",
+                    counted(unexplained.len(), "key")
+                ));
+            }
+            if self.options.can_confirm {
+                undeleted.insert(target, deleted);
+            } else if !deleted.is_empty() {
+                warnings.push(format!(
+                    "{target} keeps {} that the source has deleted: adding missed tombstones needs a confirmation; a run \
+                     with --verify --yes adds them once the source has compacted newer records",
+                    counted(deleted.len(), "key")
+                ));
             }
         }
+        warn_each(observer, warnings);
 
         // The comparison has only the offsets of these values, so the records are read from the target.
         let consumer = consumer_of(&self.client, &ranges_of(&undeleted), IsolationLevel::ReadCommitted);

@@ -180,7 +180,7 @@ impl ClusterCopy {
                 && self.source.contents.topics.contains_key(&name)
             {
                 return Err(OpsError::usage(format!("topic \"{name}\" is both a source and a target"))
-                    .hint("select another cluster with --to, or another name with --as"));
+                    .hint("select another cluster with --to, or another name with --as; clusters with the same cluster id count as one"));
             }
 
             let identity = CopyIdentity {

@@ -85,8 +85,8 @@ impl ClusterCopy {
 
             let digests = PartitionDigests { store: &store, source: &source, target: &target };
             let comparison = Comparison::of(digests, &rules)?;
-            compared
-                .insert(partition, ComparedPartition { comparison, has_append_time: target.has_append_time });
+            let has_append_time = target.has_append_time && comparison.pairing.has_other_timestamps;
+            compared.insert(partition, ComparedPartition { comparison, has_append_time });
         }
         Ok(compared)
     }

@@ -13,7 +13,6 @@ use kr_text::count::counted;
 use kr_text::shell::{operand_with, option};
 
 use super::ClusterCopy;
-use super::group_plan::is_of_consumer;
 use super::verify::ComparedPartition;
 use crate::contents::partition_of;
 use crate::losses::{Difference, difference};
@@ -87,7 +86,7 @@ impl DifferingOffset {
         }
         match self.committer {
             Committer::Consumer => false,
-            // The offsets of share groups never have a leader epoch.
+            // The offset of a share group does not show whether its consumers have reached it.
             Committer::Copy => group.is_none_or(|group| group.group_type != GroupType::Share),
             Committer::Unknown => {
                 matches!(self.mismatch, Mismatch::Missing { .. }) || !group.is_some_and(has_had_members)
@@ -260,9 +259,9 @@ impl ClusterCopy {
     }
 
     fn committer(&self, group: &str, partition: &TopicPartition, committed: &CommittedOffset) -> Committer {
-        if is_of_consumer(committed) {
+        if self.has_consumed(group, committed) {
             Committer::Consumer
-        } else if self.has_committed(group, partition, committed.offset.0)
+        } else if self.has_committed(group, partition, committed)
             || self.may_be_of_other_run(group, partition, committed)
         {
             Committer::Copy

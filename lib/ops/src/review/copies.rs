@@ -55,12 +55,13 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let replaces_offsets = replaced.clone().next().is_some();
     let appends = copy.topics.iter().any(|topic| topic.has_other_records);
     let skips_unread = copy.skips.iter().any(|skip| skip.has_offset);
-    if replaces_offsets || skips_unread || copy.follows_source || is_restored_in_vain(copy) {
+    let is_partly_held_back = skips_unread || copy.follows_source || !deletions.is_empty();
+    if replaces_offsets || is_partly_held_back || is_restored_in_vain(copy) {
         step.risk = Risk::Lossy;
-        if skips_unread || copy.follows_source {
+        if is_partly_held_back {
             step.effects.push("a script without --yes only copies the records, and makes no change that needs a confirmation".to_owned());
         }
-    } else if appends || !losses.is_empty() || !deletions.is_empty() || !copy.superseded_schemas.is_empty() {
+    } else if appends || !losses.is_empty() || !copy.superseded_schemas.is_empty() {
         step.risk = Risk::Careful;
     }
     review.warn(losses);
@@ -83,10 +84,17 @@ fn describe_skip(SkippedRecords { group, topic, records, has_offset }: &SkippedR
     format!("group \"{group}\" {effect} in {topic} that this copy has not written")
 }
 
-fn describe_superseded(SupersededSchema { subject, version, source_version }: &SupersededSchema) -> String {
+/// Describes the change of a subject's latest schema.
+pub fn describe_superseded(superseded: &SupersededSchema) -> String {
+    let SupersededSchema { subject, version, source_version, was_deleted } = superseded;
+    let doubt = if *was_deleted {
+        "the target has deleted it".to_owned()
+    } else {
+        format!("it may be older than version {version} of the target")
+    };
     format!(
-        "version {source_version} of the source becomes the latest schema of subject \"{subject}\", although it may be \
-         older than version {version} of the target; producers that use the latest schema switch to it"
+        "version {source_version} of the source becomes the latest schema of subject \"{subject}\", although {doubt}; \
+         producers that use the latest schema switch to it"
     )
 }
 
