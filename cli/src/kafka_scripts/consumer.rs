@@ -45,7 +45,8 @@ struct ConsumerProperties {
     group: Option<String>,
     isolation: IsolationLevel,
     /// Start without `--offset` and `--from-beginning`.
-    default_start: StartAt,
+    /// `None` if `auto.offset.reset` is neither `earliest` nor `latest`.
+    default_start: Option<StartAt>,
     commits: bool,
 }
 
@@ -62,7 +63,6 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let start = start(options, partition.is_some())?;
 
     let properties = connect_and_read_properties(call).await?;
-    let start = start.unwrap_or(properties.default_start);
 
     let topics = match topic {
         Some(topic) => {
@@ -77,6 +77,12 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     if topics.is_empty() {
         return Err(CliError::failed("no topic matches --include").into());
     }
+
+    let start = match (start.or(properties.default_start), &properties.group) {
+        (Some(start), _) => start,
+        (None, Some(group)) if has_all_offsets(call, group, &topics).await? => StartAt::Latest,
+        (None, _) => return Err(call.options.missing("earliest or latest for auto.offset.reset").into()),
+    };
 
     let consumer = ConsumerOptions { isolation: properties.isolation, ..ConsumerOptions::default() };
     let mut reading = Reading {
@@ -139,10 +145,31 @@ async fn connect_and_read_properties(call: &mut Call) -> Result<ConsumerProperti
             return Err(call.options.missing(expected).into());
         }
     };
-    let default_start =
-        if offset_reset.as_deref() == Some("earliest") { StartAt::Earliest } else { StartAt::Latest };
-    let commits = auto_commit.as_deref() != Some("false");
+    let default_start = match offset_reset.map(|value| value.to_lowercase()).as_deref() {
+        Some("earliest") => Some(StartAt::Earliest),
+        None | Some("latest") => Some(StartAt::Latest),
+        Some(_) => None,
+    };
+    let commits = match auto_commit.map(|value| value.to_lowercase()).as_deref() {
+        None | Some("true") => true,
+        Some("false") => false,
+        Some(_) => return Err(call.options.missing("true or false for enable.auto.commit").into()),
+    };
     Ok(ConsumerProperties { group, isolation, default_start, commits })
+}
+
+/// Returns true if the group has a committed offset in each partition, so that it needs no `auto.offset.reset`.
+async fn has_all_offsets(call: &mut Call, group: &str, topics: &[String]) -> Result<bool, CliError> {
+    let client = call.context.client().await?;
+    let committed = client.committed_offsets(group).await?;
+    for (name, described) in client.describe_topics(&super::call::words(topics)).await? {
+        if committed.keys().filter(|partition| *partition.topic == *name).count()
+            < described?.partitions.len()
+        {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 fn formatter(options: &mut ScriptOptions, is_for_terminal: bool) -> Result<Formatter, CliError> {

@@ -98,6 +98,19 @@ fn named_topic_keeps_its_records_and_needs_consent_if_a_group_reads_it() {
 }
 
 #[test]
+fn keys_in_a_compacted_topic_need_consent_and_follow_the_stored_partitioner() {
+    let user = start("-n 1");
+    user.done(&words("topic create prices --partitions 3 -C cleanup.policy=compact"));
+    user.done(&words("context edit dev --topic prices --partitioner consistent"));
+    let fill = "perf -t prices --only write -n 1 --key u1";
+    let (code, error) = user.fails(&words(fill));
+    assert!(code == 6 && error.contains("deletes the real records"), "{error}");
+
+    user.done(&words(&format!("{fill} --yes")));
+    assert_eq!(user.done(&words("consume prices -f %p")), "2");
+}
+
+#[test]
 fn rules_of_the_context_apply() {
     let user = start("-n 1");
     let bootstrap = user.item(&words("dev status"))["bootstrap"].as_str().unwrap().to_owned();

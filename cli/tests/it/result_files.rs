@@ -8,18 +8,17 @@ use tempfile::tempdir;
 use super::migrate_sample::run_with;
 
 /// Lines that end with the name of the file that they write.
-const LINES: [&str; 11] = [
+const LINES: [&str; 10] = [
     "reassign plan rebalance --out plan.json",
     "apply topics.yaml --plan-out plan.json",
-    "migrate export --sample --out zk.json",
-    "migrate export --sample --out zk.json.gz",
+    "migrate export --zk-dump m/sample/zookeeper.json --out zk.json",
+    "migrate export --zk-dump m/sample/zookeeper.json --out zk.json.gz",
     "migrate dry-run --sample --out records",
     "migrate dry-run --sample --report report.md",
     "migrate check --sample --report report.xml",
-    "migrate plan --sample --report plan.md",
-    "migrate plan --sample --report plan.sh",
-    "migrate plan --sample --report plan.yml",
-    "migrate rollback plan --sample --report back.md",
+    "migrate plan m --report plan.md",
+    "migrate plan m --report plan.sh",
+    "migrate plan m --report plan.yml",
 ];
 
 #[test]
@@ -32,7 +31,8 @@ fn option_replaces_only_an_empty_file_or_an_earlier_result() {
         let topics = "kind: kr.cluster/v1\ntopics:\n  - name: new\n    partitions: 1\n";
         fs::write(home.path().join("topics.yaml"), topics).unwrap();
         let variables = [("KR_BOOTSTRAP_SERVERS", servers.as_str())];
-        let run = || run_with(home.path(), if line.contains("--sample") { &[] } else { &variables }, line);
+        let run = || run_with(home.path(), if line.starts_with("migrate") { &[] } else { &variables }, line);
+        run_with(home.path(), &[], "migrate prepare m --sample");
         let file = home.path().join(line.rsplit(' ').next().unwrap());
 
         fs::write(&file, "").unwrap();

@@ -169,3 +169,27 @@ fn scripts_of_kafka_change_nothing_through_a_controller() {
         assert!(ran.code != 0 && ran.stderr.contains("use --bootstrap-server"), "{}", ran.page());
     }
 }
+
+#[test]
+fn console_consumer_commits_nothing_because_of_a_value_that_it_does_not_know() {
+    for (property, code, commits) in [
+        ("enable.auto.commit=TRUE", 0, true),
+        ("enable.auto.commit=False", 0, false),
+        ("enable.auto.commit=no", 1, false),
+        ("auto.offset.reset=by_duration:PT1H", 1, false),
+    ] {
+        let cluster = cluster();
+        let line = "kafka-console-consumer --topic t --group g --timeout-ms 2000 --consumer-property";
+        let ran = run(&cluster, &format!("{line} {property}"));
+        let has_commits = cluster.state().groups.get("g").is_some_and(|group| !group.committed.is_empty());
+        assert_eq!((ran.code, has_commits), (code, commits), "{property}: {}", ran.page());
+    }
+}
+
+#[test]
+fn console_consumer_needs_no_start_in_a_group_with_offsets() {
+    let cluster = cluster();
+    expect(&run(&cluster, "group create g -t t --to earliest"), 0, "");
+    let line = "kafka-console-consumer --topic t --group g --max-messages 1 --consumer-property";
+    expect(&run(&cluster, &format!("{line} auto.offset.reset=none")), 0, "total of 1 messages");
+}

@@ -78,6 +78,24 @@ fn fetched_records_that_were_not_printed_are_released() {
 }
 
 #[test]
+fn limit_acquires_no_records_from_a_second_leader() {
+    let cluster = cluster();
+    let ran = consume(&cluster, &["-n", "3"]);
+    assert_eq!((ran.code, ran.stdout.as_str()), (0, "one\ntwo\nthree\n"), "{}", ran.stderr);
+    assert_eq!(cluster.count(78), 1);
+    assert!(!ran.stderr.contains("warning"), "{}", ran.stderr);
+}
+
+#[test]
+fn options_that_the_group_decides_are_not_ignored() {
+    let cluster = cluster();
+    let ran = consume(&cluster, &["--isolation-level", "read_committed"]);
+    assert!(ran.code == 0 && ran.stderr.contains("share.isolation.level decides"), "{}", ran.stderr);
+    let ran = kr_on(&cluster, &["consume", "jobs", "-g", "g", "--commit", "--ack", "release"]);
+    assert_eq!((ran.code, ran.stdout.as_str()), (2, ""), "{}", ran.stderr);
+}
+
+#[test]
 fn released_records_are_acknowledged_once_at_the_end() {
     let cluster = cluster();
     let ran = consume(&cluster, &["--ack", "release", "-J"]);
@@ -85,6 +103,7 @@ fn released_records_are_acknowledged_once_at_the_end() {
     assert_eq!(acknowledgements(&cluster), [(0, 0, 2, 2), (1, 0, 0, 2)]);
     // They are acknowledged in the requests that end the sessions, not in fetches.
     assert_eq!(cluster.count(79), 2);
+    assert!(ran.stderr.contains("used up to 1 delivery attempt"), "{}", ran.stderr);
     let ran = consume(&cluster, &["--ack", "release", "-F"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (2, ""), "{}", ran.stderr);
 }

@@ -197,6 +197,11 @@ pub struct ReplicaMoves {
 }
 
 impl ReplicaMoves {
+    /// Returns true if some moves may start only after a wave or a pause.
+    pub fn starts_later(&self) -> bool {
+        self.how.pauses_on_urp || self.how.wave.is_some_and(|size| u64::from(size) < self.moves.len() as u64)
+    }
+
     /// Returns the partitions that get other replicas or an election.
     pub fn partitions(&self) -> BTreeSet<&TopicPartition> {
         self.moves.iter().map(|change| &change.partition).chain(&self.elections).collect()
@@ -411,6 +416,8 @@ pub struct GeneratedLoad {
     pub groups: Vec<String>,
     /// False if other groups may read it too.
     pub knows_all_groups: bool,
+    /// True if the records have keys, and the topic may be compacted.
+    pub replaces_values: bool,
 }
 
 /// Records of a topic to send again.

@@ -138,6 +138,9 @@ fn set_range(
         "read_uncommitted" => Some(true),
         _ => None,
     };
+    if args.share.is_some() {
+        properties.ignore("isolation.level", "the group's config share.isolation.level decides");
+    }
     let levels = "read_committed or read_uncommitted";
     args.uncommitted |= properties.parsed("isolation.level", levels, is_uncommitted)? == Some(true);
 

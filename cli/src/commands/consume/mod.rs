@@ -115,6 +115,8 @@ pub struct ConsumeArgs {
     #[arg(add = Names::GROUPS)]
     pub(super) group: Option<String>,
     /// Commit the offsets of the records that were read, including those that --key or --where leaves out
+    ///
+    /// A record counts as read once it is written to the output. To read only a few, use -n instead of `| head`.
     #[arg(long, requires = "group", help_heading = GROUPS)]
     pub(super) commit: bool,
     /// Do not commit the start offset of a partition in which no record was read, like librdkafka
@@ -125,6 +127,8 @@ pub struct ConsumeArgs {
     #[arg(add = Names::FreeText)]
     pub(super) instance_id: Option<String>,
     /// Join this share group, which gives each record to one of its members
+    ///
+    /// The group's config share.isolation.level decides about transactions. By default, aborted records are printed too.
     #[arg(long, value_name = "GROUP", conflicts_with_all = NOT_SHARED, help_heading = GROUPS)]
     #[arg(add = Names::GROUPS)]
     pub(super) share: Option<String>,
@@ -313,6 +317,10 @@ pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, C
 async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
+    if args.commit && args.group.is_some() && args.ack != share::Ack::Accept {
+        return Err(CliError::usage("--ack works only with --share; --commit would commit these records")
+            .hint("to let the group read the records again, leave out --commit and --ack"));
+    }
     if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
         context.warn(&warning);
     }
@@ -368,7 +376,8 @@ async fn read_topics(
             rebalance_timeout: args.console.rebalance_timeout.unwrap_or(defaults.rebalance_timeout),
             start: selection.window.start,
             to_the_end: !args.follow,
-            commits_start: !args.no_start_commit,
+            // A few records say nothing about where the group should start in the other partitions.
+            commits_start: !args.no_start_commit && (args.offset.is_some() || args.count.is_none()),
             instance_id: args.instance_id.clone(),
             consumer: args.consumer_options(),
             ..defaults

@@ -32,7 +32,7 @@ pub enum Ack {
     /// Accept the record, so that it is not delivered again
     #[default]
     Accept,
-    /// Release the record, so that it is delivered again after this run
+    /// Release the record after this run; it is delivered again, up to the group's limit of attempts
     Release,
     /// Reject the record as unprocessable, so that it is not delivered again
     Reject,
@@ -67,13 +67,10 @@ pub async fn read_as_share_member(
         return Ok(EndReason::Counted);
     }
 
-    let mut options =
+    let options =
         ShareOptions { rack: args.rack.clone(), follows: args.follow, ..ShareOptions::new(group, topics) };
-    if let Some(count) = args.count.and_then(|count| i32::try_from(count).ok()) {
-        options.max_records = options.max_records.min(count);
-    }
-
-    let mut work = Work { member: ShareConsumer::new(client, options), ack: args.ack, kept: Vec::new() };
+    let member = ShareConsumer::new(client, options);
+    let mut work = Work { member, ack: args.ack, limit: args.count, kept: Vec::new(), released: None };
     let end = tokio::select! {
         end = work.follow(args.follow, run, context) => end,
         () = signals::interrupted() => Ok(EndReason::Interrupted),
@@ -86,6 +83,14 @@ pub async fn read_as_share_member(
         }
     }
 
+    if let Some(attempt) = work.released {
+        context.warn(&format!(
+            "warning: released records have used up to {} of share.delivery.count.limit (5 by default); \
+             after the last one, the group never gets them",
+            counted(attempt.unsigned_abs(), "delivery attempt")
+        ));
+        context.warn("hint: to look at records without using an attempt, leave out --share");
+    }
     let closed = if let Ok(EndReason::Interrupted) = end {
         // Records that were not acknowledged are delivered again.
         signals::leave(work.close()).await.unwrap_or(Ok(()))
@@ -115,7 +120,11 @@ async fn starts_at_the_beginning(client: &Client, group: &str) -> bool {
 struct Work {
     member: ShareConsumer,
     ack: Ack,
+    /// Number of records to print.
+    limit: Option<u64>,
     kept: Vec<(ShareChunk, Offset)>,
+    /// Highest delivery count of the records that are released.
+    released: Option<i16>,
 }
 
 impl Work {
@@ -126,6 +135,9 @@ impl Work {
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
         loop {
+            if let Some(limit) = self.limit {
+                self.member.acquire_at_most(limit.saturating_sub(run.output.count()));
+            }
             match self.member.next().await? {
                 ShareEvent::Assigned(partitions) => {
                     context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
@@ -162,6 +174,9 @@ impl Work {
         // as well.
         let last = chunk.acquired.last().map(|range| range.last);
         let up_to = if is_enough || appended.is_err() { printed } else { last };
+        let is_released = |last: Offset| self.ack == Ack::Release || up_to < Some(last);
+        let released = chunk.acquired.iter().filter(|range| is_released(range.last));
+        self.released = self.released.max(released.map(|range| range.delivery).max());
         match up_to {
             Some(up_to) if self.ack == Ack::Release => self.kept.push((chunk, up_to)),
             Some(up_to) => self.member.acknowledge(&chunk, up_to, self.ack.into()),

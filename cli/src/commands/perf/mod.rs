@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_client::ProducerOptions;
-use kr_client::admin::NewTopic;
+use kr_client::admin::{ConfigTarget, NewTopic};
 use kr_client::options::properties::Role;
 use kr_client::produce::Acks;
 use kr_ops::change::GeneratedLoad;
@@ -142,8 +142,13 @@ impl PerfArgs {
 
     fn producer_options(&self, context: &mut Context) -> Result<ProducerOptions, CliError> {
         let mut properties = ConsoleProperties::take_from(context, Role::Producer);
-        let choices =
-            ProducerChoices { acks: self.acks, compression: self.compression, ..ProducerChoices::default() };
+        let stored = self.topic.as_ref().map(|topic| context.config.topic_formats.of(topic));
+        let choices = ProducerChoices {
+            acks: self.acks,
+            compression: self.compression,
+            stored_partitioner: stored.and_then(|format| format.partitioner),
+            ..ProducerChoices::default()
+        };
         let options = producer::options(choices, &mut properties, context.global.timeout)?;
         properties.finish(context)?;
 
@@ -271,10 +276,20 @@ async fn prepare(
         is_temporary: topic.temporary.is_some(),
         groups: readers.into_iter().map(|reader| reader.group.id).collect(),
         knows_all_groups,
+        replaces_values: args.key.is_some()
+            && args.topic.is_some()
+            && is_compacted(&client, &topic.name).await,
     }));
 
     let reviewed = change::review(context, intent).await?;
     Ok((client, topic, reviewed))
+}
+
+/// Returns true unless the topic is known not to be compacted.
+async fn is_compacted(client: &Client, topic: &str) -> bool {
+    let configs = client.describe_configs(&ConfigTarget::Topic(topic.to_owned())).await.unwrap_or_default();
+    let policy = configs.into_iter().find(|config| config.name == "cleanup.policy");
+    policy.and_then(|config| config.value).is_none_or(|policy| policy.contains("compact"))
 }
 
 /// Creates the temporary topic. If the cluster refuses that, there is nothing to delete.

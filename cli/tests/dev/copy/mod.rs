@@ -255,6 +255,8 @@ fn share_group_continues_at_its_start_offset() {
     let clusters = Clusters::with_orders("");
     clusters.done("group config set workers share.auto.offset.reset=earliest -c old --yes");
     assert_eq!(clusters.values("orders -c old --share workers -n 3"), "2 3 4");
+    // Like Kafka, a broker stores a new start offset only with the next acknowledgement.
+    assert_eq!(clusters.values("orders -c old --share workers -n 1"), "5");
     clusters.done("copy orders --from old --to new -g workers");
     assert_eq!(clusters.values("orders -c new --share workers -n 2"), "5 6");
 }

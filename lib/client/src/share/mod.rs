@@ -49,6 +49,9 @@ const MAX_HEARTBEAT_INTERVAL: Duration = Duration::from_secs(15);
 /// Time for reading records between a failed heartbeat and the next one.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(3);
 
+/// Longest wait of a fetch while the leaders are asked in turn.
+const WAIT_IN_TURN: Duration = Duration::from_millis(50);
+
 /// Options of a share group member.
 #[derive(Clone, Debug)]
 pub struct ShareOptions {
@@ -154,6 +157,8 @@ pub struct ShareConsumer {
     refresh_at: Option<Instant>,
     /// Start of the time without records. Set only after every leader has responded.
     quiet_since: Option<Instant>,
+    /// True if no more than `max_records` may be acquired from all leaders together.
+    is_limited: bool,
 }
 
 impl ShareConsumer {
@@ -174,7 +179,16 @@ impl ShareConsumer {
             ready: VecDeque::new(),
             refresh_at: None,
             quiet_since: None,
+            is_limited: false,
         }
+    }
+
+    /// Limits the records that the next fetch acquires. Leaders are then asked in turn, because every surplus record would
+    /// lose one of its delivery attempts. Before Kafka 4.2, a leader still hands out whole batches.
+    pub fn acquire_at_most(&mut self, count: u64) {
+        self.is_limited = true;
+        self.options.max_records = self.options.max_records.min(count.try_into().unwrap_or(i32::MAX)).max(1);
+        self.options.max_wait = self.options.max_wait.min(WAIT_IN_TURN);
     }
 
     /// Returns the next event, and sends heartbeats and fetches while it waits. Fails if the member gets no partitions
@@ -411,11 +425,21 @@ impl ShareConsumer {
             self.topic_ids().into_iter().map(|(id, name)| (name, id)).collect_map();
         let mut wake_at = self.heartbeat_at;
         // A session without wanted partitions may still have to acknowledge records or forget partitions.
-        for (leader, session) in &mut self.sessions {
+        let mut is_fetching = self.sessions.values().any(Session::is_fetching);
+        let mut sessions = Vec::from_iter(&mut self.sessions);
+        sessions.sort_by_key(|(_, session)| session.asked_at());
+        for (leader, session) in sessions {
+            if self.is_limited && is_fetching {
+                break;
+            }
             let wanted = by_leader.remove(leader).unwrap_or_default();
             if let Some(at) = session.backoff_until(now) {
                 wake_at = wake_at.min(at);
-            } else if let Some(request) = session.begin(&wanted, &ids, &self.options, &self.member_id) {
+            } else if let Some(mut request) = session.begin(&wanted, &ids, &self.options, &self.member_id) {
+                is_fetching = true;
+                if self.is_limited {
+                    request.split_batches();
+                }
                 self.flights.spawn(session::fetch(
                     self.client.clone(),
                     *leader,

@@ -34,6 +34,8 @@ use crate::{Client, retry};
 
 /// Epoch of the request that ends a session.
 const FINAL_EPOCH: i32 = -1;
+/// `share_acquire_mode` for a strict limit of records.
+const RECORD_LIMIT: i8 = 1;
 
 /// Range of offsets with its acknowledgement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +77,13 @@ struct SessionChanges {
 pub(super) struct SentFetch {
     request: ShareFetchRequest,
     names: BTreeMap<TopicId, Arc<str>>,
+}
+
+impl SentFetch {
+    /// Asks for exactly `max_records`, even if that splits a batch (KIP-1206).
+    pub fn split_batches(&mut self) {
+        self.request.share_acquire_mode = RECORD_LIMIT;
+    }
 }
 
 /// Result of a request to a leader.
@@ -123,6 +132,16 @@ impl Session {
     /// Returns the end of the pause before the next fetch, or `None` if there is no pause.
     pub fn backoff_until(&self, now: Instant) -> Option<Instant> {
         self.retry_at.filter(|at| *at > now)
+    }
+
+    /// Returns true while a fetch is pending.
+    pub fn is_fetching(&self) -> bool {
+        self.is_fetching
+    }
+
+    /// Returns the time of the last fetch.
+    pub fn asked_at(&self) -> Option<Instant> {
+        self.asked_at
     }
 
     /// Returns true if the last response contained no records.

@@ -7,8 +7,9 @@ use super::verdict::{Review, Risk, Step};
 use crate::change::GeneratedLoad;
 
 pub(super) fn generate(load: &GeneratedLoad, review: &mut Review) -> Step {
-    let GeneratedLoad { topic, amount, is_temporary, groups, knows_all_groups } = load;
-    let risk = if groups.is_empty() && *knows_all_groups { Risk::Careful } else { Risk::Lossy };
+    let GeneratedLoad { topic, amount, is_temporary, groups, knows_all_groups, replaces_values } = load;
+    let is_harmless = groups.is_empty() && *knows_all_groups && !replaces_values;
+    let risk = if is_harmless { Risk::Careful } else { Risk::Lossy };
     let mut step = Step {
         effects: vec![format!("writes {amount}")],
         targets: vec![topic.clone()],
@@ -22,6 +23,10 @@ pub(super) fn generate(load: &GeneratedLoad, review: &mut Review) -> Step {
     }
 
     step.effects.push(format!("the records stay in {topic}, and count towards its retention.bytes"));
+    if *replaces_values {
+        review
+            .warn([format!("compaction of \"{topic}\" deletes the real records that have a generated key")]);
+    }
     if !groups.is_empty() {
         review
             .warn([format!("these groups will process the generated records: {}", comma_separated(groups))]);
