@@ -4,6 +4,37 @@
 //! [`Node::next_deadline`]. The driver is either the tokio runtime of `kr-server` or the simulator. The node has no
 //! clock, sockets or threads. It accesses the disk synchronously through [`kr_log::Disk`], except for flushes, which
 //! are outputs.
+//!
+//! # Invariants
+//!
+//! - Message lengths are validated before memory is allocated, and each message has a memory budget.
+//! - A node uses the latest voter set in its log, committed or not.
+//! - The fetch offset of a voter covers only flushed records.
+//! - The high watermark of the quorum advances only after a record of the leader's current epoch is committed.
+//! - A leader changes the voters only after the previous change and a record of its own epoch are committed.
+//! - The controller responds only after the records of the change are committed.
+//! - The high watermark of a partition waits for the ISR and for replicas that are joining it. It does not advance
+//!   while the ISR is smaller than `min.insync.replicas`.
+//! - A follower truncates its log where the epochs diverge, not at its high watermark.
+//! - Zero-copy transfers serve only consumers, because records above the high watermark can be truncated during a
+//!   transfer.
+//! - A broker serves clients only after it has applied the metadata that unfences its current registration.
+//! - A broker opens and removes no log before it has applied its own registration. Earlier metadata may lack the newest
+//!   topics.
+//! - A log's checkpoint entries are removed before its directory is renamed or deleted. A new log with the same name
+//!   accepts writes only after both steps.
+//! - The topic id, not the name, decides whether a stored log belongs to a topic.
+//! - `DeleteRecords` is acknowledged only after the new log start offset is checkpointed. A replica that missed the
+//!   request saves that offset before it rejoins the ISR.
+//! - Every change to a partition's log, role or ISR must call `Replicas::touch`, or waiting requests and periodic tasks
+//!   will miss it.
+//! - A group coordinator returns offsets only after the high watermark of its partition has reached the start of its
+//!   epoch.
+//! - A transactional id has at most one pending change. It starts a transaction only after all markers of the previous
+//!   one are written.
+//! - By default, a partition accepts a transaction's first record only after the coordinator confirms that the
+//!   transaction includes the partition. A transaction marker written meanwhile invalidates the confirmation.
+//! - A broker has at most one pending request for ISR changes.
 
 mod access;
 mod api;

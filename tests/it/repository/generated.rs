@@ -92,12 +92,8 @@ fn page(headers: &[Header]) -> String {
     page.push_str("`devcluster/raft`.\n");
     for header in headers {
         line(&mut page, format_args!("\n### {}\n", header.title));
-        let items = [
-            ("Versions", &header.versions),
-            ("Behaviours", &header.behaviours),
-            ("KIPs", &header.kips),
-            ("Left out", &header.left_out),
-        ];
+        let items =
+            [("Behaviours", &header.behaviours), ("KIPs", &header.kips), ("Left out", &header.left_out)];
         for (name, text) in items.into_iter().filter(|(_, text)| *text != "nothing") {
             line(&mut page, format_args!("- {name}: {text}"));
         }

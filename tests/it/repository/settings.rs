@@ -44,9 +44,8 @@ fn section(page: &mut String, title: &str, mut keys: Vec<&Key>) {
     }
     if !inert.is_empty() {
         page.push_str("\nAccepted without effect:\n\n");
-        for key in inert {
-            writeln!(page, "- `{}`", key.name).expect(WRITES);
-        }
+        let names = Vec::from_iter(inert.iter().map(|key| format!("`{}`", key.name)));
+        writeln!(page, "{}.", names.join(",\n")).expect(WRITES);
     }
 }
 

@@ -1,7 +1,39 @@
 //! Invariants that are checked after every event, for the node that handled it.
 //!
-//! `docs/architecture.md` lists the invariants with their codes. The checks look only at changes since the last event,
-//! so that an idle node costs almost nothing.
+//! The checks look only at changes since the last event, so that an idle node costs almost nothing. A failure names its
+//! invariant by one of these codes:
+//!
+//! - I1: the quorum and each partition have at most one leader per epoch
+//! - I2: epochs and votes never go back, and are on disk before other nodes see them
+//! - I3: high watermarks never decrease; committed metadata is durable on a majority of the current voters
+//! - I4: committed batches are identical on all replicas
+//! - I5, I6: new leaders and running members of the ISR and ELR have all committed records
+//! - I7: the leader's ISR contains the controller's ISR
+//! - I8: committed records are never truncated
+//! - I9: consumers read only committed records; records disappear only by retention
+//! - I10: acknowledged records are committed at the acknowledged offset
+//! - I11: records of an idempotent producer are neither duplicated nor reordered
+//! - I12: a transaction takes effect once in all its partitions and committed offsets, or nowhere; `read_committed`
+//!   consumers see exactly the committed records
+//! - I13: every transaction ends, and `read_committed` consumers reach the end of each partition
+//! - I14: acknowledged offset commits are never lost, and commits of outdated members or generations are rejected
+//! - I15: group generations never go back, and each partition has one owner per generation
+//! - I16: all nodes have the same metadata at the same offset
+//! - I17: a snapshot covers the deleted start of the metadata log
+//! - I18: leader epochs and producer state of a log match its batches
+//! - I19: fenced brokers lead no partitions and are in no ISR
+//! - I20: without faults, the cluster becomes healthy and clients finish their work
+//! - I21: flushed data survives a crash
+//! - I22: compaction keeps the newest record of each key on every replica, and all records keep their offsets
+//! - I23: a record of a share group is locked for one member at a time, is never redelivered after a confirmed
+//!   acknowledgement, and is eventually accepted, rejected or out of delivery attempts
+//! - I24: each active task of a streams group has one owner, which keeps it until it has released it; without faults,
+//!   the group becomes stable
+//! - I25: voters change one at a time, and a confirmed change is committed; each node uses the voters in its log; a new
+//!   disk never votes in place of the old one; a removed leader resigns
+//! - I26: stalls and slow disks cause no election, fence no broker and shrink no ISR
+//! - I27: an acknowledged trim survives a process exit, and never applies to a later topic with the same name
+//! - I28: after the last fault, brokers remove the folders of deleted topics and of replicas that they no longer host
 
 mod calm;
 mod folders;
