@@ -254,3 +254,15 @@ fn topic_description_includes_its_acls() {
     t      User:a     allow       read       topic     t     literal  *
     ");
 }
+
+#[test]
+fn denial_of_one_operation_denies_all() {
+    const ALL: i8 = 2;
+    let (cluster, _) =
+        cluster(&[("t", "User:a", ALL, ALLOW), ("t", "User:b", ALL, ALLOW), ("t", "User:b", READ, DENY)]);
+    let can = |user| kr_on(&cluster, &["acl", "can", user, "all", "topic:t"]).code;
+    assert_eq!((can("a"), can("b")), (0, 3));
+
+    let who = ["acl", "who-can", "all", "topic:t", "--columns", "principal,allowed", "--no-headers"];
+    assert_eq!(kr_on(&cluster, &who).stdout, "User:a  yes\nUser:b  no\n");
+}

@@ -13,7 +13,7 @@ declare!("acl add", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:
-  kr acl add --allow audit --producer --topic orders --transactional-id orders- --prefix
+  kr acl add --allow audit --producer --topic orders- --transactional-id orders- --prefix
   kr acl add --allow bot --consumer --topic orders --group billing
   kr acl add --deny mallory --op all --topic '*' --host 10.0.0.7
   kr acl add --allow ops --op describe,alter --cluster --dry-run

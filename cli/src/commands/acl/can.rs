@@ -97,6 +97,7 @@ impl AclCheckRow {
 pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let acls = client.list_acls(&AclFilter::default()).await?;
+    super::warn_if_not_enforced(&client, context).await;
     let authorizer = Authorizer::read(&client).await;
     let who = principal(&args.principal);
     let host = args.host.as_ref().map(|host| host.parse().map_or_else(|_| host.clone(), address_in_acls));
@@ -122,7 +123,11 @@ pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError
 }
 
 fn check_access(acls: &AclIndex, question: &AclQuestion<'_>, authorizer: Authorizer) -> AclCheckRow {
-    let verdict = verdict(acls, question, authorizer.allow_everyone);
+    let decide =
+        |operation| verdict(acls, &AclQuestion { operation, ..*question }, authorizer.allow_everyone);
+    let mut parts = super::parts_of(question.operation, question.resource_type).iter().copied().map(decide);
+    let denial = parts.find(|verdict| matches!(verdict, AclVerdict::Denied(_)));
+    let verdict = denial.unwrap_or_else(|| decide(question.operation));
     let (reason, acl) = match verdict {
         AclVerdict::Allowed(acl) | AclVerdict::Denied(acl) => ("acl", Some(AclRow::of(acl))),
         AclVerdict::NoneMatches => ("no-acl-matches", None),

@@ -9,7 +9,8 @@ mod remove;
 mod rules;
 mod who_can;
 
-use kr_client::admin::Acl;
+use kr_client::admin::{Acl, AclOperation, ResourceType};
+use kr_ops::acl::authorizer::why_not_enforced;
 use kr_ops::send::{Sent, Target};
 
 use crate::commands::prelude::*;
@@ -68,6 +69,20 @@ pub async fn run(command: AclCommand, context: &mut Context) -> Result<Exit, Cli
         AclCommand::Can(args) => can::run(&args, context).await,
         AclCommand::WhoCan(args) => who_can::run(&args, context).await,
         AclCommand::Lint(args) => lint::run(&args, context).await,
+    }
+}
+
+/// Returns the operations that `all` stands for, and none for another operation. The denial of one of them denies `all`.
+fn parts_of(operation: AclOperation, kind: ResourceType) -> &'static [AclOperation] {
+    if operation == AclOperation::All { kind.operations() } else { &[] }
+}
+
+/// Warns if the ACLs do not decide about access.
+async fn warn_if_not_enforced(client: &Client, context: &mut Context) {
+    // The check discards the gaps in what was read, so the earlier ones must be taken first.
+    context.collect_incomplete();
+    if let Some(reason) = why_not_enforced(client).await {
+        context.warn(&format!("warning: this cluster stores ACLs but does not enforce them: {reason}"));
     }
 }
 

@@ -1,6 +1,7 @@
 //! `kr acl remove`: shows the matching ACLs, asks for confirmation and removes exactly those.
 
 use kr_client::admin::{Acl, AclFilter};
+use kr_ops::observer::warn_each;
 
 use super::rules::{FilterArgs, Pattern};
 use crate::args::LockoutArgs;
@@ -58,7 +59,10 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
             .hint("use --principal, a resource or --op, or --all for every ACL"));
     }
     let client = context.client_to_change().await?;
-    let found = args.filter.select(client.list_acls(&AclFilter::default()).await?, Pattern::Literal);
+    let acls = client.list_acls(&AclFilter::default()).await?;
+    let warning = |(acl, options)| format!("the ACL '{acl}' stays; to remove it, {options}");
+    warn_each(context, args.filter.overlooked(&acls).into_iter().map(warning));
+    let found = args.filter.select(acls, Pattern::Literal);
     let row = |acl: &Acl| AclRemoveRow { acl: AclRow::of(acl) };
     let mut report = Report::default();
     let intent = Intent { is_unsafe: args.lockout.is_unsafe, ..Change::RemoveAcls(found.clone()).into() };

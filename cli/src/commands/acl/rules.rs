@@ -331,6 +331,25 @@ impl FilterArgs {
         self.select_resources(acls, default)
     }
 
+    /// Returns the ACLs that `kr acl add` creates with these options, but that they do not select. Each has the options
+    /// that do.
+    pub fn overlooked(&self, acls: &[Acl]) -> Vec<(Acl, &'static str)> {
+        let named = self.resources.named();
+        let mut overlooked = Vec::new();
+        if self.prefix && named.iter().any(|(_, name)| *name == "*") {
+            let literal = Self { prefix: false, ..self.clone() }.select(acls.to_vec(), Pattern::Literal);
+            let wildcards = literal.into_iter().filter(|acl| acl.resource_name == "*");
+            overlooked.extend(wildcards.map(|acl| (acl, "name only `*`, without --prefix")));
+        }
+        if self.roles.idempotent && !self.resources.cluster && !named.is_empty() {
+            let resources = ResourceArgs { cluster: true, ..self.resources.clone() };
+            let wider = Self { resources, ..self.clone() }.select(acls.to_vec(), Pattern::Literal);
+            let implied = wider.into_iter().filter(|acl| acl.operation == AclOperation::IdempotentWrite);
+            overlooked.extend(implied.map(|acl| (acl, "add --cluster")));
+        }
+        overlooked
+    }
+
     fn finds_operation(&self, acl: &Acl) -> bool {
         let by_role = self.roles.operations().contains(&(acl.resource_type, acl.operation));
         match (self.operations.is_empty(), self.roles.is_any()) {
@@ -501,6 +520,22 @@ mod tests {
         assert_eq!(found("--allow a", Pattern::Any).len(), 2);
         assert_eq!(found("--allow a --deny a --op read", Pattern::Any).len(), 2);
         assert_eq!(found("--type group", Pattern::Any), ["allow User:b read on group \"orders\""]);
+    }
+
+    #[test]
+    fn acls_that_the_same_options_add_but_do_not_select_are_found() {
+        for (options, count) in [
+            ("--op read --topic * --group g --prefix", 1),
+            ("--producer --idempotent --topic t", 1),
+            ("--producer --idempotent --topic t --cluster", 0),
+            ("--op read --topic * --group g", 0),
+        ] {
+            let line = format!("x --allow a {options}");
+            let acls = Rules::try_parse_from(line.split(' ')).unwrap().rules.acls().unwrap();
+            let filter = Filter::try_parse_from(line.split(' ')).unwrap().filter;
+            assert_eq!(filter.overlooked(&acls).len(), count, "{options}");
+            assert_eq!(filter.select(acls.clone(), Pattern::Literal).len() + count, acls.len(), "{options}");
+        }
     }
 
     #[test]

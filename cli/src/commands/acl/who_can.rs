@@ -57,6 +57,7 @@ published!(PrincipalRow, "acl who-can");
 pub async fn run(args: &WhoCanArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let acls = client.list_acls(&AclFilter::default()).await?;
+    super::warn_if_not_enforced(&client, context).await;
     let authorizer = Authorizer::read(&client).await;
     if authorizer.has_super_users != Some(false) {
         context.note("note: super users are always allowed; brokers do not report who they are");
@@ -79,6 +80,13 @@ pub async fn run(args: &WhoCanArgs, context: &mut Context) -> Result<Exit, CliEr
         allowed: access.is_allowed,
         acl: AclRow::of(access.acl).name(),
     };
-    let rows = who_can(&acls, args.operation, &args.resource, knows_subnets).into_iter().map(row).collect();
-    context.show(&Report::of(rows))
+    let access_to = |operation| who_can(&acls, operation, &args.resource, knows_subnets);
+    let mut entries = access_to(args.operation);
+    let parts = super::parts_of(args.operation, *kind).iter().copied().flat_map(access_to);
+    for denial in parts.filter(|access| !access.is_allowed) {
+        entries.retain(|access| (access.principal, access.host) != (denial.principal, denial.host));
+        entries.push(denial);
+    }
+    entries.sort_by_key(|access| (access.principal, access.host));
+    context.show(&Report::of(entries.into_iter().map(row).collect()))
 }
