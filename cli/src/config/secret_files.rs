@@ -86,6 +86,32 @@ impl SecretFiles {
     }
 }
 
+/// Returns a context and its property that need this file.
+pub fn user_of<'a>(store: &'a Store, file: &Path) -> Option<(&'a str, &'a str)> {
+    let path = canonical(file).ok()?;
+    let text = path.to_string_lossy();
+    // A path may also be the whole value, or a part of a JAAS entry or of the variable of a provider.
+    let contains_path = |value: &str| {
+        let mut rests = value.match_indices(&*text).map(|(start, _)| &value[start + text.len()..]);
+        rests.any(|rest| rest.is_empty() || rest.starts_with(['#', ':', '"', '\'', ' ']))
+    };
+    store.contexts.iter().find_map(|(name, entry)| {
+        let mut properties = entry.properties.iter();
+        let (key, _) =
+            properties.find(|(_, value)| refers_to(value, entry, &path) || contains_path(value))?;
+        Some((name.as_str(), key.as_str()))
+    })
+}
+
+/// Returns the files in the default directory of secrets that `before` uses and `after` does not.
+pub fn abandoned(before: &Store, after: &Store, file: &Path) -> Vec<PathBuf> {
+    let files = std::fs::read_dir(file.with_file_name("secrets")).into_iter().flatten().flatten();
+    let is_abandoned = |path: &PathBuf| user_of(before, path).is_some() && user_of(after, path).is_none();
+    let mut paths: Vec<PathBuf> = files.map(|entry| entry.path()).filter(is_abandoned).collect();
+    paths.sort();
+    paths
+}
+
 /// Returns true if the value of a property of this context is a reference to the file.
 fn refers_to(value: &str, entry: &ContextEntry, path: &Path) -> bool {
     let Some(SecretReference::File { path: own, .. }) = SecretReference::parse(value) else { return false };

@@ -310,7 +310,7 @@ impl Store {
     /// Sets the default context, which must exist.
     pub fn set_current(&mut self, name: &str) {
         self.current = Some(name.to_owned());
-        self.document["current"] = value(name);
+        set_value(self.document.as_table_mut(), "current", value(name));
     }
 
     /// Atomically replaces the file by one that only its owner can read.
@@ -457,6 +457,18 @@ fn scalar(value: &Value) -> String {
         Value::String(text) => text.value().clone(),
         other => other.to_string().trim().to_owned(),
     }
+}
+
+/// Sets a key of a table, and keeps the comments above and beside it.
+pub fn set_value(table: &mut dyn TableLike, key: &str, mut item: Item) {
+    let Some(old) = table.get_mut(key).filter(|old| old.is_value()) else {
+        table.insert(key, item);
+        return;
+    };
+    if let (Some(old), Some(new)) = (old.as_value(), item.as_value_mut()) {
+        new.decor_mut().clone_from(old.decor());
+    }
+    *old = item;
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use super::overrides;
 use crate::commands::prelude::*;
 use crate::config::Store;
+use crate::config::store::PROJECT_FILE;
 
 declare!("context use" | "context current", selects: ConfigFile, needs: []);
 
@@ -54,6 +55,14 @@ pub fn select(args: &UseArgs, context: &mut Context) -> Result<Exit, CliError> {
         context.note(&format!("saved \"{}\" as your current context", args.name));
     }
     overrides::warn(warnings, context);
+    let origin = &context.config.store.contexts[&args.name].file;
+    if !store.contexts.contains_key(&args.name) && origin.ends_with(PROJECT_FILE) {
+        let warning = format!(
+            "warning: only {} has this context, so commands outside its project will fail",
+            origin.display()
+        );
+        context.warn(&warning);
+    }
     Ok(Exit::DONE)
 }
 

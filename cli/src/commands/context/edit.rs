@@ -5,19 +5,20 @@
 
 use std::path::{Path, PathBuf};
 
+use kr_client::Options;
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::expectations::{ExpectationArgs, add_patterns};
 use super::topic_format::StoredFormatArgs;
-use super::{by_hand, overrides};
+use super::{by_hand, overrides, spellings};
 use crate::commands::prelude::*;
 use crate::config::import::{self, SecretDestination};
 use crate::config::paths::PathBase;
 use crate::config::property_file::Syntax;
 use crate::config::secret_files::SecretFiles;
 use crate::config::secrets::SecretReference;
-use crate::config::store::{USER_KEYS, is_connect_property};
+use crate::config::store::{USER_KEYS, is_connect_property, set_value};
 use crate::config::{Color, Store, is_brokers_of_rpk, topic_formats};
 use crate::error::unanswered;
 
@@ -157,6 +158,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
 
     if has_changed {
         context.note(&format!("changed context \"{}\" in {}", args.name, file.display()));
+        super::note_abandoned_secrets(&file, context);
     } else {
         context.note(&format!("context \"{}\" is unchanged", args.name));
     }
@@ -189,6 +191,7 @@ fn edit_with_options(args: &EditArgs, file: &Path, context: &mut Context) -> Res
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
+    spellings::check(&args.name, table, &settings.properties)?;
     settings.enter(table, password);
     enter_safety(table, &args.safety)?;
     args.expectations.enter(table);
@@ -307,13 +310,19 @@ impl GlobalSettings {
             servers = crate::config::split(named);
         }
         import::check_servers(&servers)?;
+        // The variable of a provider is replaced when the context is used.
+        if !servers.is_empty() && !servers.iter().any(|server| server.contains("${")) {
+            Options::default()
+                .set_bootstrap(&servers)
+                .map_err(|error| CliError::usage(error.to_string()).hint("use -b HOST:PORT,HOST:PORT"))?;
+        }
         pairs.retain(|(key, _)| !is_bootstrap(key));
         Ok(Self { servers, properties: pairs })
     }
 
     fn enter(&self, table: &mut dyn TableLike, password: Option<(String, String)>) {
         if !self.servers.is_empty() {
-            table.insert("bootstrap_servers", value(self.servers.iter().collect::<Array>()));
+            set_value(table, "bootstrap_servers", value(self.servers.iter().collect::<Array>()));
         }
         enter_properties(table, self.properties.iter().cloned().chain(password));
     }
@@ -356,7 +365,7 @@ pub fn enter_properties(table: &mut dyn TableLike, pairs: impl IntoIterator<Item
                 PROXY_COMMAND => _ = properties.remove(PROXY_URL),
                 _ => {}
             }
-            properties.insert(&key, Item::Value(Value::from(text)));
+            set_value(properties, &key, Item::Value(Value::from(text)));
         }
     }
 }
@@ -374,7 +383,7 @@ fn warn_of_streams(protect: &[String], context: &mut Context) {
 
 fn enter_safety(table: &mut dyn TableLike, args: &SafetyArgs) -> Result<(), CliError> {
     if let Some(read_only) = args.read_only {
-        table.insert("read_only", value(read_only));
+        set_value(table, "read_only", value(read_only));
     }
     if !args.protect.is_empty() {
         let is_known = |rule: &String| Operation::ALL.iter().any(|operation| operation.is_named_by(rule));
@@ -386,19 +395,19 @@ fn enter_safety(table: &mut dyn TableLike, args: &SafetyArgs) -> Result<(), CliE
         add_patterns(table, "protected", &args.protect);
     }
     if let Some(confirm) = &args.confirm {
-        table.insert("confirm", value(confirm));
+        set_value(table, "confirm", value(confirm));
     }
     if let Some(most) = args.max_blast {
-        table.insert("max_blast", value(i64::from(most)));
+        set_value(table, "max_blast", value(i64::from(most)));
     }
     if let Some(deletes) = args.tui_deletes {
-        table.insert("tui_deletes", value(deletes));
+        set_value(table, "tui_deletes", value(deletes));
     }
     if let Some(id) = &args.expect_cluster_id {
-        table.insert("expect_cluster_id", value(id));
+        set_value(table, "expect_cluster_id", value(id));
     }
     if let Some(color) = args.color {
-        table.insert("color", value(color.name()));
+        set_value(table, "color", value(color.name()));
     }
     Ok(())
 }

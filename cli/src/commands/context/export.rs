@@ -1,12 +1,12 @@
 //! `kr context export`: writes a context as a properties file for Java tools or kcat.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use kr_client::options::service::Service;
 
 use crate::commands::prelude::*;
 use crate::config::export::{ExportFormat, write};
-use crate::config::secrets;
+use crate::config::{ValueSource, secret_files, secrets};
 
 declare!("context export", selects: ConfigFile, needs: []);
 
@@ -36,7 +36,9 @@ pub struct ExportArgs {
 /// Exports a context.
 pub fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::choose(args.name.as_deref(), context)?;
+    args.out.iter().try_for_each(|file| check_destination(file, context))?;
     let mut options = context.client_options()?;
+    warn_of_variables(context);
     context.add_service(Service::Registry, &mut options)?;
     let text = write(&options, args.format, args.out.is_some());
     let Some(file) = &args.out else {
@@ -50,4 +52,28 @@ pub fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     secrets::store(file, &text)?;
     context.note(&format!("wrote {}, including secrets; only you can read it", file.display()));
     Ok(Exit::DONE)
+}
+
+/// Refuses a file that must not get the export, even with `--replace`.
+fn check_destination(file: &Path, context: &Context) -> Result<(), CliError> {
+    if file == Path::new("-") {
+        return Err(CliError::usage("--out needs the name of a file")
+            .hint("omit --out to print the properties without secrets"));
+    }
+    let Some((name, key)) = secret_files::user_of(&context.config.store, file) else { return Ok(()) };
+    let message = format!("did not overwrite {}: context \"{name}\" reads {key} from it", file.display());
+    Err(CliError::new(Kind::Refused, message).hint("choose another file with --out"))
+}
+
+/// Warns of the settings of the context that variables replace in the export.
+fn warn_of_variables(context: &mut Context) {
+    let config = &context.config;
+    let mut replaced = config.overridden_properties();
+    if !config.store.contexts.is_empty() && config.named_server(None).is_some() {
+        replaced.push(("bootstrap.servers", &config.bootstrap.source));
+    }
+    replaced.retain(|(_, source)| matches!(source, ValueSource::Variable(_)));
+    let warning = |(key, source)| format!("the export has {key} of {source}, not that of a context");
+    let warnings = replaced.into_iter().map(warning).collect();
+    super::overrides::warn(warnings, context);
 }

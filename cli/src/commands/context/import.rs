@@ -134,6 +134,9 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
             overrides::warn(overrides::of_new_context(&row.name, is_selected, &validated, context), context);
         }
     }
+    if args.select && !found.iter().any(|imported| imported.is_current) {
+        context.warn("warning: --use has no effect, because the file has no current context; select one with `kr context use NAME`");
+    }
     let has_secrets = found.iter().any(|imported| !imported.secrets.is_empty());
     if has_secrets && args.secrets_to.is_none() {
         let file = args.file.display();

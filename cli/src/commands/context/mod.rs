@@ -12,13 +12,15 @@ mod overrides;
 mod remove;
 mod rename;
 mod show;
+mod spellings;
 mod topic_format;
 mod trust;
 mod tunnel_advice;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::commands::prelude::*;
+use crate::config::{Store, secret_files};
 
 /// Verbs of `kr context`.
 #[derive(Debug, Subcommand)]
@@ -126,6 +128,14 @@ fn user_file(context: &Context) -> Result<PathBuf, CliError> {
     context.config.file.clone().ok_or_else(|| {
         CliError::new(Kind::Config, "cannot find the configuration: neither $KR_CONFIG nor $HOME is set")
     })
+}
+
+/// Names the stored secrets that the change to the user's file has left behind.
+fn note_abandoned_secrets(file: &Path, context: &mut Context) {
+    let Ok(after) = Store::read(file, false) else { return };
+    for path in secret_files::abandoned(&context.config.store, &after, file) {
+        context.note(&format!("note: the secret in {} was not deleted", path.display()));
+    }
 }
 
 /// Returns an error unless the name is easy to type: not empty, without blanks and control characters.

@@ -41,6 +41,7 @@ pub fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
     store.write(&file, lock)?;
     context.note(&format!("removed {names} from {}", file.display()));
+    super::note_abandoned_secrets(&file, context);
     Ok(Exit::DONE)
 }
 
