@@ -142,6 +142,7 @@ async fn run(
     let reviewed = change::review(context, step.into()).await?;
 
     let now_ms = Timestamp::now().as_millisecond();
+    warn_each(context, found.iter().filter_map(|token| expiry.extension(token, now_ms)));
     let mut warnings = Vec::new();
     change::send(context, &reviewed, &change, &mut report, |report, sent| {
         for token in &found {
@@ -159,13 +160,30 @@ async fn run(
     context.show(&report)
 }
 
+impl SelectedToken {
+    fn name(&self) -> String {
+        self.id.as_ref().map_or("the token".to_owned(), |id| format!("token \"{id}\""))
+    }
+}
+
 impl ExpiryChange {
+    /// Returns a warning if `kr token expire` would make a token valid for longer.
+    fn extension(self, token: &SelectedToken, now_ms: i64) -> Option<String> {
+        let Self::Expire(Some(after)) = self else { return None };
+        let (before_ms, max_ms) = token.times_ms?;
+        let expires_ms = now_ms.saturating_add(after).min(max_ms);
+        (expires_ms - CLOCK_SKEW_MS > before_ms).then(|| {
+            let (before, after) = (show_time(before_ms), show_time(expires_ms));
+            format!("this extends the lifetime of {} from {before} to {after}", token.name())
+        })
+    }
+
     /// Returns a warning if the new expiry time is earlier than requested, or if a renewal shortens the lifetime.
     fn warning(self, token: &SelectedToken, now_ms: i64, expires_ms: i64) -> Option<String> {
-        let (Self::Renew(Some(period)) | Self::Expire(Some(period))) = self else { return None };
-        let name = token.id.as_ref().map_or("the token".to_owned(), |id| format!("token \"{id}\""));
+        let (Self::Renew(period) | Self::Expire(period)) = self;
+        let name = token.name();
         let at = show_time(expires_ms);
-        if expires_ms < now_ms.saturating_add(period) - CLOCK_SKEW_MS {
+        if period.is_some_and(|period| expires_ms < now_ms.saturating_add(period) - CLOCK_SKEW_MS) {
             let limit = match (self, token.times_ms) {
                 (Self::Renew(_), Some((_, max_ms))) if expires_ms < max_ms => {
                     format!("{EXPIRY_TIME} of the brokers")
@@ -194,7 +212,8 @@ async fn predict(
         ExpiryChange::Renew(Some(period)) => {
             Some(period.min(broker_number(client, EXPIRY_TIME).await.unwrap_or(i64::MAX)))
         }
-        ExpiryChange::Renew(period) | ExpiryChange::Expire(period) => period,
+        ExpiryChange::Renew(None) => broker_number(client, EXPIRY_TIME).await,
+        ExpiryChange::Expire(period) => period,
     };
     let now_ms = Timestamp::now().as_millisecond();
     for token in found {
@@ -305,6 +324,18 @@ mod tests {
         assert!(
             warning(ExpiryChange::Renew(Some(1000)), 1000).ends_with("earlier than without this renewal")
         );
+        assert!(warning(ExpiryChange::Renew(None), 1000).ends_with("earlier than without this renewal"));
         assert_eq!(warning(ExpiryChange::Expire(Some(1000)), 1000), "");
+    }
+
+    #[test]
+    fn expiry_that_extends_the_lifetime_is_reported() {
+        let extends = |after, max_ms| {
+            let token = SelectedToken { id: None, hmac: Bytes::new(), times_ms: Some((DAY_MS, max_ms)) };
+            ExpiryChange::Expire(Some(after)).extension(&token, 0).is_some()
+        };
+        assert!(extends(5 * DAY_MS, 7 * DAY_MS));
+        assert!(!extends(5 * DAY_MS, DAY_MS));
+        assert!(!extends(1000, 7 * DAY_MS));
     }
 }

@@ -34,8 +34,8 @@ pub enum UserCommand {
     Set(set::SetArgs),
     /// Delete SCRAM credentials of users
     ///
-    /// Deletes the credentials of all mechanisms by default, and cannot be undone. The ACLs and quotas of
-    /// the user stay; remove them with `kr acl remove` and `kr quota unset`.
+    /// Deletes the credentials of all mechanisms by default, and cannot be undone. The user's ACLs, quotas and
+    /// delegation tokens stay; remove them with `kr acl remove`, `kr quota unset` and `kr token expire`.
     #[command(alias = "rm")]
     #[command(after_help = "Examples:\n  kr user delete alice")]
     Delete(delete::DeleteArgs),

@@ -22,6 +22,15 @@ fn one_or_many(names: &[String], noun: &str, describe: fn(&str) -> String) -> St
     }
 }
 
+/// Returns a warning for a user name that is written as in an ACL.
+fn mistaken_name(user: &str) -> Option<Warning> {
+    (user == "*" || user.starts_with("User:")).then(|| {
+        Warning::advice(format!(
+            "\"{user}\" is the literal name of a user: `User:` and `*` have a meaning only in ACLs"
+        ))
+    })
+}
+
 pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> Step {
     let effect = |NewCredential { user, mechanism, replaces, password, .. }: &NewCredential| {
         let source = match password {
@@ -38,6 +47,7 @@ pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> St
     review.warn(replaces.then(|| Warning::advice(warning.to_owned())));
     let mut targets: Vec<String> = credentials.iter().map(|credential| credential.user.clone()).collect();
     targets.dedup();
+    review.warn(targets.iter().filter_map(|user| mistaken_name(user)));
     let action =
         format!("set the password of {}", one_or_many(&targets, "user", |name| format!("user \"{name}\"")));
     let risk = if replaces { Risk::Lossy } else { Risk::Routine };
@@ -93,6 +103,11 @@ pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
             value(quota.after)
         ))
     }));
+    let mut users = quotas
+        .iter()
+        .filter(|quota| quota.after.is_some())
+        .filter_map(|quota| quota.entity.get("user")?.as_deref());
+    review.warn(users.find_map(mistaken_name));
     let mut targets: Vec<String> = quotas.iter().map(entity).collect();
     targets.dedup();
     let action = format!("change the quotas of {}", one_or_many(&targets, "client", str::to_owned));
@@ -113,11 +128,16 @@ pub fn create_token(owner: Option<&Principal>) -> Step {
 }
 
 pub fn renew_tokens(all: &[Token]) -> Step {
-    tokens("renew", Risk::Routine, "its lifetime is extended", all)
+    tokens("renew", Risk::Routine, "its expiry time is set anew, counted from now", all)
 }
 
 pub fn expire_tokens(all: &[Token]) -> Step {
-    tokens("expire", Risk::Lossy, "open connections that use it stay open; new ones are rejected", all)
+    tokens(
+        "expire",
+        Risk::Lossy,
+        "once it has expired, new connections are rejected; open ones stay open",
+        all,
+    )
 }
 
 fn tokens(verb: &str, risk: Risk, effect: &str, all: &[Token]) -> Step {
