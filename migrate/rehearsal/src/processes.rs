@@ -12,7 +12,7 @@ use kr_migrate::config::Files;
 use kr_migrate::runbook::link_old_folders;
 use kr_migrate::source::zk_files::write;
 use kr_migrate::tree::Tree;
-use kr_os::private_file::{ExistingFile, open_private};
+use kr_os::private_file::{ExistingFile, create_private_dir, open_private};
 use kr_os::process;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
@@ -143,7 +143,7 @@ impl Directory {
 
     fn create(&self, name: &str) -> io::Result<File> {
         let path = self.join(name);
-        fs::create_dir_all(path.parent().unwrap_or(&path))?;
+        create_private_dir(path.parent().unwrap_or(&path))?;
         open_private(&path, ExistingFile::Overwrite)
     }
 
@@ -280,6 +280,23 @@ impl Drop for Processes {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn only_the_owner_can_read_what_the_nodes_write() {
+        use std::os::unix::fs::PermissionsExt;
+
+        let parent = tempfile::tempdir().unwrap();
+        let kept = parent.path().join("kept");
+        let directory = Directory::new(Some(&kept)).unwrap();
+        directory.write("node.sh", "echo secret >data").unwrap();
+        let mut processes = Processes::start(directory, &Isolation::Shared(String::new())).unwrap();
+        assert_eq!(processes.run("node.sh", "").await.unwrap().failure, None);
+
+        let modes =
+            [kept.join("data"), kept].map(|path| path.metadata().unwrap().permissions().mode() & 0o777);
+        assert_eq!(modes, [0o600, 0o700]);
+    }
 
     #[test]
     fn port_is_rejected_only_if_it_stays_in_use() {
