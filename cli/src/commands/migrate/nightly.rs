@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
+use jiff::civil::DateTime;
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Finding};
 use kr_migrate::source::dump::Dump;
@@ -36,6 +37,8 @@ Exit code 3 means that a finding has at least the severity of --fail-on, new or 
 
 /// Name of the findings file in the folder of a run.
 const FINDINGS: &str = "findings.json";
+/// Format of the name of that folder.
+const RUN_NAME: &str = "%Y-%m-%dT%H%M%SZ";
 
 /// Arguments of `kr migrate nightly`.
 #[derive(Debug, Args)]
@@ -133,7 +136,7 @@ pub async fn run(args: &NightlyArgs, context: &mut Context) -> Result<Exit, CliE
     let verdict = inputs.verdict();
     // The findings of a check that did not run are unknown, not gone.
     before.retain(|finding| verdict.skipped.iter().all(|skipped| skipped.check.id != finding.check));
-    let folder = args.dir.join(Timestamp::now().strftime("%Y-%m-%dT%H%M%SZ").to_string());
+    let folder = args.dir.join(Timestamp::now().strftime(RUN_NAME).to_string());
     let failed = |error| CliError::failed(format!("cannot write to {}", folder.display())).caused_by(error);
     fs::create_dir_all(&folder).map_err(failed)?;
     if let Some((source, _)) = inputs.zookeeper {
@@ -160,8 +163,9 @@ pub async fn run(args: &NightlyArgs, context: &mut Context) -> Result<Exit, CliE
 /// Returns the findings of the last completed run.
 fn findings_of_last_run(directory: &Path) -> Result<Option<Vec<SavedFinding>>, CliError> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
-    let Some(path) = entries.map(|entry| entry.path().join(FINDINGS)).filter(|path| path.is_file()).max()
-    else {
+    let runs =
+        entries.filter(|entry| DateTime::strptime(RUN_NAME, entry.file_name().as_encoded_bytes()).is_ok());
+    let Some(path) = runs.map(|entry| entry.path().join(FINDINGS)).filter(|path| path.is_file()).max() else {
         return Ok(None);
     };
     let failed = || CliError::failed(format!("cannot read {}", path.display()));
@@ -170,7 +174,7 @@ fn findings_of_last_run(directory: &Path) -> Result<Option<Vec<SavedFinding>>, C
 }
 
 /// Classifies findings as new, gone or unchanged, most severe first. A finding is identified by its check and subject,
-/// so its values may change.
+/// so its values may change. With a higher severity than before, it is new.
 fn changes(before: &[SavedFinding], now: Vec<SavedFinding>) -> Vec<FindingChange> {
     let is_same =
         |one: &SavedFinding, other: &SavedFinding| one.check == other.check && one.subject == other.subject;
@@ -180,7 +184,9 @@ fn changes(before: &[SavedFinding], now: Vec<SavedFinding>) -> Vec<FindingChange
     let gone: Vec<FindingChange> =
         gone.map(|finding| FindingChange { news: FindingStatus::Gone, finding }).collect();
     let found = now.into_iter().map(|finding| {
-        let news = if is_in(before, &finding) { FindingStatus::Known } else { FindingStatus::New };
+        let is_known =
+            before.iter().any(|other| is_same(&finding, other) && other.severity >= finding.severity);
+        let news = if is_known { FindingStatus::Known } else { FindingStatus::New };
         FindingChange { news, finding }
     });
     let mut changes: Vec<FindingChange> = found.chain(gone).collect();
@@ -215,5 +221,30 @@ mod tests {
             [(FindingStatus::New, "T06"), (FindingStatus::Gone, "T05"), (FindingStatus::Known, "T05")]
         );
         assert_eq!(changes[2].finding.evidence, "1 of 3");
+    }
+
+    #[test]
+    fn only_a_higher_severity_is_news() {
+        let news = |before, now| {
+            let finding = |severity| SavedFinding {
+                check: "V01".to_owned(),
+                severity,
+                subject: String::new(),
+                evidence: String::new(),
+            };
+            Vec::from_iter(changes(&[finding(before)], vec![finding(now)]).iter().map(|change| change.news))
+        };
+        assert_eq!(news(Severity::Warning, Severity::Blocker), [FindingStatus::New]);
+        assert_eq!(news(Severity::Blocker, Severity::Warning), [FindingStatus::Known]);
+    }
+
+    #[test]
+    fn folder_with_another_name_is_no_run() {
+        let directory = tempfile::tempdir().unwrap();
+        for (name, text) in [("2020-01-01T000000Z", "[]"), ("baseline", "damaged")] {
+            fs::create_dir(directory.path().join(name)).unwrap();
+            fs::write(directory.path().join(name).join(FINDINGS), text).unwrap();
+        }
+        assert_eq!(findings_of_last_run(directory.path()).unwrap(), Some(Vec::new()));
     }
 }
