@@ -10,10 +10,10 @@ use kr_kafka::secrets::is_password_config;
 use super::properties::resolved;
 use super::software::Software;
 use super::{Check, Facts, Input, Rule, releases, some};
-use crate::config::collision;
 use crate::config::image_stores;
 use crate::config::kafka2;
 use crate::config::principal::{DECLARED_PRINCIPAL, DEFAULT_BUILDER};
+use crate::config::{collision, nested_directories};
 use crate::timeline::Step;
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).
@@ -130,14 +130,14 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "B31",
         severity: Blocker,
-        title: "two nodes use the same address: one of them does not start",
+        title: "two nodes use the same address or directory: one of them does not start",
         fix: "give each listener on a host its own port",
         rule: Rule {
             step: Controllers,
             needs: NEEDS,
             reference: "SocketServer, KafkaServer",
-            judge: same_addresses,
-            problem: "Two nodes use the same address, so one of them would not start.",
+            judge: |facts| [same_addresses(facts), same_directories(facts)].concat(),
+            problem: "Two nodes use the same address or directory, so one of them would not start.",
             sentence: "{evidence}",
         },
     },
@@ -246,6 +246,21 @@ fn same_addresses(facts: &Facts<'_>) -> Vec<Symptom> {
         found.extend(collisions.map(|collision| Symptom::of(&node.name, collision.to_string())));
     }
     found
+}
+
+fn same_directories(facts: &Facts<'_>) -> Vec<Symptom> {
+    let model = facts.zookeeper.map(|(_, model)| model);
+    let nested = facts.controller_files().filter(|node| !node.is_broker()).filter_map(|controller| {
+        let (own, other) =
+            facts.broker_files().find_map(|broker| nested_directories(controller, broker, model))?;
+        let evidence = format!(
+            "the metadata log in {own} overlaps with {other}, a log directory of a broker on its host"
+        );
+        let fix =
+            "give the controller a directory beside that of the broker, with --controller-dir or in its file";
+        Some(Symptom::of(&controller.name, evidence).with_sentence("For {subject}, {evidence}").with_fix(fix))
+    });
+    nested.collect()
 }
 
 /// Returns a provider that a value names, but that the node does not load. Kafka does not trim the listed names.

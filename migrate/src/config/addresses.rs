@@ -1,10 +1,16 @@
-//! Finds listeners of different nodes that have the same address.
+//! Finds listeners of different nodes that have the same address, and directories that two nodes share.
 //!
 //! Two nodes are on one machine if other nodes reach them under the same host. That does not hold for containers and
 //! forwarded ports, where only the advertised addresses are compared.
 
+use std::path::Path;
+
 use kr_kafka::listener::Listener;
 use kr_kafka::properties::{Properties, has_placeholder};
+
+use super::effective::value_of;
+use super::quorum::host_of;
+use crate::model::Model;
 
 /// Address that two nodes use.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -41,6 +47,35 @@ pub fn collision(first: &Properties, second: &Properties) -> Option<Collision> {
     Some(Collision { first: first.name.clone(), second: second.name.clone(), address })
 }
 
+/// Returns a directory of a controller and one of a broker on its machine, if they are equal or one contains the other.
+pub(crate) fn nested_directories(
+    controller: &Properties,
+    broker: &Properties,
+    model: Option<&Model>,
+) -> Option<(String, String)> {
+    let own_machine = machine(controller)?;
+    let is_direct = |listener: &Listener<'_>| {
+        host(listener) == own_machine && broker.bound_listeners().iter().any(|own| own.port == listener.port)
+    };
+    let is_on_machine = match broker.address() {
+        Some(_) => broker.advertised_listeners().iter().any(is_direct),
+        None => host_of(broker, model).is_some_and(|host| normalized(host) == own_machine),
+    };
+    if !is_on_machine || broker.variables().is_some() {
+        return None;
+    }
+
+    let of_controller = controller.get("metadata.log.dir").map(str::to_owned);
+    let of_controller = of_controller.or_else(|| value_of(controller, "log.dirs"))?;
+    let own = of_controller.split(',').next()?.trim();
+    let of_broker = value_of(broker, "log.dirs")?;
+    let mut others = of_broker.split(',').chain(broker.get("metadata.log.dir")).map(str::trim);
+    // A relative path depends on the working directory of its node.
+    let contains = |outer: &str, inner: &str| outer.starts_with('/') && Path::new(inner).starts_with(outer);
+    let other = others.find(|other| contains(other, own) || contains(own, other))?;
+    Some((own.to_owned(), other.to_owned()))
+}
+
 fn is_specific(listener: &Listener<'_>) -> bool {
     listener.is_one_address() && !has_placeholder(listener.host) && listener.port != 0
 }
@@ -69,6 +104,25 @@ fn machine(node: &Properties) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn directories_are_nested_only_on_one_machine() {
+        let broker = Properties::parse("b", b"listeners=PLAINTEXT://a:1\nlog.dirs=/d/1, /d/2/");
+        for (host, directory, is_nested) in [
+            ("a", "/d/1", true),
+            ("A", "/d/2/controller", true),
+            // A rollback would rename the directory with the data of the broker.
+            ("a", "/d", true),
+            ("a", "/d/1-controller", false),
+            ("b", "/d/1", false),
+        ] {
+            let text = format!(
+                "process.roles=controller\ncontroller.listener.names=C\nlisteners=C://{host}:2\nlog.dirs={directory}"
+            );
+            let found = nested_directories(&Properties::parse("c", text.as_bytes()), &broker, None);
+            assert_eq!(found.is_some(), is_nested, "{host} {directory}");
+        }
+    }
 
     #[test]
     fn port_collides_only_on_one_machine() {

@@ -40,8 +40,8 @@ pub mod principal;
 mod quorum;
 pub mod rights;
 
-pub(crate) use addresses::normalized as normalized_host;
 pub use addresses::{Collision, collision};
+pub(crate) use addresses::{nested_directories, normalized as normalized_host};
 use channel::Channel;
 pub use draft::Change;
 use draft::{Draft, MissingSetting};

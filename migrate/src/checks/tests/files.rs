@@ -66,6 +66,7 @@ pub(super) const FAILING: &[(&str, &str, &str)] = &[
     ("B26", "our.own.plugin=5", ""),
     ("B30", "listeners=PLAINTEXT://a:9092,OTHER://a:9092", ""),
     ("B31", "listeners=PLAINTEXT://x:1", ""),
+    ("B31", "listeners=PLAINTEXT://x:2", "log.dirs=/d/controller"),
     ("B32", "ssl.key.password=${vault:secret-in-a-file}", ""),
     ("B33", "log.retention.hours=8760", "process.roles=broker\nnode.id=1"),
     ("B34", "max.connections.per.ip.overrides=gone.invalid:5", ""),
