@@ -17,6 +17,8 @@ use crate::folder::{Fingerprints, fingerprint};
 
 /// Ending of the new version of a file that the user has edited.
 const NEW: &str = "new";
+/// Ending of an edited file that is out of use.
+const OLD: &str = "old";
 const MERGE: &str = "copy what you need from the new version into your file, and delete the new version";
 const HEADER: &str =
     "# Inputs of a migration, written by `kr migrate prepare`. Run that command to change them.\n";
@@ -31,6 +33,10 @@ impl Folder {
         let new = fingerprint(content);
         let existing = fingerprint_of(&path)?;
         let recorded = self.stored.files.insert(name.to_owned(), new.clone());
+        if recorded.as_ref() != Some(&new) {
+            // A new version of an earlier run is out of date, and the user may have begun to merge into it.
+            take_away(&with_ending(&path, NEW), recorded.as_ref())?;
+        }
 
         if existing.is_none() || existing == recorded || existing.as_ref() == Some(&new) {
             write(&path, content)
@@ -51,13 +57,7 @@ impl Folder {
     /// # Errors
     /// Fails if the file cannot be removed.
     pub fn retire(&mut self, name: &str) -> Result<(), FolderError> {
-        let path = self.path.join(name);
-        let done = match (fingerprint_of(&path)?, self.stored.files.remove(name)) {
-            (None, _) => Ok(()),
-            (existing, recorded) if existing == recorded => fs::remove_file(&path),
-            _ => refusals::rename(&path, with_ending(&path, "old")),
-        };
-        done.map_err(failed("remove", &path))
+        take_away(&self.path.join(name), self.stored.files.remove(name).as_ref())
     }
 
     /// Writes the file with the inputs.
@@ -102,10 +102,28 @@ impl Folder {
     pub fn unmerged_files(&self) -> impl Iterator<Item = Symptom> {
         let names = self.stored.files.keys();
         names.filter(|name| with_ending(&self.path.join(name), NEW).exists()).map(|name| {
-            Symptom::of(name, format!("has your changes, so its new version is in {name}.{NEW}"))
-                .with_fix(MERGE)
+            let mut evidence = format!("has your changes, so its new version is in {name}.{NEW}");
+            if self.path.join(format!("{name}.{NEW}.{OLD}")).exists() {
+                evidence = format!("{evidence}, and your edits of earlier ones in {name}.{NEW}*.{OLD}");
+            }
+            Symptom::of(name, evidence).with_fix(MERGE)
         })
     }
+}
+
+/// Removes a file that has its generated content. Renames any other to `NAME.old`, `NAME.2.old`, or the next free name.
+fn take_away(path: &Path, generated: Option<&String>) -> Result<(), FolderError> {
+    let Some(existing) = fingerprint_of(path)? else { return Ok(()) };
+    if generated == Some(&existing) {
+        return fs::remove_file(path).map_err(failed("remove", path));
+    }
+
+    let (mut old, mut number) = (with_ending(path, OLD), 1);
+    while old.exists() {
+        number += 1;
+        old = with_ending(path, &format!("{number}.{OLD}"));
+    }
+    refusals::rename(path, old).map_err(failed("remove", path))
 }
 
 fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> FolderError {
@@ -132,4 +150,37 @@ fn write(path: &Path, content: &[u8]) -> Result<(), FolderError> {
     let parent = path.parent().expect("every file is in the folder");
     let written = fs::create_dir_all(parent).and_then(|()| write_private(path, content));
     written.map_err(failed("write", path))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::prepared::Stored;
+
+    #[test]
+    fn edits_survive_and_outdated_versions_do_not() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut folder = Folder { path: directory.path().to_owned(), stored: Stored::default() };
+        let edit = |name: &str, text: &str| fs::write(directory.path().join(name), text).unwrap();
+        let read = |name: &str| fs::read_to_string(directory.path().join(name)).unwrap_or_default();
+
+        edit("f", "mine");
+        folder.write("f", b"1").unwrap();
+        folder.write("f", b"2").unwrap();
+        edit("f.new", "merged");
+        folder.write("f", b"2").unwrap();
+        assert_eq!(["f", "f.new", "f.new.old"].map(read), ["mine", "merged", ""]);
+        folder.write("f", b"3").unwrap();
+        assert_eq!(["f", "f.new", "f.new.old"].map(read), ["mine", "3", "merged"]);
+
+        fs::remove_file(directory.path().join("f")).unwrap();
+        folder.write("f", b"4").unwrap();
+        assert_eq!(["f", "f.new"].map(read), ["4", ""]);
+
+        for text in ["first", "second"] {
+            edit("f", text);
+            folder.retire("f").unwrap();
+        }
+        assert_eq!(["f", "f.old", "f.2.old"].map(read), ["", "first", "second"]);
+    }
 }
