@@ -55,6 +55,7 @@ mod schema_registry;
 mod screen;
 mod secure;
 mod selection;
+mod share_offsets;
 mod slow;
 mod snapshots;
 mod stalls;
@@ -69,6 +70,7 @@ mod twins;
 mod typing;
 mod uncommitted;
 mod undo_identities;
+mod undo_topics;
 mod waiting;
 mod way_back;
 

@@ -334,3 +334,36 @@ fn failed_group_exits_with_1() {
     cluster.state().refuse.insert("billing".to_owned(), ErrorCode::GROUP_AUTHORIZATION_FAILED.0);
     assert_eq!(kr_on(&cluster, &["group", "delete", "billing", "-y"]).code, 5);
 }
+
+#[test]
+fn internal_topic_that_may_belong_to_another_group_is_named() {
+    let cluster = cluster();
+    cluster.state().add_topic("billing-sums-changelog", 1);
+    cluster.state().add_topic("billing-eu-sums-changelog", 1);
+    let delete = |groups: &[&str]| {
+        kr_on(
+            &cluster,
+            &[&["group", "internal-topics", "delete", "--dry-run", "-o", "name"], groups].concat(),
+        )
+    };
+    cluster
+        .state()
+        .groups
+        .entry("billing-eu".to_owned())
+        .or_default()
+        .committed
+        .insert(("orders".to_owned(), 0), 1);
+
+    let ran = delete(&["billing"]);
+    assert_eq!(ran.stdout, "billing-sums-changelog\n");
+    assert!(ran.stderr.contains("may belong to group \"billing-eu\""), "{}", ran.page());
+    assert!(!delete(&["billing", "billing-eu"]).stderr.contains("left out"));
+}
+
+#[test]
+fn command_that_cannot_wait_for_members_does_not_suggest_it() {
+    for line in ["group create busy -t orders --to 0", "group internal-topics delete busy"] {
+        let ran = kr_on(&cluster(), &line.split(' ').collect::<Vec<_>>());
+        assert!(ran.code == 6 && !ran.stderr.contains("--wait-empty"), "{}", ran.page());
+    }
+}

@@ -20,6 +20,7 @@ mod examples;
 mod files;
 mod generated;
 mod group_changes;
+mod group_protocols;
 mod group_reset_readers;
 mod groups;
 mod hostile;

@@ -439,3 +439,18 @@ fn rejection_is_printed_as_json() {
     );
     assert_eq!(document["errors"][0]["name"], "REFUSED");
 }
+
+#[test]
+fn export_names_the_reserved_topics_that_it_leaves_out() {
+    let cluster = cluster();
+    let export = || kr_on(&cluster, &["export", "--section", "topics"]);
+    cluster.state().add_topic("__remote_log_metadata", 1);
+    assert!(!export().page().contains("reserved"), "{}", export().page());
+    cluster.state().add_topic("_schemas", 1);
+    let ran = export();
+    assert!(
+        ran.stdout.contains("Topic _schemas is left out") && ran.stderr.contains("_schemas"),
+        "{}",
+        ran.page()
+    );
+}

@@ -84,6 +84,9 @@ pub enum UndoData {
     Irreversible {
         /// Topics that get more partitions, with their previous number.
         partitions: BTreeMap<String, usize>,
+        /// Share groups that are changed or deleted.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        share_groups: Vec<String>,
         /// Descriptions of the passwords and secret configs that are replaced or deleted.
         secrets: Vec<String>,
     },

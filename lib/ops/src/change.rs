@@ -300,6 +300,8 @@ pub struct OffsetEdit {
     pub record_ms: Option<i64>,
     /// Requested offset, if it is outside the log.
     pub out_of_range: Option<i64>,
+    /// True if a share group may get acknowledged records again, so that the number of records is unknown.
+    pub redelivers: bool,
 }
 
 impl OffsetEdit {
@@ -309,7 +311,7 @@ impl OffsetEdit {
             .as_ref()
             .zip(before.as_ref())
             .map_or(0, |(after, before)| after.offset.0.saturating_sub(before.offset.0));
-        Self { partition, before, after, skipped, record_ms: None, out_of_range: None }
+        Self { partition, before, after, skipped, record_ms: None, out_of_range: None, redelivers: false }
     }
 }
 

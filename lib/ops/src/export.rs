@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use kr_client::Client;
 use kr_client::admin::Listing;
 use kr_client::admin::ReplicationFactor;
+use kr_kafka::topic_name::{REMOTE_LOG_METADATA, is_internal, system_owner};
 use kr_text::count::counted;
 
 use crate::cluster_state::ClusterRead;
@@ -26,6 +27,8 @@ pub struct Export {
     pub comments: Vec<String>,
     /// Internal topics of applications that the exceptions of the scope leave out.
     pub excepted_topics: Vec<String>,
+    /// Topics that are left out because the schema registry, a provider or a tool reserves their names.
+    pub reserved_topics: Vec<String>,
     /// Topics whose partitions differ in their number of replicas. The file has no replication factor for them.
     pub mixed_topics: Vec<(String, ReplicationFactor)>,
     /// Parts that could not be read.
@@ -44,8 +47,14 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
         ClusterRead::of(client, &sections, &TopicQuery::All, needs_configs).await;
 
     let is_left_out = |topic: &Object| scope.excepts(topic) && !lookalikes.contains(topic);
+    let included = content.objects(Section::Topics).into_iter().filter(|topic| scope.includes(topic));
+    let (reserved, others): (Vec<_>, Vec<_>) =
+        included.partition(|topic| system_owner(&topic.name()).is_some());
     let excepted_topics: Vec<String> =
-        content.objects(Section::Topics).into_iter().filter(is_left_out).map(|topic| topic.name()).collect();
+        others.into_iter().filter(is_left_out).map(|topic| topic.name()).collect();
+    let is_of_kafka = |name: &str| is_internal(name) || name == REMOTE_LOG_METADATA;
+    let reserved_topics: Vec<String> =
+        reserved.iter().map(Object::name).filter(|name| !is_of_kafka(name)).collect();
     content.retain(is_exported);
     let mixed_topics = mixed_topics(&content);
     remove_assignments_and_throttles(&mut content);
@@ -74,6 +83,9 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
     }
 
     comments.extend(describe_omissions(&content));
+    comments.extend(
+        reserved_topics.iter().map(|name| format!("Topic {name} is left out, because its name is reserved.")),
+    );
     comments.extend(mixed_topics.iter().map(|(name, factor)| {
         format!("Topic {name} has no replication_factor, because its partitions have {factor} replicas.")
     }));
@@ -81,6 +93,7 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
         manifest: content,
         comments,
         excepted_topics,
+        reserved_topics,
         mixed_topics,
         failures: failures.into_iter().map(|(_, failure)| failure).collect(),
     }

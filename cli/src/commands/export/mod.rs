@@ -96,7 +96,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let client = context.client_to_change().await?;
-    let Export { manifest, comments, excepted_topics, mixed_topics, failures } =
+    let Export { manifest, comments, excepted_topics, reserved_topics, mixed_topics, failures } =
         read(&client, scope, args.optional_section()).await;
     let is_empty = !Section::ALL.into_iter().any(|section| manifest.has(section));
     match args.format {
@@ -116,6 +116,12 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         let count = counted(excepted_topics.len(), "internal topic");
         let names = first_few(&excepted_topics, NAMES_MAX);
         context.note(&format!("left out {count} of applications: {names}; --include-internal exports them"));
+    }
+    if !reserved_topics.is_empty() && matches!(args.format, FileFormat::Yaml) {
+        let names = first_few(&reserved_topics, NAMES_MAX);
+        context.note(&format!(
+            "left out topics with reserved names: {names}; add them to the file to manage them"
+        ));
     }
     if !mixed_topics.is_empty() {
         let names: Vec<String> =

@@ -76,6 +76,11 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             .show(&Report::<CreateRow> { applied: Some(!args.change.dry_run), ..Report::default() });
     }
 
+    if is_active {
+        // The failure keeps its exit code.
+        failures[0].hint = Some("it already exists; add --if-not-exists to leave it as it is".to_owned());
+    }
+
     let mut wanted = BTreeMap::new();
     match found.remove(&args.name) {
         // A group without a state does not exist yet.

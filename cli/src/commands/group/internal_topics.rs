@@ -1,9 +1,11 @@
 //! `kr group internal-topics delete`: deletes the changelog and repartition topics of a Kafka Streams application.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_ops::group::changeable;
 use kr_ops::group::internal_topics::internal_topics;
+use kr_ops::observer::warn_each;
+use kr_text::shell::operand;
 
 use crate::change::topic_deletion::{self, TopicDeletion};
 use crate::commands::prelude::*;
@@ -50,13 +52,26 @@ pub async fn run(command: InternalTopicsCommand, context: &mut Context) -> Resul
     let (_, failures) =
         changeable::find_changeable_groups(&client, &groups, "delete the internal topics of", None).await;
     if let Some(failure) = failures.into_iter().next() {
+        let hint = changeable::without_wait_hint(failure.clone()).hint;
         let error = CliError::new(failure.kind, failure.message);
-        return Err(failure.hint.into_iter().fold(error, CliError::hint));
+        return Err(hint.into_iter().fold(error, CliError::hint));
     }
     let mut found = BTreeSet::new();
+    let mut ambiguous = BTreeMap::<String, String>::new();
     for group in &groups {
-        found.extend(internal_topics(&client, group).await?);
+        let topics = internal_topics(&client, group).await?;
+        found.extend(topics.own);
+        ambiguous.extend(topics.ambiguous);
     }
+    ambiguous
+        .retain(|topic, _| !found.contains(topic) && (args.topics.is_empty() || args.topics.contains(topic)));
+    let left_out = |(topic, other): (String, String)| {
+        format!(
+            "left out topic \"{topic}\", which may belong to group \"{other}\"; if not, use `kr topic delete {}`",
+            operand(&topic)
+        )
+    };
+    warn_each(context, ambiguous.into_iter().map(left_out));
     if let Some(other) = args.topics.iter().find(|topic| !found.contains(*topic)) {
         let of = groups.join(", ");
         return Err(CliError::new(Kind::Refused, format!("\"{other}\" is not an internal topic of {of}"))

@@ -1,4 +1,4 @@
-//! `kr group member remove`: removes members from a classic group, including static ones (KIP-345). A running member
+//! `kr group member remove`: removes members from a consumer group, including static ones (KIP-345). A running member
 //! joins again. For a dead member, the group no longer has to wait until its session expires.
 
 use kr_client::admin::{GroupDescription, GroupMember, GroupType, MemberName};
@@ -18,7 +18,7 @@ Examples:
 /// Verbs of `kr group member`.
 #[derive(Debug, Subcommand)]
 pub enum MemberCommand {
-    /// Remove members from a classic group
+    /// Remove members from a consumer group
     ///
     /// The group rebalances without waiting for the sessions of these members to expire. A member that is
     /// still running joins again. Find the ids with `kr group describe GROUP --section members`.
@@ -90,11 +90,11 @@ pub async fn run(command: &MemberCommand, context: &mut Context) -> Result<Exit,
     }
 }
 
-/// Removes the selected members from a classic group after review and confirmation, and shows those that were removed.
+/// Removes the selected members from a group after review and confirmation, and shows those that were removed.
 async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let group = client.describe_group(&args.group).await?;
-    if group.group_type != GroupType::Classic {
+    if !matches!(group.group_type, GroupType::Classic | GroupType::Consumer) {
         let kind = group.group_type.name().to_lowercase();
         return Err(CliError::failed(format!(
             "cannot remove members of group \"{}\": Kafka does not support this for {kind} groups",
@@ -111,11 +111,12 @@ async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliErr
         client: row.client_id.clone().zip(row.host.clone()),
         partitions: row.partitions.unwrap_or(0),
     };
+    let is_removed = |id: &String| report.items.iter().any(|row| row.member_id.as_ref() == Some(id));
     let removal = Change::RemoveMembers {
         group: args.group.clone(),
         members: names.iter().zip(&report.items).map(member).collect(),
         reason: args.reason.clone(),
-        remaining: group.members.len().saturating_sub(names.len()),
+        remaining: group.members.iter().filter(|member| !is_removed(&member.id)).count(),
     };
 
     let reviewed = change::review(context, removal.into()).await?;

@@ -148,7 +148,12 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
 
 /// Moves the offsets that the coordinator would not delete to the failures.
 fn predict_failures(group: &GroupDescription, report: &mut Report<OffsetDeleteRow>) {
-    let subscribed = Subscription::from(group).topics;
+    let mut subscribed = Subscription::from(group).topics;
+    if !group.members.is_empty() {
+        let parts = group.topology.iter().flat_map(|topology| &topology.subtopologies);
+        subscribed
+            .extend(parts.flat_map(|part| &part.repartition_source_topics).map(|name| name.as_str().into()));
+    }
     let refused = report.items.iter().filter_map(|row| {
         let code = match group.group_type {
             GroupType::Share if !group.members.is_empty() => ErrorCode::NON_EMPTY_GROUP,

@@ -222,13 +222,14 @@ async fn apply_to_cluster(
     if reviewed.review().deletes_records {
         require_id_or_question(args, entry, context)?;
     }
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
+    let sent = change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         report.items = parts::restored(&parts, sent);
         // These failures keep the change open, so that a later undo can restore these topics.
         report.failures.extend(replaced_topics.iter().cloned());
     })
     .await?;
 
+    parts::warn_of_unsent(&entry.id, &parts, &sent, context);
     if args.change.dry_run {
         parts::reject_active_groups(&client, undo, &mut report).await;
     } else if copies_replicas && !report.items.is_empty() {

@@ -8,11 +8,13 @@ use kr_client::admin::{
 };
 use kr_client::{Client, Route};
 use kr_maps::CollectMap;
+use kr_text::shell;
 use kr_wire::api::ApiKey;
 
-use super::key_change::{KeyChange, TargetName, add_fallback, lacks_fallback};
+use super::entity::name_of;
+use super::key_change::{KeyChange, TargetName, add_fallback, format_value, lacks_fallback};
 use super::unknown_key;
-use crate::error::OpsError;
+use crate::error::{Kind, OpsError};
 use crate::observer::{Observer, warn_each};
 use crate::report::{Failure, Report};
 
@@ -35,7 +37,7 @@ pub async fn require_support(client: &Client) -> Result<(), OpsError> {
 }
 
 /// Adds the expected effect of each edit to the report, and warns about unknown keys. An edit of an unknown topic config
-/// that would change nothing is a failure. `name` formats a target for failures.
+/// that would change nothing is a failure, and so is one that would replace an inherited list. `name` formats a target for failures.
 pub async fn add_expected_effects(
     client: &Client,
     edits: Edits,
@@ -63,6 +65,10 @@ pub async fn add_expected_effects(
 
         for edit in edits {
             let change = KeyChange::of(target, edit, &configs);
+            if let Some(wanted) = change.missed_list() {
+                report.failures.push(inherited_list(name(target), &change, &wanted));
+                continue;
+            }
             match (target, change.is_known) {
                 // A typing error would otherwise remain unnoticed, because no request is sent.
                 (ConfigTarget::Topic(_), false) if change.is_idle() => {
@@ -86,6 +92,18 @@ pub async fn add_expected_effects(
 
     warn_each(observer, unknown);
     Ok(())
+}
+
+fn inherited_list(name: String, change: &KeyChange, wanted: &str) -> Failure {
+    let KeyChange { key, target, .. } = change;
+    let message = format!(
+        "did not change {key} of {target}: Kafka ignores the inherited value {}, and would store {}",
+        format_value(change.before.as_ref(), false),
+        change.shown_after()
+    );
+    let [entity, pair] = [name_of(target), format!("{key}={wanted}")].map(|word| shell::word(&word));
+    Failure { kind: Kind::Refused, ..Failure::new("INHERITED_LIST", name, message) }
+        .hint(format!("set the whole list: `kr config set {entity} {pair}`"))
 }
 
 /// Returns the configs of resources, including the values that would apply without those set on the resource.

@@ -87,6 +87,16 @@ impl KeyChange {
         }
     }
 
+    /// Returns the list that an append or subtract asks for, if the controller would store another one because it ignores
+    /// the inherited value.
+    pub(super) fn missed_list(&self) -> Option<String> {
+        if self.is_set || !matches!(self.edit.op, ConfigOp::Append(_) | ConfigOp::Subtract(_)) {
+            return None;
+        }
+        let wanted = self.edit.op.applied_to(Some(self.before.as_deref()?))?;
+        (!is_same(Some(&wanted), self.own_after.as_deref())).then_some(wanted)
+    }
+
     /// Returns true if an undo cannot revert the edit: it concerns a password, or replaces a hidden value.
     pub fn is_irreversible(&self) -> bool {
         let replaces_hidden_value = self.is_set && self.own_before.is_none();
@@ -345,6 +355,20 @@ mod tests {
         assert!(!append.is_idle());
         let more = change(edit("cleanup.policy", ConfigOp::Append("compact".to_owned())), of_broker);
         assert_eq!(more.after.as_deref(), Some("delete,compact"));
+    }
+
+    #[test]
+    fn list_that_ignores_the_inherited_items_is_found() {
+        let missed = |op: fn(String) -> ConfigOp, item: &str, first: (&str, ConfigSource)| {
+            let entry = policy(&[first, ("delete", ConfigSource::Default)]);
+            change(edit("cleanup.policy", op(item.to_owned())), entry).missed_list()
+        };
+        let inherited = ("compact", ConfigSource::BrokerDefault);
+        assert_eq!(missed(ConfigOp::Append, "delete", inherited).as_deref(), Some("compact,delete"));
+        assert_eq!(missed(ConfigOp::Append, "compact", inherited).as_deref(), Some("compact"));
+        assert_eq!(missed(ConfigOp::Subtract, "delete", inherited).as_deref(), Some("compact"));
+        assert_eq!(missed(ConfigOp::Append, "delete", ("compact", ConfigSource::Topic)), None);
+        assert_eq!(missed(ConfigOp::Append, "compact", ("delete", ConfigSource::Static)), None);
     }
 
     #[test]

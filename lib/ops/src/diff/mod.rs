@@ -8,6 +8,7 @@ pub mod compared_cluster;
 use std::collections::BTreeSet;
 
 use kr_client::Client;
+use kr_kafka::configs::is_same_value;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -147,7 +148,10 @@ fn compare(
                         left.is_some_and(|left| left.is_set) || right.is_some_and(|right| right.is_set);
                     let left_value = left.and_then(|left| left.value.as_ref());
                     let right_value = right.and_then(|right| right.value.as_ref());
-                    if is_set && left_value != right_value {
+                    let is_respelled = section == Section::Configs
+                        && name.starts_with("topic/")
+                        && left_value.zip(right_value).is_some_and(|(one, other)| is_same_value(one, other));
+                    if is_set && left_value != right_value && !is_respelled {
                         rows.push(row(name, Some(key), left_value.cloned(), right_value.cloned()));
                     }
                 }
@@ -217,5 +221,17 @@ mod tests {
     fn missing_key_is_a_difference_only_if_it_is_set() {
         let left = objects(&[("t", &[("new.key", "1", true), ("newer.key", "1", false)])]);
         assert_eq!(differences(Section::Configs, &left, &objects(&[("t", &[])])), ["configs/t/new.key 1 -"]);
+    }
+
+    #[test]
+    fn order_of_a_list_counts_only_for_brokers() {
+        let count = |name, other| {
+            let [left, right] = ["a,b", other].map(|list| objects(&[(name, &[("k", list, true)])]));
+            differences(Section::Configs, &left, &right).len()
+        };
+        assert_eq!(
+            [count("topic/t", "b,a"), count("topic/t", "a"), count("broker/default", "b,a")],
+            [0, 1, 1]
+        );
     }
 }

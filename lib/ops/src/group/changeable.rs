@@ -80,6 +80,12 @@ pub async fn find_changeable_groups(
     }
 }
 
+/// Adapts a failure of [`find_changeable_groups`] to a command without `--wait-empty`.
+pub fn without_wait_hint(failure: Failure) -> Failure {
+    let is_active = failure.code == Some(ErrorCode::NON_EMPTY_GROUP.0);
+    if is_active { failure.hint("stop its members first") } else { failure }
+}
+
 /// Returns true if the group has members or members are joining.
 fn is_active(group: &GroupDescription) -> bool {
     !group.members.is_empty() || !matches!(group.state.as_str(), "Empty" | "Dead")

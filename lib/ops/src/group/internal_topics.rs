@@ -3,14 +3,26 @@
 //! As in Kafka's tools, such a topic has a name that Kafka Streams derives from the application id, and is not a source
 //! topic. The application id is also the group id. Only groups with the streams protocol (KIP-1071) report their topology.
 
+use std::collections::BTreeMap;
+
 use kr_client::admin::{GroupDescription, NameScope, Subtopology};
 use kr_client::{Client, ErrorCode};
+use kr_maps::CollectMap;
 
 use crate::error::OpsError;
 use crate::topic::internal::{STREAMS, application_of};
 
+/// Existing topics with the names of a group's internal topics.
+#[derive(Debug)]
+pub struct InternalTopics {
+    /// Topics that belong to the group.
+    pub own: Vec<String>,
+    /// Topics whose names also fit another group, with that group.
+    pub ambiguous: BTreeMap<String, String>,
+}
+
 /// Returns the existing internal topics of a group.
-pub async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>, OpsError> {
+pub async fn internal_topics(client: &Client, group: &str) -> Result<InternalTopics, OpsError> {
     let reported = match client.describe_group(group).await {
         Ok(GroupDescription { topology, .. }) => topology,
         // The offsets may have expired while the topics still exist.
@@ -25,20 +37,25 @@ pub async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>
 
     if let Some(topology) = reported {
         topics.retain(|name| is_created_by(&topology.subtopologies, name));
-        return Ok(topics);
+        return Ok(InternalTopics { own: topics, ambiguous: BTreeMap::new() });
     }
-
-    // The topics of an application `shop-v2` look like those of `shop`.
-    let (mut others, _) = client.list_groups_for(&scopes).await?;
-    others.retain(|other| other.id.starts_with(&prefix));
-    topics.retain(|name| !others.iter().any(|other| has_internal_name(&other.id, name)));
 
     // An application commits offsets for its source topics, but never for a changelog of its own.
     let offsets = client.committed_offsets(group).await?;
     let is_source =
         |name: &str| name.ends_with("-changelog") && offsets.keys().any(|read| &*read.topic == name);
     topics.retain(|name| !is_source(name));
-    Ok(topics)
+
+    // The topics of an application `shop-v2` look like those of `shop`.
+    let (mut others, _) = client.list_groups_for(&scopes).await?;
+    others.retain(|other| other.id.starts_with(&prefix));
+    let other_owner = |name: &String| {
+        let other = others.iter().find(|other| has_internal_name(&other.id, name))?;
+        Some((name.clone(), other.id.clone()))
+    };
+    let ambiguous: BTreeMap<String, String> = topics.iter().filter_map(other_owner).collect_map();
+    topics.retain(|name| !ambiguous.contains_key(name));
+    Ok(InternalTopics { own: topics, ambiguous })
 }
 
 /// Returns true if the topology has the topic as a changelog or repartition topic, and not as a source topic. With

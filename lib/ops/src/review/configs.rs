@@ -10,7 +10,7 @@ use kr_text::count::counted;
 
 use super::state::State;
 use super::verdict::{Review, Risk, Step, Warning};
-use super::{elections, judge, limits, predict};
+use super::{elections, judge, limits, predict, topics};
 use crate::config::key_change::{KeyChange, TargetName};
 use crate::topic::measure::all_partitions;
 
@@ -107,12 +107,14 @@ fn consequences(change: &KeyChange, state: &State) -> BTreeSet<(Risk, &'static s
 /// Also raises the risk of the review.
 fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Review) {
     let mut targets_by_consequence: BTreeMap<Consequence<'_>, Vec<&ConfigTarget>> = BTreeMap::new();
+    let mut expiring_topics = BTreeSet::new();
     for change in changes {
         for (risk, text) in consequences(change, state) {
             review.raise(risk);
             let expires_nothing =
                 change.key == "retention.ms" && count_expiring_records(&[&change.target], state) == Some(0);
             review.deletes_records |= risk == Risk::Lossy && change.topic_key().is_some() && !expires_nothing;
+            expiring_topics.extend(topic_with_retention(change).filter(|_| risk == Risk::Lossy));
             let consequence = Consequence { keeps_data: risk != Risk::Lossy, config: &change.key, text };
             targets_by_consequence.entry(consequence).or_default().push(&change.target);
         }
@@ -121,6 +123,17 @@ fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Revi
     review.warn(
         targets_by_consequence.iter().map(|(consequence, targets)| consequence.warning(targets, state)),
     );
+    review.warn(expiring_topics.into_iter().filter_map(topics::lost_state).map(Warning::unsaved));
+}
+
+/// Returns the topic whose retention a change sets or turns on. Unlike compaction, that removes the last value of a key.
+fn topic_with_retention(change: &KeyChange) -> Option<&str> {
+    let ConfigTarget::Topic(name) = &change.target else { return None };
+    let deletes = |policy: Option<&str>| policy.is_some_and(|policy| policy.contains("delete"));
+    let turns_on = change.key == "cleanup.policy"
+        && deletes(change.after.as_deref())
+        && !deletes(change.before.as_deref());
+    (turns_on || change.key.starts_with("retention.")).then_some(name.as_str())
 }
 
 /// Consequence of a change to a config. Losses sort first.
@@ -146,7 +159,11 @@ impl Consequence<'_> {
 
         // The key omits the count, which changes by itself. A saved plan may lack a predicted warning, but not a loss.
         let key = format!("{}: {}", self.config, self.text);
-        if self.keeps_data { Warning::predicted_as(&key, message) } else { Warning::keyed(message, key) }
+        if self.keeps_data {
+            Warning::predicted_as(&key, message)
+        } else {
+            Warning::of_targets(message, key, targets)
+        }
     }
 }
 

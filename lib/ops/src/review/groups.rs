@@ -16,7 +16,7 @@ use crate::change::{DeletedGroup, GroupOffsets, OffsetEdit, RemovedMember};
 const EFFECTS_MAX: usize = 40;
 
 /// Describes the offsets that are committed or deleted, with the number of records that the groups skip or read again.
-pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
+pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step {
     let edits: Vec<(&str, &OffsetEdit)> = groups
         .iter()
         .flat_map(|group| group.offsets.iter().map(|edit| (group.group.as_str(), edit)))
@@ -36,7 +36,9 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
         rows.push(format!("and {more}; the table of --dry-run lists all"));
     }
 
-    if has_commits {
+    review.warn(groups.iter().filter_map(redelivery));
+    effects.extend(groups.iter().filter_map(effect_on_share_group));
+    if has_commits && !edits.iter().any(|(_, edit)| edit.redelivers) {
         // `skipped` is negative for records that are read again.
         let skips = edits.iter().map(|(_, edit)| edit.skipped);
         let read_again =
@@ -64,6 +66,23 @@ pub(super) fn set_offsets(groups: &[GroupOffsets]) -> Step {
         targets: groups.iter().map(|group| group.group.clone()).collect(),
         partitions: edits.iter().map(|(_, edit)| &edit.partition).collect::<BTreeSet<_>>().len(),
     }
+}
+
+fn redelivery(group: &GroupOffsets) -> Option<Warning> {
+    let text = format!(
+        "group \"{}\" may get acknowledged records again: all records from its new offsets on are delivered",
+        group.group
+    );
+    group.offsets.iter().any(|edit| edit.redelivers).then(|| Warning::unsaved(text))
+}
+
+fn effect_on_share_group(group: &GroupOffsets) -> Option<String> {
+    (group.group_type == GroupType::Share).then(|| {
+        format!(
+            "share group {} keeps no acknowledgements in these partitions; this cannot be undone",
+            group.group
+        )
+    })
 }
 
 /// Returns a warning if a group may have unread records after the offsets that are deleted.

@@ -149,10 +149,10 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::CreateToken { owner, .. } => users::create_token(owner.as_ref()),
         Change::RenewTokens(tokens, _) => users::renew_tokens(tokens),
         Change::ExpireTokens(tokens, _) => users::expire_tokens(tokens),
-        Change::CreateGroups(groups) => Step { risk: Risk::Routine, ..groups::set_offsets(groups) },
+        Change::CreateGroups(groups) => Step { risk: Risk::Routine, ..groups::set_offsets(groups, review) },
         Change::SetOffsets(groups) => {
             review.warn(groups.iter().filter_map(|group| groups::abandoned_records(group, state)));
-            groups::set_offsets(groups)
+            groups::set_offsets(groups, review)
         }
         Change::CopyRecords(copy) => copies::copy(copy, review),
         Change::DeleteGroups(groups) => groups::delete(groups, state, review),

@@ -181,7 +181,7 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
 }
 
 /// Returns a warning if an application seems to keep its state in a topic.
-fn lost_state(topic: &str) -> Option<String> {
+pub(super) fn lost_state(topic: &str) -> Option<String> {
     let owner = system_owner(topic).or_else(|| application_of(topic))?;
     Some(format!("\"{topic}\" has the name of an internal topic of {owner}, which would lose its state"))
 }

@@ -1,6 +1,7 @@
 //! Result of a review, and its parts. Texts are lower-case, without a full stop.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
@@ -18,6 +19,12 @@ const CONSEQUENCES_NAMED: usize = 3;
 
 /// Start of the keys of [`Warning::predicted`]. A saved plan that knows such keys also has this one.
 const PREDICTED: &str = "predicted: ";
+
+/// Start of the keys that name the target of a loss. A saved plan that knows such keys also has this one.
+const OF_TARGET: &str = "predicted for: ";
+
+/// Kinds of keys that the plans of earlier releases lack.
+const KEY_KINDS: [&str; 2] = [PREDICTED, OF_TARGET];
 
 /// Risk of a change. It decides whether the user has to confirm.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -125,6 +132,14 @@ impl Warning {
         Self::keyed(text, format!("{PREDICTED}{key}"))
     }
 
+    /// Creates a warning of the same loss in several targets. A saved plan accepts it only for its own targets.
+    pub(super) fn of_targets(text: String, key: String, targets: &[impl Display]) -> Self {
+        let mut keys: Vec<String> =
+            targets.iter().map(|target| format!("{OF_TARGET}{target}: {key}")).collect();
+        keys.push(key);
+        Self { text, keys, is_advice: false }
+    }
+
     pub(super) fn keyed(text: String, key: String) -> Self {
         Self { text, keys: vec![key], is_advice: false }
     }
@@ -180,7 +195,8 @@ impl Review {
 
     /// Returns an error with exit code 6 if the change has consequences besides the accepted ones.
     pub fn check_accepted(&self, accepted: &BTreeSet<String>) -> Result<(), OpsError> {
-        let is_compared = |key: &&String| accepted.contains(PREDICTED) || !key.starts_with(PREDICTED);
+        let is_compared =
+            |key: &&String| KEY_KINDS.iter().all(|kind| accepted.contains(*kind) || !key.starts_with(*kind));
         let is_new =
             |warning: &&Warning| warning.keys.iter().filter(is_compared).any(|key| !accepted.contains(key));
         let new = self.all_warnings().filter(is_new).take(CONSEQUENCES_NAMED);
@@ -195,7 +211,10 @@ impl Review {
 
     /// Returns the identities of all harmful consequences, for a saved plan.
     pub fn consequences(&self) -> BTreeSet<String> {
-        self.all_warnings().flat_map(|warning| warning.keys.clone()).chain([PREDICTED.to_owned()]).collect()
+        self.all_warnings()
+            .flat_map(|warning| warning.keys.clone())
+            .chain(KEY_KINDS.map(str::to_owned))
+            .collect()
     }
 
     /// Returns true if the changes are not refused, and have no harmful consequence.

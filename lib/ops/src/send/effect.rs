@@ -1,6 +1,6 @@
 //! Effect of the steps that were sent: tells a change from a repetition, and waits until the brokers show it.
 
-use kr_client::admin::{ConfigTarget, ExpectedMetadata, ExpectedTopic};
+use kr_client::admin::{ConfigTarget, ExpectedMetadata, ExpectedTopic, GroupType};
 use kr_client::{Client, ErrorCode};
 
 use super::{Sent, Target};
@@ -33,7 +33,15 @@ pub fn has_effect(change: &Change, sent: &Sent) -> bool {
         }
         Change::SetQuotas(quotas) => quotas.iter().any(|quota| quota.before != quota.after),
         Change::SetOffsets(groups) | Change::CreateGroups(groups) => {
-            groups.iter().flat_map(|group| &group.offsets).any(changes_commit)
+            // Even its current start offset makes a share group forget its acknowledgements.
+            groups.iter().any(|group| {
+                let is_written = |edit: &OffsetEdit| {
+                    sent.may_be_made(&Target::Group(group.group.clone()))
+                        && sent.may_be_made(&Target::Offset(group.group.clone(), edit.partition.clone()))
+                };
+                let is_share = group.group_type == GroupType::Share;
+                group.offsets.iter().any(|edit| changes_commit(edit) || is_share && is_written(edit))
+            })
         }
         Change::DeleteGroups(groups) => {
             groups.iter().any(|group| sent.may_be_made(&Target::Group(group.group.clone())))

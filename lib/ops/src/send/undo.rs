@@ -55,7 +55,7 @@ pub fn of(
         Change::AddPartitions(increases) => {
             let made = increases.iter().filter(|more| has_topic(&more.topic));
             let partitions = made.map(|more| (more.topic.clone(), more.before)).collect_map();
-            UndoData::Irreversible { partitions, secrets: Vec::new() }
+            UndoData::Irreversible { partitions, share_groups: Vec::new(), secrets: Vec::new() }
         }
         Change::SetConfigs(changes, _) => return Some(of_configs(changes, is_changed)),
         Change::MoveReplicas(step) => {
@@ -77,10 +77,14 @@ pub fn of(
             UndoData::Quotas { quotas: changed.cloned().collect() }
         }
         Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
-            combined(groups.iter().map(|group| of_offsets(group, is_changed)))?
+            let restored = combined(groups.iter().map(|group| of_offsets(group, is_changed)))?;
+            let types = groups.iter().map(|group| (&group.group, group.group_type));
+            return Some(with_share_groups(restored, types, is_changed));
         }
         Change::DeleteGroups(groups) => {
-            combined(groups.iter().filter_map(|group| of_group(group, is_changed)))?
+            let restored = combined(groups.iter().filter_map(|group| of_group(group, is_changed)))?;
+            let types = groups.iter().map(|group| (&group.group, group.group_type));
+            return Some(with_share_groups(restored, types, is_changed));
         }
         _ => return None,
     }])
@@ -90,9 +94,27 @@ fn combined(groups: impl Iterator<Item = UndoData>) -> Option<UndoData> {
     groups.filter(|undo| !undo.is_empty()).reduce(UndoData::and)
 }
 
+/// Adds a part for the changed share groups, so that the undo of the other groups reports them.
+fn with_share_groups<'a>(
+    restored: UndoData,
+    types: impl Iterator<Item = (&'a String, GroupType)>,
+    is_changed: IsChanged<'_>,
+) -> Vec<UndoData> {
+    let sharing = types.filter(|(_, group_type)| *group_type == GroupType::Share).map(|(id, _)| id.clone());
+    let share_groups: Vec<String> = sharing.filter(|id| is_changed(&Target::Group(id.clone()))).collect();
+    if share_groups.is_empty() {
+        return vec![restored];
+    }
+    vec![restored, UndoData::Irreversible { partitions: BTreeMap::new(), share_groups, secrets: Vec::new() }]
+}
+
 /// Returns the part for secrets, which cannot be restored because they cannot be read.
 fn lost(secrets: Vec<String>) -> Option<UndoData> {
-    (!secrets.is_empty()).then(|| UndoData::Irreversible { partitions: BTreeMap::new(), secrets })
+    (!secrets.is_empty()).then(|| UndoData::Irreversible {
+        partitions: BTreeMap::new(),
+        share_groups: Vec::new(),
+        secrets,
+    })
 }
 
 fn password(user: &str, mechanism: ScramMechanism) -> String {

@@ -10,7 +10,7 @@ use super::value::RestoredValue;
 use crate::error::{Kind, OpsError};
 
 /// Maximum number of objects that an error names.
-const NAMES_MAX: usize = 10;
+pub(super) const NAMES_MAX: usize = 10;
 
 /// Finds a change by its id, the beginning of its id, or `last`.
 pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEntry, OpsError> {

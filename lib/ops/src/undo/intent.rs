@@ -6,19 +6,21 @@ use kr_client::Client;
 use kr_client::admin::{Acl, ConfigTarget, GroupType, NewOffset};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
-use kr_client::undo::{AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, UndoData};
+use kr_client::undo::{
+    AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, TopicBefore, UndoData,
+};
 use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
 use kr_text::local_time::show_rfc3339;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::offsets::topic_partition;
-use super::undo_plan::{UndoPlan, new_topic, offsets_of};
+use super::undo_plan::{UndoPlan, mixed_factor, new_topic, offsets_of};
 use crate::change::{
     Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, ReplicaMoves, Source,
 };
 use crate::error::OpsError;
-use crate::observer::Observer;
+use crate::observer::{Observer, warn_each};
 use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::planned_leaders::{needed_elections, not_elected};
@@ -95,6 +97,7 @@ pub async fn of_parts(
                 changes.push(Change::DeleteTopics(existing_with_usage(client, workers, &names).await?));
             }
             UndoData::CreateTopics { topics } => {
+                warn_each(observer, topics.iter().filter_map(evened_factor));
                 changes.push(Change::CreateTopics(topics.iter().map(new_topic).collect()))
             }
             UndoData::Assignment { partitions, throttle } => {
@@ -127,6 +130,14 @@ pub async fn of_parts(
         }
     }
     Ok(intent(entry, changes))
+}
+
+fn evened_factor(topic: &TopicBefore) -> Option<String> {
+    let factor = mixed_factor(topic)?;
+    Some(format!(
+        "the partitions of topic \"{}\" had {factor} replicas; Kafka cannot create that, so all get {}",
+        topic.name, factor.highest
+    ))
 }
 
 fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {

@@ -9,7 +9,7 @@ use kr_client::undo::{TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
 use kr_text::count::counted;
 
-use super::undo_plan::offsets_of;
+use super::undo_plan::{mixed_factor, offsets_of};
 use crate::error::OpsError;
 use crate::manifest::config_value::is_throttle;
 use crate::observer::Observer;
@@ -52,10 +52,14 @@ pub async fn read(
             UndoData::CreateTopics { topics } => {
                 leftovers.replaced_topics.extend(replaced_topics(client, topics, &entry.id).await?);
             }
-            UndoData::Irreversible { partitions: counts_before, secrets } => {
+            UndoData::Irreversible { partitions: counts_before, share_groups, secrets } => {
                 let secret =
                     |what: &String| not_restored(what, format!("{what}: Kafka does not reveal secrets"));
                 leftovers.permanent.extend(secrets.iter().map(secret));
+                leftovers.permanent.extend(share_groups.iter().map(|group| {
+                    let reason = "Kafka does not reveal which records it had acknowledged";
+                    not_restored(group, format!("share group \"{group}\": {reason}"))
+                }));
 
                 let names: Vec<&str> = counts_before.keys().map(String::as_str).collect();
                 let topics =
@@ -137,7 +141,8 @@ fn difference(then: &TopicBefore, now: &TopicBefore) -> Option<String> {
     }
     let [now_replicas, then_replicas] =
         [now, then].map(|topic| topic.replicas.iter().map(Vec::len).min().unwrap_or(0));
-    if now_replicas != then_replicas {
+    let is_evened = mixed_factor(then).is_some_and(|factor| factor.highest == now_replicas);
+    if now_replicas != then_replicas && !is_evened {
         parts.push(format!("{} instead of {then_replicas}", counted(now_replicas, "replica")));
     }
     let added = now.configs.keys().filter(|key| !then.configs.contains_key(*key));

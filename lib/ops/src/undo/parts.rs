@@ -8,12 +8,15 @@ use std::collections::BTreeSet;
 use kr_client::Client;
 use kr_client::undo::UndoData;
 use kr_maps::CollectMap;
+use kr_text::list::first_few;
 
+use super::entry::NAMES_MAX;
 use super::undo_plan::{UndoPlan, offsets_of};
 use super::value::RestoredValue;
 use super::{credentials, offsets};
-use crate::error::{Kind, OpsError};
-use crate::group::changeable::find_changeable_groups;
+use crate::error::OpsError;
+use crate::group::changeable::{find_changeable_groups, without_wait_hint};
+use crate::observer::{Event, Observer};
 use crate::report::Report;
 use crate::send::{Sent, Target};
 use crate::topic::lookup::existing_topics;
@@ -21,7 +24,14 @@ use crate::topic::lookup::existing_topics;
 /// Returns what is left to undo, in the order of the requests.
 pub async fn read(client: &Client, undo: &UndoData) -> Result<Vec<(UndoData, UndoPlan)>, OpsError> {
     let UndoData::Parts { parts } = undo else {
-        return Ok(vec![(undo.clone(), UndoPlan::read(client, undo).await?)]);
+        let mut rest = undo.clone();
+        // A topic that is already deleted must not keep the others.
+        if matches!(undo, UndoData::DeleteTopics { topics, .. } if topics.len() > 1) {
+            let existing = without_restored(client, rest.clone()).await?;
+            rest = if existing.is_empty() { rest } else { existing };
+        }
+        let plan = UndoPlan::read(client, &rest).await?;
+        return Ok(vec![(rest, plan)]);
     };
     let mut plans = Vec::new();
     for part in parts.iter().rev() {
@@ -76,22 +86,40 @@ pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<Restored
         }
     }
 
-    let mut earlier_steps = 0;
-    let mut values = Vec::new();
-    for (part, plan) in parts {
-        let was_reached = earlier_steps < sent.steps;
-        if was_reached {
-            values.extend(plan.steps.iter().filter(|value| sent.is_made(&value.object)).cloned());
-        }
-        earlier_steps += if matches!(part, UndoData::Acls { .. }) { 2 } else { 1 };
-    }
+    let mut values = values(&parts[..count_reached(parts, sent)]);
+    values.retain(|value| sent.is_made(&value.object));
     values
+}
+
+/// Warns of the values that were not restored because an earlier step has failed.
+pub fn warn_of_unsent(id: &str, parts: &[(UndoData, UndoPlan)], sent: &Sent, observer: &mut dyn Observer) {
+    let unsent = values(&parts[count_reached(parts, sent)..]);
+    if sent.steps > 0 && !unsent.is_empty() {
+        let names = first_few(unsent.iter().map(|value| &value.target), NAMES_MAX);
+        observer.warn(format!("did not restore {names}, because an earlier step failed"));
+        observer.notify(Event::Hint(format!(
+            "remove the cause or do that step by hand, and run `kr undo {id}` again"
+        )));
+    }
+}
+
+/// Returns the number of parts of which a step was sent.
+fn count_reached(parts: &[(UndoData, UndoPlan)], sent: &Sent) -> usize {
+    let mut earlier_steps = 0;
+    let was_reached = |(part, _): &&(UndoData, UndoPlan)| {
+        let was_reached = earlier_steps < sent.steps;
+        earlier_steps += if matches!(part, UndoData::Acls { .. }) { 2 } else { 1 };
+        was_reached
+    };
+    parts.iter().take_while(was_reached).count()
 }
 
 /// Moves the offsets of groups with members to the failures of a dry run.
 pub async fn reject_active_groups(client: &Client, undo: &UndoData, report: &mut Report<RestoredValue>) {
-    let committing = offsets_of(undo)
-        .into_iter()
+    let committing = undo
+        .parts()
+        .iter()
+        .flat_map(offsets_of)
         .filter(|(_, offsets)| offsets.iter().any(|offset| offset.before.is_some()));
     let ids: Vec<String> = committing.map(|(id, _)| id.to_owned()).collect();
     if ids.is_empty() {
@@ -101,10 +129,6 @@ pub async fn reject_active_groups(client: &Client, undo: &UndoData, report: &mut
         report
             .items
             .retain(|value| !matches!(&value.object, Target::Offset(group, _) if *group == failure.target));
-        report.failures.push(if failure.kind == Kind::Refused {
-            failure.hint("stop its members first")
-        } else {
-            failure
-        });
+        report.failures.push(without_wait_hint(failure));
     }
 }

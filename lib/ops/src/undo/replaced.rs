@@ -13,6 +13,7 @@ use kr_client::undo::UndoData;
 
 use super::intent::ACTION_PREFIX;
 use super::undo_plan::UndoPlan;
+use crate::config::key_change::target;
 use crate::error::OpsError;
 use crate::observer::{Observer, warn_each};
 use crate::send::Target;
@@ -44,6 +45,7 @@ pub async fn mark(
             } else {
                 None
             };
+            let warning = warning.or_else(|| edited_since_creation(part, &value.object, &later));
             value.is_as_left &= warning.is_none();
             warnings.extend(warning);
         }
@@ -125,6 +127,20 @@ fn replaces_topic(entry: &JournalEntry, name: &str) -> bool {
         UndoData::DeleteTopics { topics, .. } => topics.contains_key(name),
         _ => false,
     })
+}
+
+/// Returns a warning if a part deletes a topic that has got configs or partitions from a change that is not undone.
+fn edited_since_creation(part: &UndoData, object: &Target, later: &[&JournalEntry]) -> Option<String> {
+    let (UndoData::DeleteTopics { .. }, Target::Topic(name)) = (part, object) else { return None };
+    let topic = ConfigTarget::Topic(name.clone());
+    let has_configs = |part: &UndoData| matches!(part, UndoData::Configs { resources } if resources.iter().any(|it| target(it) == topic));
+    let is_edit = |entry: &&JournalEntry| {
+        entry.undone_by.is_none()
+            && !entry.begun.action.starts_with(ACTION_PREFIX)
+            && (has_target(entry, Operation::TOPIC_ADD_PARTITIONS, name)
+                || parts_of(entry).iter().any(has_configs))
+    };
+    later.iter().any(is_edit).then(|| format!("topic \"{name}\" got configs or partitions after the change"))
 }
 
 /// Returns the mechanisms of the credentials of a user that a part has created.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kr_client::Client;
-use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec};
+use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, ReplicationFactor};
 use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
 use kr_maps::CollectMap;
@@ -176,11 +176,21 @@ async fn deleted(client: &Client, topics: &[TopicBefore]) -> Result<Vec<Restored
 
 /// Returns the request that creates a deleted topic again.
 pub fn new_topic(topic: &TopicBefore) -> NewTopic {
-    let shape = manifest::Topic {
-        configs: Some(topic.configs.clone()),
-        ..manifest::Topic::assigned(topic.replicas.clone())
+    let shape = match mixed_factor(topic) {
+        Some(factor) => manifest::Topic {
+            partitions: i32::try_from(topic.replicas.len()).ok(),
+            replication_factor: i16::try_from(factor.highest).ok(),
+            ..manifest::Topic::default()
+        },
+        None => manifest::Topic::assigned(topic.replicas.clone()),
     };
-    topic_creation::new_topic(&topic.name, &shape)
+    topic_creation::new_topic(&topic.name, &manifest::Topic { configs: Some(topic.configs.clone()), ..shape })
+}
+
+/// Returns the factor of a topic whose partitions differ in their number of replicas. Kafka cannot create such a topic.
+pub(super) fn mixed_factor(topic: &TopicBefore) -> Option<ReplicationFactor> {
+    let factor = ReplicationFactor::from_counts(topic.replicas.iter().map(Vec::len));
+    factor.is_mixed().then_some(factor)
 }
 
 async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<RestoredValue>, OpsError> {

@@ -57,6 +57,7 @@ const POSITION_NAMES: Names = Names::AnyOf(&[
 /// Arguments of `kr group reset`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("all_topics", |arg| arg.help("All topics in which the group has committed offsets, or all of group:OTHER or file:FILE")))]
 pub struct ResetArgs {
     #[command(flatten)]
     pick: GroupSelection,

@@ -25,11 +25,12 @@ fn table<'a>(changes: impl Iterator<Item = &'a OffsetChange>) -> Table {
 }
 
 fn note(row: &OffsetChange) -> Cell {
+    let is_unchanged = row.current == Some(row.new) && !row.redelivers;
     let done = match row.verified {
         Some(false) => "not verified",
-        Some(true) if row.current == Some(row.new) => "unchanged",
+        Some(true) if is_unchanged => "unchanged",
         Some(true) => "set",
-        None if row.current == Some(row.new) => "unchanged",
+        None if is_unchanged => "unchanged",
         None => "would be set",
     };
     match row.out_of_range {

@@ -21,7 +21,7 @@ use kr_wire::messages::describe_share_group_offsets_response::DescribeShareGroup
 use super::super::{by_partition, check_code, topics_of, wire_text};
 use super::committed::{CommittedOffset, Offsets};
 use super::coordinators::PerGroup;
-use super::is_of_coordinator;
+use super::{ConsumedPartitions, is_of_coordinator};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
@@ -31,6 +31,15 @@ impl Client {
     /// Returns the start offsets of share groups. The result contains every group. Partitions that were never read have
     /// none.
     pub async fn share_offsets_of(&self, ids: &[String]) -> PerGroup<Offsets> {
+        let started = |partitions: ConsumedPartitions| {
+            partitions.into_iter().filter_map(|(partition, start)| Some((partition, start?))).collect_map()
+        };
+        let groups = self.share_partitions_of(ids).await;
+        groups.into_iter().map(|(id, partitions)| (id, partitions.map(started))).collect_map()
+    }
+
+    /// Like [`Client::share_offsets_of`], with the partitions that a group has subscribed to but never read.
+    pub async fn share_partitions_of(&self, ids: &[String]) -> PerGroup<ConsumedPartitions> {
         let ask = |client: Client, node, groups: Vec<String>| async move {
             client.describe_share_offsets(node, &groups).await
         };
@@ -41,7 +50,7 @@ impl Client {
         &self,
         node: NodeId,
         groups: &[String],
-    ) -> Result<PerGroup<Offsets>, Error> {
+    ) -> Result<PerGroup<ConsumedPartitions>, Error> {
         let group = |id: &String| {
             DescribeShareGroupOffsetsRequestGroup::default()
                 .with_group_id(GroupId(wire_text(id)))
@@ -152,19 +161,20 @@ impl Client {
     }
 }
 
-fn offsets(id: &str, group: DescribeShareGroupOffsetsResponseGroup) -> Result<Offsets, Error> {
+fn offsets(id: &str, group: DescribeShareGroupOffsetsResponseGroup) -> Result<ConsumedPartitions, Error> {
     let what = format!("read the offsets of share group \"{id}\"");
     check_code(ApiKey::DescribeShareGroupOffsets, what, group.error_code, group.error_message.as_ref())?;
-    let mut offsets = Offsets::new();
+    let mut offsets = ConsumedPartitions::new();
     for (partition, p) in by_partition(group.topics, |t| (t.topic_name, t.partitions), |p| p.partition_index)
     {
         let what = format!("read the offset of share group \"{id}\" in {partition}");
         check_code(ApiKey::DescribeShareGroupOffsets, what, p.error_code, p.error_message.as_ref())?;
-        if let Some(offset) = Offset::from_wire(p.start_offset) {
+        let start = Offset::from_wire(p.start_offset).map(|offset| {
             let leader_epoch = LeaderEpoch::from_wire(p.leader_epoch);
             let lag = Some(p.lag).filter(|lag| *lag >= 0);
-            offsets.insert(partition, CommittedOffset { offset, leader_epoch, metadata: String::new(), lag });
-        }
+            CommittedOffset { offset, leader_epoch, metadata: String::new(), lag }
+        });
+        offsets.insert(partition, start);
     }
     Ok(offsets)
 }

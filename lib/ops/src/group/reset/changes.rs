@@ -100,6 +100,10 @@ pub async fn plan(
         for (topic_partition, position) in positions {
             let Some(Ok((start, end))) = logs.get(&topic_partition) else { continue };
             let committed = offsets.get(&topic_partition).map(|committed| committed.offset.0);
+            // A share group may have completed records after its start offset. Its lag leaves them out.
+            let has_completed = standing.group_type == GroupType::Share
+                && offsets.get(&topic_partition).is_some_and(|old| old.lag.unwrap_or(0) < end - old.offset.0);
+            let redelivers = |to: i64| has_completed && to < *end;
             match plan::new_offset(position, plan::PartitionOffsets { committed, start: *start, end: *end }) {
                 Ok(step) => rows.push(OffsetChange {
                     group: group.clone(),
@@ -110,11 +114,12 @@ pub async fn plan(
                     out_of_range: step.wanted,
                     start: *start,
                     end: *end,
-                    read_again: step.read_again,
-                    skipped: step.skipped,
+                    read_again: step.read_again.filter(|_| !redelivers(step.to)),
+                    skipped: step.skipped.filter(|_| !redelivers(step.to)),
                     current_record_ms: None,
                     new_record_ms: None,
                     verified: None,
+                    redelivers: redelivers(step.to),
                 }),
                 Err(reason) => failures.push(refused(&group, &topic_partition, &reason)),
             }

@@ -20,7 +20,10 @@ fn group_offsets(change: &GroupChange) -> GroupOffsets {
         if let Some(copied) = change.copied.get(&partition).filter(|copied| copied.offset == new.offset) {
             (new.leader_epoch, new.metadata) = (copied.leader_epoch, copied.metadata.clone());
         }
+        // Only the offsets of a share group come with a lag.
+        let copied_lag = change.copied.get(&partition).and_then(|copied| copied.lag);
         OffsetEdit {
+            redelivers: row.redelivers || copied_lag.is_some_and(|lag| lag < row.end - row.new),
             before: change.before.get(&partition).cloned(),
             partition,
             after: Some(new),

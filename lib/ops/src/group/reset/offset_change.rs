@@ -21,9 +21,9 @@ pub struct OffsetChange {
     pub start: i64,
     /// The high watermark.
     pub end: i64,
-    /// Records that are read again; null when nothing was committed.
+    /// Records that are read again; null when nothing was committed, or if a share group has acknowledged later ones.
     pub read_again: Option<i64>,
-    /// Records that are skipped; null when nothing was committed.
+    /// Records that are skipped; null when `read_again` is.
     pub skipped: Option<i64>,
     /// Timestamp of the record the group was about to read, milliseconds since 1970; null without one.
     pub current_record_ms: Option<i64>,
@@ -31,6 +31,9 @@ pub struct OffsetChange {
     pub new_record_ms: Option<i64>,
     /// True if it was read back after the change; null when nothing was changed.
     pub verified: Option<bool>,
+    /// True if a share group may get acknowledged records again.
+    #[serde(skip)]
+    pub redelivers: bool,
 }
 
 impl OffsetChange {

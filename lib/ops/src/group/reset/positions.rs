@@ -16,7 +16,7 @@ use crate::error::{Kind, OpsError};
 use crate::group::changeable::ChangeableGroup;
 use crate::group::topics::{self, TopicChoice};
 use crate::observer::{Event, Observer};
-use crate::report::Failure;
+use crate::report::{Failure, successes};
 
 /// New position of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -130,7 +130,7 @@ pub async fn requested_positions(
     all_topics: bool,
     groups: BTreeMap<String, ChangeableGroup>,
 ) -> Result<(BTreeMap<String, RequestedPositions>, Vec<Failure>), OpsError> {
-    let ((offsets, mut failures), resolved) =
+    let ((mut offsets, mut failures), resolved) =
         tokio::join!(changes::offsets_of(client, &groups), topics::resolve(client, choices));
     let (chosen_partitions, missing_partitions) = resolved?;
     let mut has_all_choices = missing_partitions.is_empty();
@@ -138,10 +138,13 @@ pub async fn requested_positions(
 
     // Positions are looked up once for all groups.
     let mut shared_positions = BTreeMap::new();
+    let mut own_partitions = BTreeMap::new();
     if let Source::Position(target) = source {
         let mut partitions = chosen_partitions;
         if all_topics {
-            partitions.extend(offsets.values().flat_map(Offsets::keys).cloned());
+            own_partitions = all_partitions(client, target, &groups, &offsets, &mut failures).await;
+            offsets.retain(|group, _| own_partitions.contains_key(group));
+            partitions.extend(own_partitions.values().flatten().cloned());
         }
         let (positions, failed_lookups) = positions_in(client, target, &partitions).await;
         has_all_choices &= failed_lookups.is_empty();
@@ -159,8 +162,8 @@ pub async fn requested_positions(
                 failures.push(Failure::of(group, &error));
                 continue;
             }
-            Source::Position(_) if all_topics => offsets
-                .keys()
+            Source::Position(_) if all_topics => own_partitions[&group]
+                .iter()
                 .filter_map(|partition| Some((partition.clone(), *shared_positions.get(partition)?)))
                 .collect_map(),
             Source::Position(_) => shared_positions.clone(),
@@ -177,12 +180,33 @@ pub async fn requested_positions(
             }
         };
         let is_complete = match source {
-            Source::Position(_) if all_topics => positions.len() == offsets.len(),
+            Source::Position(_) if all_topics => positions.len() == own_partitions[&group].len(),
             _ => has_all_choices,
         };
         wanted.insert(group, RequestedPositions { standing, positions, is_complete, offsets });
     }
     Ok((wanted, failures))
+}
+
+/// Returns the partitions in which each group has offsets, and those that a share group has never read, unless the target
+/// is relative to an offset. A group that cannot be read is among the failures.
+async fn all_partitions(
+    client: &Client,
+    target: &Target,
+    groups: &BTreeMap<String, ChangeableGroup>,
+    offsets: &BTreeMap<String, Offsets>,
+    failures: &mut Vec<Failure>,
+) -> BTreeMap<String, Vec<TopicPartition>> {
+    let mut all: BTreeMap<String, Vec<TopicPartition>> =
+        offsets.iter().map(|(id, offsets)| (id.clone(), offsets.keys().cloned().collect())).collect_map();
+    if !matches!(target, Target::Current | Target::Shift(_)) {
+        let is_share = |id: &String| groups.get(id).is_some_and(|group| group.group_type == GroupType::Share);
+        let sharing: Vec<String> = all.extract_if(.., |id, _| is_share(id)).map(|(id, _)| id).collect();
+        for (id, partitions) in successes(client.share_partitions_of(&sharing).await, failures) {
+            all.insert(id, partitions.into_keys().collect());
+        }
+    }
+    all
 }
 
 /// Returns the offsets of a group in a file. Offsets without a group apply to every group.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kr_client::admin::{GroupDescription, GroupMember, Subscription};
+use kr_client::admin::{GroupDescription, GroupMember, GroupType, Subscription};
 use kr_client::{Client, Error, ErrorCode};
 use kr_maps::CollectMap;
 
@@ -37,8 +37,16 @@ impl TopicReaders {
         });
         let described = successes(described, &mut found.failures).into_iter().collect_map();
 
-        let subscriptions =
+        let mut subscriptions: BTreeMap<String, Subscription> =
             described.iter().map(|(id, group)| (id.clone(), Subscription::from(group))).collect_map();
+        // A share group has no offset in a partition that it has never read. Failures are reported with its offsets.
+        let sharing = described.iter().filter(|(_, group)| group.group_type == GroupType::Share);
+        let sharing: Vec<String> = sharing.map(|(id, _)| id.clone()).collect();
+        for (id, partitions) in client.share_partitions_of(&sharing).await {
+            if let (Some(subscription), Ok(partitions)) = (subscriptions.get_mut(&id), partitions) {
+                subscription.assigned.extend(partitions.into_keys());
+            }
+        }
         let consumed = client.consumed_partitions(&subscriptions, Some(topics)).await?;
         for (id, partitions) in successes(consumed, &mut found.failures) {
             if !partitions.is_empty() {

@@ -49,18 +49,35 @@ fn topic(collector: &mut Collector, item: &Field<'_>) -> Parsed<()> {
         None => item.optional("configs", described_configs)?,
     };
     configs.iter_mut().for_each(|configs| configs.retain(|key, _| !is_throttle(key)));
-    // No partition of a topic with a mixed factor may lose replicas.
-    let highest_factor = item.optional("highest_replication_factor", replica_count)?;
     let topic = Topic {
         partitions: match partitions.value.as_array() {
             Some(list) => i32::try_from(list.len()).ok(),
             None => Some(partition_count(&partitions)?),
         },
-        replication_factor: highest_factor.or(item.optional("replication_factor", replica_count)?),
+        replication_factor: replication_factor(collector, item)?,
         assignment: Vec::new(),
         configs,
     };
     collector.add_topic(topic_name(&item.require("name")?)?, topic, item)
+}
+
+/// Reads the factor of a topic. A mixed one counts as its highest, so that no partition loses replicas.
+fn replication_factor(collector: &mut Collector, item: &Field<'_>) -> Parsed<Option<i16>> {
+    const REMEDY: &str = "remove highest_replication_factor to use it";
+    let factor = item.optional("replication_factor", replica_count)?;
+    let highest = item.optional("highest_replication_factor", replica_count)?;
+    if let Some((factor, highest)) = factor.zip(highest) {
+        let origin = item.origin.key("replication_factor");
+        if factor > highest {
+            let message = format!("{factor} is more than the highest_replication_factor {highest}");
+            return Err(origin.error(message).hint(REMEDY));
+        }
+        if factor < highest {
+            let message = format!("the topic gets {highest} replicas instead of {factor}; {REMEDY}");
+            collector.loaded.skipped.push(origin.error(message));
+        }
+    }
+    Ok(highest.or(factor))
 }
 
 /// Reads the overrides of `kr topic list`. Secret ones have no value.

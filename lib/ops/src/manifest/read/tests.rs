@@ -405,3 +405,22 @@ fn limits_hold_for_all_files_together() {
         assert!(errors.len() == 1 && errors[0].to_string().ends_with(unit), "{}", errors[0]);
     }
 }
+
+#[test]
+fn factor_of_a_listing_is_not_replaced_silently() {
+    let listing = |factor: i16, highest: &str| {
+        format!(
+            "kind: kr.topic.list/v1\nitems: [{{name: t, partitions: 2, replication_factor: {factor}, \
+             highest_replication_factor: {highest}}}]"
+        )
+    };
+    let result = |factor, highest| {
+        let loaded = read(vec![Source::new("l.yaml", listing(factor, highest))]).unwrap();
+        (loaded.manifest.topics.unwrap()["t"].replication_factor, loaded.skipped.len())
+    };
+    assert_eq!(
+        [result(2, "3"), result(3, "3"), result(4, "null")],
+        [(Some(3), 1), (Some(3), 0), (Some(4), 0)]
+    );
+    assert!(errors(&listing(4, "3"))[0].contains("remove highest_replication_factor"));
+}

@@ -551,3 +551,27 @@ fn cancellation_warns_of_the_replica_that_a_replaced_move_has_left() {
         assert_eq!(text.contains("`kr topic set-rf t 2`"), warns, "{text}");
     }
 }
+
+#[test]
+fn saved_plan_accepts_a_loss_only_for_its_own_topics() {
+    let shorten = |names: &[&str]| {
+        let shorter = |name: &&str| set(ConfigTarget::Topic((*name).to_owned()), "retention.ms", "9", "5");
+        of(&State::default(), names.iter().map(shorter).collect::<Vec<_>>())
+    };
+    let mut accepted = shorten(&["a", "b"]).consequences();
+    assert!(shorten(&["b"]).check_accepted(&accepted).is_ok());
+    assert!(shorten(&["a", "c"]).check_accepted(&accepted).is_err());
+
+    accepted.retain(|key| !key.starts_with("predicted for"));
+    assert!(shorten(&["a", "b"]).check_accepted(&accepted).is_ok(), "earlier plans name no topics");
+}
+
+#[test]
+fn retention_for_a_topic_with_state_names_its_owner() {
+    let names_owner = |topic: &str, before, after| {
+        let change = set(ConfigTarget::Topic(topic.to_owned()), "cleanup.policy", before, after);
+        warnings(&of(&State::default(), [change])).iter().any(|text| text.contains("lose its state"))
+    };
+    assert!(names_owner("_schemas", "compact", "delete"));
+    assert!(!names_owner("_schemas", "delete", "compact") && !names_owner("t", "compact", "delete"));
+}
