@@ -483,3 +483,36 @@ fn concurrent_runs_of_prepare_keep_the_options_of_both() {
     let stored = team.read("m/migration.toml");
     assert!(stored.contains("first-option") && stored.contains("second-option"), "{stored}");
 }
+
+#[test]
+fn export_does_not_change_the_files_of_nodes_that_the_script_has_changed() {
+    for (trace, is_kept) in
+        [(".started", true), ("replaced/broker-1.1", true), ("replaced/broker-1-data.old", false)]
+    {
+        let team = Team::prepared();
+        team.append(&format!("m/{trace}"), "");
+        let ran = team.run("prepare m --voters 5@127.0.0.1:5,8@127.0.0.1:8,9@127.0.0.1:9");
+        assert_eq!(ran.stderr.contains("cannot change --voters"), is_kept, "{}", ran.page());
+        assert_eq!(team.path("m/B-controllers/controller-7.properties").exists(), is_kept);
+        assert!(team.run("prepare m").stdout.starts_with("READY"));
+    }
+}
+
+#[test]
+fn refused_command_leaves_the_folder_as_it_is() {
+    let team = Team::prepared();
+    let content = || {
+        ["migration.toml", "plan.sh", "rollback.sh", "C-brokers/broker-1.properties"]
+            .map(|name| team.read(&format!("m/{name}")))
+    };
+    let before = content();
+    assert!(before[2].contains("\nOWN_CLUSTER=Wy3Nh9XHT0OqHZ0MBN1Zqw\n"));
+    for line in [
+        "prepare m --voters 5@127.0.0.1:5 --controller-service kafka-1",
+        "plan m --report m/rollback.sh",
+        "rollback plan m --from brokers --report m/plan.sh",
+    ] {
+        let ran = team.run(line);
+        assert!(ran.code == 2 && content() == before, "{line}: {}", ran.page());
+    }
+}

@@ -31,7 +31,9 @@ pub const FILE: &str = "migration.toml";
 pub const PLAN: &str = "plan.sh";
 /// Name of the script of the rollback.
 pub const ROLLBACK: &str = "rollback.sh";
-/// Version of the format of that file.
+/// Name of the file that `plan.sh` creates before it sets up a controller.
+pub(crate) const STARTED: &str = ".started";
+/// Version of the format of [`FILE`].
 const VERSION: u32 = 1;
 /// Advice for a changed Compose file if the folder contains `upgrade.sh`.
 const PREPARE_AFTER_UPGRADE: &str =
@@ -228,6 +230,18 @@ impl Folder {
 
     fn has_upgrade_script(&self) -> bool {
         self.stored.files.contains_key(Upgrade::SCRIPT)
+    }
+
+    /// Returns true if the scripts have ever changed a node. Those of earlier releases left only the files that they
+    /// replaced, such as `broker-1.1`.
+    pub fn has_changed_nodes(&self) -> bool {
+        let is_node_file = |name: &str| {
+            let numbers = name.strip_prefix("broker-").or_else(|| name.strip_prefix("controller-"));
+            numbers.is_some_and(|numbers| numbers.split('.').all(|number| number.parse::<u32>().is_ok()))
+        };
+        let mut replaced = self.path.join("replaced").read_dir().into_iter().flatten().flatten();
+        self.path.join(STARTED).exists()
+            || replaced.any(|entry| is_node_file(&entry.file_name().to_string_lossy()))
     }
 
     /// Returns true if the folder has overrides for a Compose file.

@@ -23,6 +23,8 @@ pub struct Access {
     pub encoder_secret: Option<String>,
     /// Folder of `kr migrate prepare`, if the runbook belongs to one.
     pub folder: Option<String>,
+    /// Id of the cluster: that of the folder, or else that in ZooKeeper.
+    pub cluster_id: Option<String>,
     /// File of waivers.
     pub waivers: Option<String>,
     /// Further words for the checks and gates.
@@ -119,10 +121,11 @@ impl Cluster<'_> {
         }
     }
 
-    /// Returns the options, with the file of a controller in place of missing ones. It has everything that is needed to
-    /// connect to the other controllers and to ZooKeeper.
+    /// Returns the options, with the cluster id, and with the file of a controller in place of missing ones. It has
+    /// everything that is needed to connect to the other controllers and to ZooKeeper.
     fn completed_access(&self) -> Access {
         let mut access = self.access.clone();
+        access.cluster_id = access.cluster_id.or_else(|| self.model?.cluster_id.clone()?.ok());
         let Some(controller) = self.of(Stage::Controllers).next() else { return access };
         let path = self.path(controller);
         let secret = controller.properties.written(ENCODER_SECRET);

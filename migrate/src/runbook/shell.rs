@@ -30,6 +30,9 @@ const COMPOSE: &str = include_str!("shell/compose.sh");
 pub(super) const STRICT_MODE: &str =
     "set -eu\ntrap 'exit 129' HUP; trap 'exit 130' INT; trap 'exit 141' PIPE; trap 'exit 143' TERM\n";
 
+/// Leads to the usage unless there is exactly one argument, so that an option such as `--help` never runs a step.
+pub(super) const ONE_ARGUMENT: &str = "[ $# = 1 ] || set --\n";
+
 const OWN_FUNCTIONS: &str = "\
 # Your own versions of these variables and functions can be in a file: FUNCTIONS=./functions.sh sh FILE STEP
 [ -z \"${FUNCTIONS:-}\" ] || . \"$FUNCTIONS\"
@@ -168,6 +171,7 @@ fn cluster(variables: &Variables) -> String {
         ("CONTROLLERS", &variables.controllers),
         ("CONTROLLER_NODES", &variables.controller_nodes),
         ("ZOOKEEPER", &variables.zookeeper),
+        ("OWN_CLUSTER", &variables.access.cluster_id.clone().unwrap_or_default()),
         ("PREPARED_FOLDER", &variables.access.folder.clone().unwrap_or_default()),
         ("CONTROLLER_FILES", &variables.controller_files),
         ("MIGRATION_FILES", &variables.migration_files),

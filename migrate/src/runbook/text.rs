@@ -6,7 +6,7 @@ use kr_text::escape::escape;
 use kr_text::shell::quoted;
 
 use super::guide::WayBack;
-use super::shell::{STRICT_MODE, definitions};
+use super::shell::{ONE_ARGUMENT, STRICT_MODE, definitions};
 use super::{GuideLine, Runbook, Step};
 
 /// The runbook in Markdown: the steps as a checklist, and then the changes of every file.
@@ -90,7 +90,7 @@ pub fn script(runbook: &Runbook) -> String {
         let next = next_command(step, runbook.steps.get(index + 1));
         let _ = write!(text, "\n{}() {{\n{}  progress \"{next}\"\n}}\n", function(step), body(step));
     }
-    text.push_str("\ncase ${1:-} in\n");
+    text.extend(["\n", ONE_ARGUMENT, "case ${1:-} in\n"]);
     for step in &runbook.steps {
         let _ = writeln!(text, "  {}) {} ;;", step.names().join("|"), function(step));
     }
@@ -131,6 +131,7 @@ fn next_command(step: &Step, next: Option<&Step>) -> String {
 
 fn body(step: &Step) -> String {
     let mut text = format!("  take_lock\n  echo {}\n", quoted(&format!("{}: {}", step.label, step.title)));
+    text.push_str("  require_own_cluster\n");
     for blocker in &step.blockers {
         let _ = writeln!(text, "  echo {}", quoted(&format!("solve first: {blocker}")));
     }

@@ -13,7 +13,7 @@ use kr_text::shell::posix::word;
 use kr_text::shell::quoted;
 
 use super::BrokerAccess;
-use super::shell::upgrade_definitions;
+use super::shell::{ONE_ARGUMENT, upgrade_definitions};
 use crate::compose::service_change::ServiceChange;
 use crate::deployment::service::{address_on_host, open_port};
 
@@ -124,7 +124,7 @@ impl Upgrade {
         ];
 
         let mut text = upgrade_definitions(&self.document, &variables, access);
-        text.push_str("\nbegin_step \"${1:-}\"\n");
+        text.extend(["\n", ONE_ARGUMENT, "begin_step \"${1:-}\"\n"]);
         for (number, Restart { step, purpose, change, .. }) in (1..).zip(&self.restarts) {
             let commands = self.commands(purpose, change).join("\n  ");
             let _ = writeln!(text, "if is_next {step} {number}; then\n  {commands}\nfi");

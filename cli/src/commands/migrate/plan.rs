@@ -166,6 +166,7 @@ impl<'a> Planner<'a> {
             self.access.compose = ComposeProject::new(sources, &self.files, model);
         }
         self.access.folder = Some(self.args.files.clone());
+        self.access.cluster_id.clone_from(&folder.stored.cluster_id);
         self
     }
 

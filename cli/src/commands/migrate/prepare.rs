@@ -12,7 +12,9 @@ use kr_migrate::folder::{fingerprints, has_begun, of_stages};
 use kr_migrate::inputs::{Inputs, Obstacle, Readiness, ZooKeeperData};
 use kr_migrate::model::Model;
 use kr_migrate::prepared::{Folder, Input, OptionValues, PLAN, ROLLBACK, Reach};
-use kr_migrate::runbook::{Route, Runbook, Upgrade, Variables, controller_services, rollback, text};
+use kr_migrate::runbook::{
+    Access, Cluster, Route, Runbook, Upgrade, Variables, controller_services, rollback, text,
+};
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 use kr_os::lock::UpdateLock;
@@ -250,10 +252,8 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     let sources = input_args.properties.read(context);
     let sources = if folder.has_overrides() { sources? } else { sources.unwrap_or_default() };
     let planner = Planner::new(&input_args, &runbook, files, context).with_folder(&folder, &sources, model);
-    if let Some(conflict) = planner.cluster(model).shared_by_two_nodes() {
-        return Err(CliError::usage(conflict)
-            .hint("give the controllers their own file and service, with --controller-file and --controller-service"));
-    }
+    // The user's edits may have moved a node.
+    require_separate_nodes(&planner.files, &options, model)?;
 
     if why_kept.is_some()
         && let Some(project) = &planner.cluster(model).access.compose
@@ -515,6 +515,9 @@ fn node_files(
     let is_prepared = folder.node_files().next().is_some();
     let why_kept = if has_begun(sources.as_deref().unwrap_or_default(), model) {
         Some("the migration has begun")
+    } else if !source.is_live() && folder.has_changed_nodes() {
+        // Exports and copies of files may be older than the migration.
+        Some("plan.sh has changed nodes, and only --zookeeper shows a rollback")
     } else {
         // After the clean-up, ZooKeeper looks as if all brokers were stopped.
         let has_no_brokers = source.is_live() && model.is_some_and(|model| model.brokers.is_empty());
@@ -533,7 +536,9 @@ fn node_files(
             &folder.phase_files(open_node).map_err(folder_error)?,
             &[Stage::Rollback, Stage::Controllers],
         );
-        return Ok((create_files(&originals, &config, &Mask::default())?, Some(why)));
+        let files = create_files(&originals, &config, &Mask::default())?;
+        require_separate_nodes(&files, options, model)?;
+        return Ok((files, Some(why)));
     }
 
     let sources = sources?;
@@ -541,11 +546,32 @@ fn node_files(
         config.controllers.clear();
     }
     let files = create_files(&sources, &config, &Mask::default())?;
+    require_separate_nodes(&files, options, model)?;
     write_node_files(folder, &files)?;
     let is_compose = Deployment::from_nodes(&sources) == Deployment::Compose;
     write_overrides(folder, ComposeProject::new(&sources, &files, model).as_ref().filter(|_| is_compose))?;
     folder.stored.sources = fingerprints(&sources);
     Ok((files, None))
+}
+
+/// Returns an error if a controller would share its file or its service with the broker on its host.
+fn require_separate_nodes(
+    files: &Files,
+    options: &FolderOptions,
+    model: Option<&Model>,
+) -> Result<(), CliError> {
+    let cluster = Cluster {
+        files,
+        directory: "",
+        model,
+        blockers: &[],
+        has_old_names: false,
+        restart_seconds: None,
+        access: &Access { machines: options.machines.machines(), ..Access::default() },
+    };
+    let hint =
+        "give the controllers their own file and service, with --controller-file and --controller-service";
+    cluster.shared_by_two_nodes().map_or(Ok(()), |conflict| Err(CliError::usage(conflict).hint(hint)))
 }
 
 fn write_node_files(folder: &mut Folder, files: &Files) -> Result<(), CliError> {

@@ -1,6 +1,15 @@
 # shellcheck shell=sh
 # Every change to a node or to ZooKeeper is made here, and only after a gate has allowed it.
 
+# Ends the script if its addresses lead to another cluster. If either id is unknown, the gates decide.
+require_own_cluster() {
+  [ -n "$OWN_CLUSTER" ] || return 0
+  found_cluster=$(migrate_zk export 2>/dev/null | sed -n '\|^"/cluster/id":|s/.*\\"id\\": *\\"\([^\\]*\)\\".*/\1/p') || :
+  case $found_cluster in '' | "$OWN_CLUSTER") return 0 ;; esac
+  progress "error: this script belongs to cluster $OWN_CLUSTER, but ZooKeeper at $ZOOKEEPER to $found_cluster, so nothing was changed" >&2
+  progress 'hint: check where this address leads; for another cluster, prepare a new folder' >&2
+  exit 2
+}
 # Asks a gate once. Its output is in $answer, and the line with its verdict in $verdict.
 ask_gate() {                                                          # GATE [NODE]
   gate_code=0
@@ -47,6 +56,8 @@ is_due() { pass_gate "$@"; case $verdict in DONE*) return 1 ;; esac; }   # GATE 
 # run or an earlier attempt has left is moved away. Storage of another cluster stays.
 set_up() {                                                            # NODE HOST CLUSTER_ID VERSION DIRECTORY FILE
   is_due controllers "$1" || return 0
+  # From now on, kr migrate prepare does not take an export for the state of the cluster.
+  [ -z "$PREPARED_FOLDER" ] || true >"$PREPARED_FOLDER/.started" || :
   keep_file "$1" "$2"
   put "$1" "$2" "$6"
   if formatted=$(format "$1" "$2" "$3" "$4" 2>&1); then progress "$formatted"; else

@@ -4,6 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use super::*;
+use crate::source::dump::Dump;
 
 const SECURED: &str = "advertised.listeners=IN://north:9092,OUT://outside:9094\ninter.broker.listener.name=IN\n\
     listener.security.protocol.map=IN:SSL,OUT:SASL_SSL\npassword.encoder.secret=hidden\n";
@@ -75,6 +76,7 @@ fn credentials() -> Access {
         check_options: vec!["--release=3.9.2".to_owned()],
         controller_config: None,
         folder: None,
+        cluster_id: None,
         machines: Machines::default(),
         compose: None,
     }
@@ -494,5 +496,62 @@ fn installed_file_with_other_settings_stops_the_restart() {
     ] {
         let ran = run_step(runbook, step, &format!("{variables}; {FUNCTIONS}"), &[]);
         assert_eq!([ran.code == Some(0), ran.output.contains("starting")], [continues; 2], "{}", ran.output);
+    }
+}
+
+#[test]
+fn no_step_runs_in_another_cluster_but_an_unknown_id_stops_none() {
+    const FUNCTIONS: &str = r#"kr() { case "$*" in
+        'migrate export'*) [ -s export ] && cat export ;; quorum*) echo 3001 ;; *) echo "$*" >>calls ;; esac; }"#;
+    let export = |id: &str| {
+        let data = format!(r#"{{"version":"1","id":"{id}"}}"#);
+        let document = serde_json::json!({"/cluster/id": {"data": data}}).to_string();
+        let mut written = Vec::new();
+        Dump::read(document.as_bytes()).expect("a dump").write(&mut written).expect("it is in memory");
+        String::from_utf8(written).expect("text")
+    };
+    let (files, access) = (made(""), Access { cluster_id: some("-own_id"), ..Access::default() });
+    let cluster = Cluster { access: &access, ..cluster_of(&files, None) };
+    let back = rollback(&cluster, Stage::Kraft).expect("there is a way back");
+
+    for runbook in [&plan(&cluster), &back] {
+        for step in &runbook.steps {
+            let ran = run_step(runbook, &step.name, FUNCTIONS, &[("export", &export("other"))]);
+            assert!(
+                ran.code == Some(2) && ran.calls.is_empty() && ran.installed.is_empty(),
+                "{}",
+                ran.output
+            );
+        }
+    }
+    for answer in [export("-own_id"), String::new()] {
+        let ran = run_step(&back, "1", FUNCTIONS, &[("export", &answer)]);
+        assert!(ran.code == Some(0) && !ran.installed.is_empty(), "{}", ran.output);
+    }
+}
+
+#[test]
+fn further_argument_runs_no_step() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let script = text::script(&plan(&cluster_of(&made(""), None)))
+        .replace("case ${1:-} in", "step_final() { echo step; }\ncase ${1:-} in");
+    for (arguments, code, output) in
+        [(&["final"][..], 0, "step\n"), (&["final", "--help"], 2, ""), (&[], 2, "")]
+    {
+        let mut shell = Command::new("sh");
+        let ran = shell.args(["-c", &script, "sh"]).args(arguments).current_dir(&directory).output();
+        let ran = ran.expect("there is a shell");
+        assert_eq!((ran.status.code(), ran.stdout.as_slice()), (Some(code), output.as_bytes()));
+    }
+}
+
+#[test]
+fn folder_is_marked_before_the_first_controller_is_set_up() {
+    let (files, access) = (made(""), Access { folder: some("."), ..Access::default() });
+    let runbook = plan(&Cluster { access: &access, ..cluster_of(&files, None) });
+    let functions = format!("trap '[ ! -e {} ] || echo marked' EXIT", crate::prepared::STARTED);
+    for (step, is_marked) in [("zookeeper", false), ("controllers", true)] {
+        let ran = run_step(&runbook, step, &functions, &[]);
+        assert_eq!(ran.output.ends_with("marked\n"), is_marked, "{}", ran.output);
     }
 }
