@@ -205,6 +205,36 @@ fn records_and_offsets_are_loaded_once() {
 }
 
 #[test]
+fn record_file_that_was_loaded_in_part_is_named_by_both_starts() {
+    let user = User::new();
+    user.file("r.jsonl", "{\"value\": \"1\"}\n{bad\n");
+    let content = "topics: [{name: p, partitions: 1}]\nrecords: [{topic: p, file: r.jsonl, format: json}]";
+    let up = ["dev", "up", "-d", "-n", "1", "--port", "0", "--file", &user.file("f.yaml", content)];
+    assert!(user.fails(&up).1.contains("no later start loads the rest"));
+    assert!(text(&user.kr(&up).stderr).contains("r.jsonl: records are loaded only"));
+}
+
+#[test]
+fn archive_gives_offsets_only_to_groups_that_have_none_in_its_partitions() {
+    let user = User::new();
+    let run = |line: &str| user.done(&super::words(line));
+    run("dev up -d -n 1 --port 0 --topic a:1");
+    user.produce("a", 0..5);
+    run("group create g --topic a --to 1");
+    let (first, second) = (user.home.path().join("1.kra"), user.home.path().join("2.kra"));
+    run(&format!("copy a --to-archive {}", first.display()));
+    run("group create h --topic a --to 2");
+    run(&format!("copy a --to-archive {}", second.display()));
+
+    run(&format!("dev up -d --name x -n 1 --port 0 --topic b:1 --file {}", first.display()));
+    run("offset reset -g g -c x --to latest --topic a --yes");
+    run("group create h -c x --topic b --to earliest");
+    run(&format!("dev up -d --name x --file {}", second.display()));
+    let offsets = run("offset export --all-groups -c x");
+    assert!(offsets.contains("g,a,0,5") && offsets.contains("h,a,0,2"), "{offsets}");
+}
+
+#[test]
 fn described_topics_can_be_created_again() {
     let user = User::with_cluster_file(FILE, &[]);
     let before = user.done(&["export", "--section", "topics"]);

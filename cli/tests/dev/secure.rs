@@ -297,3 +297,31 @@ fn diagnosis_succeeds_and_says_if_it_skips_the_metadata_log() {
         }
     }
 }
+
+#[test]
+fn scram_password_that_was_set_through_the_api_is_never_replaced() {
+    let user = User::new();
+    up(&user, &["-n", "1", "--secure", "scram"]);
+    user.file("secret", "s3cret");
+    let users = |entries: &str| user.file("users.yaml", &format!("users: [{entries}]"));
+    let own =
+        "{name: svc, password: 'file:secret', iterations: 8192}, {name: alice, password: 'file:secret'}";
+    user.done(&["apply", &users(own), "--reset-passwords", "--yes"]);
+    let generated = std::fs::read_to_string(user.login("alice")).unwrap();
+    let password = client_file(&user, "alice", "KAFKA_SASL_PASSWORD");
+
+    assert!(user.fails(&["dev", "add-user", "svc"]).1.contains("already has a SCRAM password"));
+    user.done(&["dev", "add-user", "alice"]);
+    let applied = user.kr(&["dev", "up", "-d", "--file", &users("{name: svc, iterations: 4096}")]);
+    assert!(text(&applied.stderr).contains("keeps 8192 iterations"), "{applied:?}");
+    for name in ["svc", "alice"] {
+        let login = generated.replace(&password, "s3cret").replace("\"alice\"", &format!("\"{name}\""));
+        user.done(&["topic", "list", "--command-config", &user.file("own.properties", &login)]);
+    }
+
+    user.done(&["user", "delete", "svc", "--yes"]);
+    for _ in 0..2 {
+        user.done(&["dev", "add-user", "svc"]);
+        user.done(&["topic", "list", "--command-config", &user.login("svc")]);
+    }
+}

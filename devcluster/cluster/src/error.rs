@@ -172,6 +172,12 @@ pub enum UpError {
         /// Reason for the failure.
         reason: String,
     },
+    /// A user has a password that was set through Kafka's API, so no client files can be written for it.
+    #[error("user \"{user}\" already has a SCRAM password, which `kr dev` does not know")]
+    OwnPassword {
+        /// Name of the user.
+        user: String,
+    },
     /// The cluster has no certificates and users.
     #[error("cluster \"{name}\" was not created with --secure")]
     NotSecured {
@@ -266,6 +272,9 @@ impl UpError {
                 "see `kr dev logs` for details"
             }
             Self::NotSecured { .. } => "create a secured cluster with `kr dev up --secure MODE --name NAME`",
+            Self::OwnPassword { user } => {
+                return Some(format!("use that password, or first run `kr user delete {user}`"));
+            }
             Self::UnknownUser { .. } => "add it with `kr dev add-user NAME`",
             Self::Topic { .. } => return None,
         };

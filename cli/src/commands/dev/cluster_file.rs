@@ -135,7 +135,7 @@ impl ClusterFiles {
             plan(&self.loaded.manifest, &cluster, PlanOptions { prune: false, reset_passwords: true });
         failures.extend(located(mistakes::impossible(&planned), &self.loaded));
         if failures.is_empty() {
-            let changes = self.changes(planned, dir)?;
+            let changes = self.changes(planned, dir, context)?;
             self.create_logins(&changes, dir, state).await?;
             self.create_certificates(dir, state, context)?;
             let batches = batches(&client, &changes).await?;
@@ -154,8 +154,8 @@ impl ClusterFiles {
             context.print_failures(&failures);
             return Err(CliError::failed("cannot apply the files to the cluster"));
         }
-        test_data::load_archives(&self.archives, (dir, state), context).await?;
-        test_data::load(&client, &self.loaded, context).await
+        test_data::load_archives(&client, &self.archives, (dir, state), context).await?;
+        test_data::load(&client, &self.loaded, state, context).await
     }
 
     /// Removes from the files what this cluster cannot have, and names it.
@@ -221,11 +221,25 @@ impl ClusterFiles {
 
     /// Returns the changes to make. Existing users keep their password unless one is given. A new cluster loses the
     /// credentials that `--secure` has created if they are in the scope, except the one that `kr dev` logs in with.
-    fn changes(&self, planned: ChangePlan, dir: &ClusterDir) -> Result<Vec<Change>, CliError> {
+    fn changes(
+        &self,
+        planned: ChangePlan,
+        dir: &ClusterDir,
+        context: &mut Context,
+    ) -> Result<Vec<Change>, CliError> {
         let generated = SecurityDir::of(dir).users().map_err(up_error)?;
         let is_wanted = |change: &Change| match change {
-            Change::SetCredential { user, before, iterations, .. } => {
-                *before != Some(*iterations) || self.passwords.contains_key(user)
+            Change::SetCredential { user, mechanism, before: Some(before), iterations }
+                if !self.passwords.contains_key(user) =>
+            {
+                let has_known_password = self.is_new && generated.contains_key(user);
+                if before != iterations && !has_known_password {
+                    context.warn(&format!(
+                        "warning: user \"{user}\" keeps {before} iterations for {}: a change needs its password",
+                        mechanism.name()
+                    ));
+                }
+                before != iterations && has_known_password
             }
             _ => true,
         };

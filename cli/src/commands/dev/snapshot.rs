@@ -264,13 +264,7 @@ async fn restore(
         Ok(Some(state)) if cluster_dir.is_running() => Some(state),
         _ => None,
     };
-    if running.as_ref().is_some_and(|state| state.ephemeral) {
-        let error =
-            CliError::failed(format!("cannot restore cluster \"{name}\": it is deleted when it stops"));
-        return Err(error.hint(format!(
-            "choose another --name, or discard it with `kr dev down --name {name}` and repeat this command"
-        )));
-    }
+    running.iter().try_for_each(check_restart)?;
 
     let exists = cluster_dir.holds_state();
     if exists {
@@ -288,6 +282,21 @@ async fn restore(
     }
     let name = NameArgs { name: Some(name) };
     up::run(UpArgs { name, shape, fresh: exists, detach: true, ..UpArgs::default() }, context).await
+}
+
+/// Fails if a running cluster cannot be stopped and started again.
+fn check_restart(State { name, ephemeral, pid, .. }: &State) -> Result<(), CliError> {
+    let refused = |reason: &str| CliError::failed(format!("cannot restore cluster \"{name}\": {reason}"));
+    if *pid == Some(1) {
+        return Err(refused("its container would stop with it")
+            .hint("restore it as a second cluster, with another --name"));
+    }
+    if *ephemeral {
+        return Err(refused("it is deleted when it stops").hint(format!(
+            "choose another --name, or discard it with `kr dev down --name {name}` and repeat this command"
+        )));
+    }
+    Ok(())
 }
 
 fn list(snapshots: &Snapshots, context: &mut Context) -> Result<Exit, CliError> {
@@ -330,4 +339,20 @@ fn all_data_in(dir: &Path) -> String {
 fn ask(action: &str, effects: &[String], args: &ConfirmArgs, context: &mut Context) -> Result<(), CliError> {
     let without_person = "repeat with --yes";
     confirm(context, &Question { action, effects, type_to_agree: None, without_person }, args.yes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn first_process_of_a_container_is_not_stopped_for_a_restore() {
+        let is_allowed = |pid| {
+            let mut state =
+                State::new("dev".to_owned(), "id".to_owned(), kr_devcluster::Profile::Fast, false);
+            state.pid = Some(pid);
+            check_restart(&state).is_ok()
+        };
+        assert_eq!([1, 4711].map(is_allowed), [false, true]);
+    }
 }

@@ -5,14 +5,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
+use kr_copy::archive::Archive;
 use kr_devcluster::{ClusterDir, State};
 use kr_maps::CollectMap;
 use kr_ops::apply::positions::{at, file_error};
 use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
+use kr_text::list::first_few;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -21,6 +23,7 @@ use crate::commands::prelude::*;
 use crate::config::Config;
 use crate::config::dev_login::admin_of;
 use crate::context::dev_clusters::up_error;
+use crate::inputs::cluster_files::NAMES_MAX;
 use crate::process::ask::Terminal;
 use crate::process::io::{CapturedOutput, Io};
 
@@ -37,16 +40,36 @@ pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
 }
 
 /// Writes the records, and then commits the offsets.
-pub(super) async fn load(client: &Client, loaded: &Loaded, context: &mut Context) -> Result<(), CliError> {
+pub(super) async fn load(
+    client: &Client,
+    loaded: &Loaded,
+    state: &State,
+    context: &mut Context,
+) -> Result<(), CliError> {
     let mut started: BTreeSet<&str> = BTreeSet::new();
+    let mut skipped = Vec::new();
     for (records, origin) in loaded.manifest.records.iter().zip(&loaded.record_origins) {
         if started.contains(records.topic.as_str())
             || offset_ranges(client, &records.topic, origin).await?.values().all(|(_, end)| end.0 == 0)
         {
             started.insert(&records.topic);
-            write_records(client, records, context).await.map_err(|error| at(error, origin))?;
+            let written = write_records(client, records, context).await.map_err(|error| at(error, origin));
+            written.map_err(|error| {
+                let hint = format!(
+                    "if topic \"{}\" got some records, no later start loads the rest: delete it, or all data with --fresh",
+                    records.topic
+                );
+                if state.ephemeral { error } else { error.hint(hint) }
+            })?;
+        } else {
+            skipped.push(records.path.display().to_string());
         }
     }
+    if !skipped.is_empty() {
+        let files = first_few(&skipped, NAMES_MAX);
+        context.note(&format!("skipped {files}: records are loaded only into topics that never had any"));
+    }
+
     let mut groups: BTreeMap<&str, BTreeMap<TopicPartition, NewOffset>> = BTreeMap::new();
     for (wanted, origin) in loaded.manifest.offsets.iter().zip(&loaded.offset_origins) {
         groups.entry(&wanted.group).or_default().extend(resolve(client, wanted, origin).await?);
@@ -121,17 +144,76 @@ async fn write_records(client: &Client, records: &RecordFile, context: &mut Cont
     }
 }
 
-/// Copies archives with `kr copy`. Its progress stays with the cluster, and groups get their offsets only the first time.
+/// Partitions in which each group has offsets; `None` if they cannot be read.
+type GroupPartitions = BTreeMap<String, Option<Vec<TopicPartition>>>;
+
+async fn partitions_of_groups(client: &Client) -> Result<GroupPartitions, CliError> {
+    let ids: Vec<String> = client.list_groups().await?.0.into_iter().map(|group| group.id).collect();
+    let groups = client.committed_offsets_of(&ids).await.into_iter();
+    Ok(groups
+        .map(|(id, offsets)| (id, offsets.ok().map(|offsets| offsets.into_keys().collect())))
+        .collect_map())
+}
+
+/// Returns the options of `kr copy` that leave out the groups whose offsets an archive would replace.
+async fn group_options(
+    archive: &Path,
+    existing: &GroupPartitions,
+    context: &mut Context,
+) -> Result<Vec<String>, CliError> {
+    if existing.is_empty() {
+        return Ok(Vec::new());
+    }
+    let name = archive.display().to_string();
+    let file = std::fs::File::open(archive)
+        .map_err(|error| CliError::usage(format!("cannot read {name}")).caused_by(error))?;
+
+    let (mut kept, mut options) = (Vec::new(), Vec::new());
+    for (id, group) in Archive::open(file, &name, context).await?.contents.groups {
+        let is_archived = |known: &TopicPartition| {
+            group.offsets.iter().any(|at| *known.topic == *at.topic && known.partition.0 == at.partition)
+        };
+        let has_offsets = match existing.get(&id) {
+            None => false,
+            Some(Some(partitions)) if !group.is_share_group => partitions.iter().any(is_archived),
+            Some(_) => true,
+        };
+        if has_offsets {
+            kept.push(format!("\"{id}\""));
+        } else {
+            options.push(format!("--group={id}"));
+        }
+    }
+    if kept.is_empty() {
+        return Ok(Vec::new());
+    }
+    let kept = first_few(&kept, NAMES_MAX);
+    context.note(&format!("skipped the offsets of {kept} in {name}: groups keep the offsets that they have"));
+    Ok(if options.is_empty() { vec!["--no-groups".to_owned()] } else { options })
+}
+
+/// Copies archives with `kr copy`. Its progress stays with the cluster. Groups get their offsets only the first time, and
+/// only if they had none in these partitions.
 pub(super) async fn load_archives(
+    client: &Client,
     archives: &[PathBuf],
     (dir, state): (&ClusterDir, &State),
     context: &mut Context,
 ) -> Result<(), CliError> {
+    if archives.is_empty() {
+        return Ok(());
+    }
+    // This is read once, so that a later archive can continue an earlier one.
+    let existing = partitions_of_groups(client).await?;
     for archive in archives {
         let progress = dir.progress_dir(archive);
         let has_progress = std::fs::read_dir(&progress).is_ok_and(|mut files| files.next().is_some());
         let mut words: Vec<OsString> = ["kr", "copy", "--yes"].map(OsString::from).into();
-        words.extend(has_progress.then(|| OsString::from("--no-groups")));
+        if has_progress {
+            words.push("--no-groups".into());
+        } else {
+            words.extend(group_options(archive, &existing, context).await?.into_iter().map(OsString::from));
+        }
         let path = std::path::absolute(archive).unwrap_or_else(|_| archive.clone());
         words.extend(["--from-archive".into(), path.into(), "--progress-dir".into(), progress.into()]);
         let admin = admin_of(&state.name, &context.global, &context.config.store, &context.environment);

@@ -51,6 +51,10 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         return refuse(format!("--controllers {wanted}"), has);
     }
 
+    if let Some(wanted) = spec.log_dirs.filter(|wanted| *wanted != state.log_dirs) {
+        return refuse(format!("--log-dirs {wanted}"), format!(" with --log-dirs {}", state.log_dirs));
+    }
+
     let is_separate = state.nodes.iter().any(|node| node.roles == Roles::Controller);
     match spec.layout {
         Some(Layout::Separate) if !is_separate => {
@@ -213,6 +217,7 @@ mod tests {
         let same = Spec {
             nodes: Some(3),
             controllers: Some(3),
+            log_dirs: Some(1),
             layout: Some(Layout::Combined),
             racks: vec!["a".to_owned(), "b".to_owned()],
             port: Some(9092),
@@ -242,6 +247,7 @@ mod tests {
         for (spec, option) in [
             (Spec { ephemeral: true, ..spec() }, "--ephemeral"),
             (Spec { controllers: Some(1), ..spec() }, "--controllers 1"),
+            (Spec { log_dirs: Some(2), ..spec() }, "--log-dirs 2"),
             (Spec { layout: Some(Layout::Separate), ..spec() }, "--roles separate"),
             (Spec { registry: Some(RegistryChoice::On), ..spec() }, "--schema-registry"),
             (Spec { port: Some(7000), ..spec() }, "--port 7000"),

@@ -4,9 +4,9 @@
 
 use std::num::NonZeroU32;
 
-use kr_client::Client;
 use kr_client::admin::{ConfigEdit, ConfigTarget, CredentialChange};
 use kr_client::options::Secret;
+use kr_client::{Client, ErrorCode};
 use kr_kafka::scram::ScramMechanism;
 use kr_wire::ids::NodeId;
 
@@ -25,7 +25,8 @@ const SCRAM_ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).expect("the number is
 /// Adds a user to a running cluster. A user that exists keeps its credentials, so a failed call can be repeated.
 ///
 /// # Errors
-/// Fails if the cluster is open, a file cannot be written, or a broker does not accept the user.
+/// Fails if the cluster is open, a file cannot be written, a broker does not accept the user, or the user has a SCRAM
+/// password that no file has.
 pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Result<Login, UpError> {
     let mode = mode(state)?;
     let dir = SecurityDir::of(cluster_dir);
@@ -33,19 +34,31 @@ pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Re
     let _lock = dir.lock().await?;
     let state = &current_state(cluster_dir, state.clone());
 
+    let options = admin_options(cluster_dir, state)?;
+    let not_added = |error| failed(format!("add user \"{name}\""), &error);
+    let existing = match mode {
+        SecureMode::Scram => scram_mechanisms(options.clone(), name).await.map_err(not_added)?,
+        _ => Vec::new(),
+    };
+    if !existing.is_empty() && !dir.password(name).exists() {
+        return Err(UpError::OwnPassword { user: name.to_owned() });
+    }
+
     let login = Login::create(&dir, state, mode, name)?;
     login.write_files()?;
-    let options = admin_options(cluster_dir, state)?;
     let outcome = match (mode, &login.password) {
         (SecureMode::Plain, _) => {
             let edit = ConfigEdit::set(plain_property(&state.properties), broker::plain_users(&dir)?);
             let brokers = state.nodes.iter().filter(|node| node.roles.is_broker());
             set_config(options, brokers.map(|node| node.id).collect(), edit).await
         }
-        (SecureMode::Scram, Some(password)) => set_scram_password(options, name, password.expose()).await,
+        // The client files use SCRAM-SHA-512.
+        (SecureMode::Scram, Some(password)) if !existing.contains(&ScramMechanism::Sha512) => {
+            add_scram_credentials(options, name, password.expose(), &existing).await
+        }
         _ => Ok(()),
     };
-    outcome.map_err(|error| failed(format!("add user \"{name}\""), &error))?;
+    outcome.map_err(not_added)?;
     Ok(login)
 }
 
@@ -171,10 +184,25 @@ async fn set_config(
     results.into_iter().try_for_each(|(_, result)| result)
 }
 
-async fn set_scram_password(
+/// Returns the mechanisms for which a user has a credential.
+async fn scram_mechanisms(
+    options: kr_client::Options,
+    name: &str,
+) -> Result<Vec<ScramMechanism>, kr_client::Error> {
+    let mut users = Client::connect(options).await?.describe_users(Some(&[name.to_owned()])).await?;
+    match users.pop().map(|(_, credentials)| credentials).transpose() {
+        Ok(credentials) => Ok(credentials.iter().flatten().map(|credential| credential.mechanism).collect()),
+        Err(error) if error.code() == Some(ErrorCode::RESOURCE_NOT_FOUND) => Ok(Vec::new()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Gives a user a credential for each mechanism except the existing ones.
+async fn add_scram_credentials(
     options: kr_client::Options,
     name: &str,
     password: &str,
+    existing: &[ScramMechanism],
 ) -> Result<(), kr_client::Error> {
     let change = |mechanism: ScramMechanism| {
         let salt = rand::random::<[u8; 16]>().to_vec();
@@ -182,8 +210,9 @@ async fn set_scram_password(
         let change = CredentialChange::Set { mechanism, iterations: SCRAM_ITERATIONS, salt, salted_password };
         Some((name.to_owned(), change))
     };
+    let mechanisms = [ScramMechanism::Sha256, ScramMechanism::Sha512].into_iter();
     let changes: Vec<_> =
-        [ScramMechanism::Sha256, ScramMechanism::Sha512].into_iter().filter_map(change).collect();
+        mechanisms.filter(|mechanism| !existing.contains(mechanism)).filter_map(change).collect();
     let results = Client::connect(options).await?.alter_users(&changes).await?;
     results.into_iter().try_for_each(|(_, result)| result)
 }
