@@ -266,6 +266,10 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
 
     warn_of_notices(&plan.tally, context);
     report_omissions(&plan.tally, context);
+    let is_idle = plan.tally.records.is_empty() && plan.tally.done_before == 0;
+    if is_idle && request.history == History::Unsent && args.record.is_none() && plan.has_earlier_progress() {
+        context.note("earlier runs have resent or skipped records; --again includes them");
+    }
     missing_paths.notes().for_each(|note| context.note(&note));
     if decoder.has_skipped_frames() {
         context.warn(

@@ -160,8 +160,26 @@ fn dead_letter_without_key_and_value_is_replaced_by_its_original_or_fails() {
         json!({"value": null, "headers": fields.map(|(name, value)| header(&format!("__streams.errors.{name}"), value))})
     };
     write(&user, "dead", [empty("0"), empty("50")]);
+    let preview = user.kr(&words("resend dead --dry-run"));
+    let preview = text(&[preview.stdout, preview.stderr].concat());
+    assert!(preview.contains(r#"record 0:0 with key "k" and value "7""#), "{preview}");
     expect(&user, "dead", 1, "payments=1 RECORD_NOT_FOUND");
     assert_eq!(run(&user, "consume payments -o 1 -f %k,%v"), "k,7");
+
+    write(&user, "dead -T -1h", [empty("0")]);
+    expect(&user, "dead --offset 2", 1, "OTHER_RECORD");
+}
+
+#[test]
+fn large_and_finished_records_get_advice() {
+    let (user, _) = start("");
+    let large =
+        json!({"value": "a".repeat(2_000_000), "headers": [header("__connect.errors.topic", "payments")]});
+    write(&user, "dead -z zstd", [large]);
+    let (_, message) = user.fails(&words("resend dead --yes"));
+    assert!(message.contains("-z zstd") && !message.contains("--again"), "{message}");
+    expect(&user, "dead --skip", 0, "-=1");
+    assert!(text(&user.kr(&words("resend dead")).stderr).contains("--again includes them"));
 }
 
 #[test]

@@ -160,7 +160,7 @@ pub async fn plan(
 
         let sendable = plan.router.route(matching, &mut plan.tally).await?;
         for (letter, record) in sendable.into_iter().take(remaining) {
-            plan.tally.add_example(&letter.record);
+            plan.tally.add_example(&letter.record, record.as_ref());
             part.select(letter.offsets);
             if let Some(record) = record.as_ref().filter(|record| record.key.is_some()) {
                 plan.keys.entry(Arc::clone(&record.topic)).or_default().add(&letter.record, record);
@@ -371,6 +371,11 @@ pub(super) async fn targets(client: &Client, topics: &[&str]) -> Vec<ResendTarge
 }
 
 impl ResendPlan {
+    /// Returns true if earlier runs are done with the first records of a partition. These are not read, and so not counted.
+    pub fn has_earlier_progress(&self) -> bool {
+        self.partitions.values().any(|part| part.stored.start() > Offset::ZERO)
+    }
+
     /// Reads the keys that the targets already have, and lets them decide about the partitions of the records.
     async fn place_keys(
         &mut self,

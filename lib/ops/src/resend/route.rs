@@ -28,6 +28,9 @@ const SKIP_HINT: &str = "to leave records behind, select them with --record or -
 /// Maximum number of topics that are looked up.
 const TOPICS_MAX: usize = 1_000;
 
+/// Time by which the clock of a producer may be ahead of that of the writer of dead letters.
+const CLOCK_SKEW_MS: i64 = 1_000;
+
 /// Dead letter with the record to send; `None` if it is skipped.
 pub type Routed = (Letter, Option<NewRecord>);
 
@@ -261,7 +264,7 @@ fn position_of_original(origin: &Origin) -> Option<(TopicPartition, Offset)> {
 }
 
 /// Builds the record for the target: a copy of the dead letter, or of the original if the dead letter lacks parts of it.
-/// Fails if the dead letter has no payload and the original cannot be read.
+/// Fails if the dead letter has no payload, and the original cannot be read or seems to be another record.
 fn new_record(
     letter: &ConsumedRecord,
     origin: Option<&Origin>,
@@ -292,9 +295,34 @@ fn new_record(
         return Ok(copy_of_letter);
     }
 
+    if !has_payload && !timestamps_fit(letter.timestamp_ms, origin.timestamp_ms, original.timestamp_ms) {
+        return Err(Box::new(other_record(original)));
+    }
+
     tally.originals.entry(Arc::clone(&copy_of_letter.topic)).or_default().insert(origin.topic.to_string());
     let ConsumedRecord { key, value, headers, .. } = original.clone();
     Ok(NewRecord { key, value, headers, ..copy_of_letter })
+}
+
+/// Returns true if a record can be the original of a dead letter: it has the timestamp that a header names, or else it is
+/// not newer than the dead letter.
+fn timestamps_fit(letter_ms: Option<i64>, header_ms: Option<i64>, original_ms: Option<i64>) -> bool {
+    match (header_ms, letter_ms, original_ms) {
+        (Some(header), _, Some(original)) => header == original,
+        (None, Some(letter), Some(original)) => original <= letter.saturating_add(CLOCK_SKEW_MS),
+        _ => true,
+    }
+}
+
+/// Returns the failure of a dead letter without a payload whose position has a record with an unfitting timestamp.
+fn other_record(ConsumedRecord { topic, partition, offset, .. }: &ConsumedRecord) -> Failure {
+    let message = format!(
+        "the dead letter has no payload, and the timestamp of record {partition}:{offset} of \"{topic}\" does not fit it: \
+        the topic may have been created again"
+    );
+    Failure::new("OTHER_RECORD", &**topic, message).hint(format!(
+        "if it is the right record, send it with `kr resend {topic} --record {partition}:{offset}`; {SKIP_HINT}"
+    ))
 }
 
 /// Copies a dead letter without the headers that its writer has added. The copy gets the time of sending, because retention
@@ -337,7 +365,18 @@ fn nothing_to_send(reason: Failure) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use super::refusal;
+    use super::{refusal, timestamps_fit};
+
+    #[test]
+    fn original_has_the_timestamp_of_the_header_or_is_not_newer_than_its_dead_letter() {
+        let fits = |header, original| timestamps_fit(Some(50_000), header, Some(original));
+        assert_eq!(
+            [0, 50_000, 50_900, 52_000].map(|original| fits(None, original)),
+            [true, true, true, false]
+        );
+        assert_eq!([90_000, 7].map(|original| fits(Some(90_000), original)), [true, false]);
+        assert!(timestamps_fit(None, None, Some(7)));
+    }
 
     #[test]
     fn only_the_user_can_name_the_internal_topic_of_an_application() {

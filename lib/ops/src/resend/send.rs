@@ -231,6 +231,11 @@ fn rejection(router: &mut Router, target: Arc<str>, error: &Error) -> Failure {
     }
     if is_unconfirmed {
         Failure { name: UNCONFIRMED.to_owned(), ..failure.hint(UNCONFIRMED_HINT) }
+    } else if error.code() == Some(ErrorCode::MESSAGE_TOO_LARGE) {
+        failure.hint(
+            "records are resent without compression: raise the limit, or write the record with `kr produce -z zstd` \
+            and mark it as done with --record and --skip",
+        )
     } else {
         failure
     }

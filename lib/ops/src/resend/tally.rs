@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kr_client::ConsumedRecord;
 use kr_client::admin::TopicPartition;
 use kr_client::consume::ReadNotice;
+use kr_client::{ConsumedRecord, NewRecord};
 use kr_text::count::counted;
 
 use crate::report::Failure;
@@ -68,10 +68,11 @@ pub(super) fn describe_example(record: &ConsumedRecord) -> String {
 }
 
 impl Tally {
-    /// Keeps a selected record for the preview, if it is among the first.
-    pub(super) fn add_example(&mut self, record: &ConsumedRecord) {
+    /// Keeps a selected record for the preview, if it is among the first. It gets the key and value that are sent.
+    pub(super) fn add_example(&mut self, record: &ConsumedRecord, sent: Option<&NewRecord>) {
         if self.examples.len() < EXAMPLES_MAX {
-            self.examples.push(record.clone());
+            let (key, value) = sent.map_or((&record.key, &record.value), |sent| (&sent.key, &sent.value));
+            self.examples.push(ConsumedRecord { key: key.clone(), value: value.clone(), ..record.clone() });
         }
     }
 
