@@ -26,6 +26,9 @@ const READ_ONLY: [(&str, &str); 3] =
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
     let action = options.action("alter describe")?;
+    if action == "alter" && options.has("user") && options.has("client") {
+        return Err(options.replaced("--user with --client", Some("use `kr quota set`".to_owned())).into());
+    }
     let (kind, name) = entity(options)?;
     // These have quotas and credentials in place of configs.
     let has_quotas = ["user", "client", "ip"].contains(&kind);

@@ -2,7 +2,8 @@
 //!
 //! As in Kafka, `--topic` is a regular expression except with `--create`.
 
-use kr_client::admin::{Reassignment, TopicPartition};
+use kr_client::ErrorClass;
+use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_health::{MinIsr, Replication};
 use kr_text::causes::with_causes;
 use kr_text::list::comma_separated;
@@ -71,11 +72,6 @@ struct DescribedConfig {
     name: String,
     value: Option<String>,
     source: String,
-}
-
-#[derive(Deserialize)]
-struct BrokerConfig {
-    value: Option<String>,
 }
 
 /// Condition for a partition, given the `min.insync.replicas` of its topic.
@@ -348,19 +344,23 @@ async fn delete(call: &mut Call) -> Result<(), ScriptError> {
     call.change(&[&["topic", "delete", "--"], &words(&names)[..]].concat()).await
 }
 
-/// Creates a missing topic if the brokers would do that for Kafka's clients.
+/// Creates a missing topic if the brokers are known to do that for Kafka's clients. Otherwise, the command that uses the
+/// topic says what is wrong with it.
 pub(super) async fn create_if_missing(call: &mut Call, topic: &str) -> Result<(), ScriptError> {
-    if matching(call, None, true).await?.iter().any(|name| name == topic) {
-        return Ok(());
-    }
     let client = call.context.client().await?;
-    let Some(broker) = client.view().brokers().next().map(|broker| broker.id.to_string()) else {
+    let described = client.describe_topics(&[topic]).await?;
+    let is_missing =
+        described.into_iter().any(|(_, found)| found.is_err_and(|error| error.unknown_resource().is_some()));
+    let Some(broker) = client.view().brokers().next().map(|broker| broker.id).filter(|_| is_missing) else {
         return Ok(());
     };
-    let configs: Vec<BrokerConfig> =
-        call.items(&["broker", "config", "get", &broker, "-k", "auto.create.topics.enable"]).await?;
-    match configs.iter().any(|config| config.value.as_deref() == Some("true")) {
-        true => call.change(&["topic", "create", "--if-not-exists", "--", topic]).await,
-        false => Ok(()),
+    let configs = match client.describe_configs(&ConfigTarget::Broker(broker)).await {
+        Err(error) if error.class() == ErrorClass::Denied => return Ok(()),
+        configs => configs?,
+    };
+    let setting = configs.iter().find(|config| config.name == "auto.create.topics.enable");
+    match setting.and_then(|config| config.value.as_deref()) {
+        Some("true") => call.change(&["topic", "create", "--if-not-exists", "--", topic]).await,
+        _ => Ok(()),
     }
 }

@@ -544,3 +544,43 @@ fn new_preferred_leader_is_elected_unless_the_context_is_read_only() {
     );
     assert_eq!(scripts.done(elect), "Valid replica already elected for partitions t-0\n");
 }
+
+#[test]
+fn console_producer_needs_only_rights_on_its_topic() {
+    let scripts = Scripts::start("--secure scram --topic p-old:1");
+    scripts.done("kr acl add --allow alice --producer --topic p- --prefix --yes");
+    let login = scripts.user.login("alice");
+    let errors = |topic: &str| {
+        let line = format!(
+            "kafka-console-producer --bootstrap-server BROKER --producer.config {login} --topic {topic}"
+        );
+        text(&scripts.run(&line, "").stderr)
+    };
+    assert_eq!(errors("p-old"), "");
+    assert!(errors("p-new").contains("kr topic create"), "{}", errors("p-new"));
+    assert!(errors("other").contains("Describe on"), "{}", errors("other"));
+}
+
+#[test]
+fn stored_format_yields_to_a_serializer_and_is_named_by_the_console_producer() {
+    let scripts = Scripts::start("--topic t:1");
+    let errors = |line: &str| text(&scripts.run(line, "12\n").stderr);
+    assert_eq!(errors("kr kafka-console-producer --topic t"), "");
+    scripts.done("kr context edit dev --topic t --value-type long");
+    assert!(errors("kr kafka-console-producer --topic t").contains("format that the context stores"));
+    errors("kr produce t -X value.serializer=org.apache.kafka.common.serialization.StringSerializer");
+    errors("kr produce t");
+    assert_eq!(scripts.done("kr consume t -f %V,"), "2,8,2,8,");
+}
+
+#[test]
+fn hints_name_the_command_for_quotas_and_the_timeout_of_a_transaction() {
+    let scripts = Scripts::start("--topic t:1");
+    let refused =
+        scripts.run("kr kafka-configs --alter --user a --client b --add-config producer_byte_rate=1", "");
+    assert!(text(&refused.stderr).contains("kr quota set"), "{refused:?}");
+
+    scripts.done("kr dev fault add --from kr --api EndTxn --error PRODUCER_FENCED");
+    let fenced = scripts.run("kr produce t --transactional-id a", "v\n");
+    assert!(text(&fenced.stderr).contains("--transaction-timeout"), "{fenced:?}");
+}

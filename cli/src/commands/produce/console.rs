@@ -74,7 +74,7 @@ fn line_syntax(
     Ok(Some(syntax))
 }
 
-/// Applies the serializers for numbers. Fails for others that would not write the bytes of the input.
+/// Applies the serializers for numbers, text and bytes, which replace the stored format. Fails for others.
 fn set_serializers(args: &mut ProduceArgs, properties: &mut ConsoleProperties) -> Result<(), CliError> {
     let number_of = |class: &str| {
         let keeps_bytes = class.ends_with(".StringSerializer") || class.ends_with(".ByteArraySerializer");
@@ -83,8 +83,10 @@ fn set_serializers(args: &mut ProduceArgs, properties: &mut ConsoleProperties) -
     let expected = "StringSerializer, one for numbers, or --encode for data with a schema";
 
     for field in RecordField::BOTH {
-        if let Some(Some(number)) = properties.parsed(&format!("{field}.serializer"), expected, number_of)? {
-            args.encoding.schemas.set_default_number(field, number);
+        match properties.parsed(&format!("{field}.serializer"), expected, number_of)? {
+            Some(Some(number)) => args.encoding.schemas.set_default_number(field, number),
+            Some(None) => args.encoding.forget_stored(field),
+            None => {}
         }
     }
     Ok(())

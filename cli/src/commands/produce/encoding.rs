@@ -4,7 +4,7 @@ use kr_records::schemas::{
     EncodeError, EncoderOptions, FieldRule, Fields, IdPlace, RecordEncoder, RecordField, RuleSource,
     SchemaAdvisor, SchemaChoice, SchemaName, SchemaWarning,
 };
-use kr_records::topic_format::TopicFormat;
+use kr_records::topic_format::{FieldFormat, TopicFormat};
 use kr_registry::Version;
 use kr_text::causes::with_causes;
 use kr_text::shell;
@@ -40,6 +40,18 @@ impl EncodingArgs {
         self.format().describes(field) && !self.schemas.format().describes(field)
     }
 
+    /// Drops the stored format of a field, unless `--encode` asks for it.
+    pub(super) fn forget_stored(&mut self, field: RecordField) {
+        if !self.encode {
+            self.stored.fields[field] = FieldFormat::default();
+        }
+    }
+
+    /// Returns true if a field is written as it is read.
+    pub(super) fn is_plain(&self, field: RecordField) -> bool {
+        !self.encode && !self.format().describes(field)
+    }
+
     /// Returns true if the values have a schema.
     pub fn encodes_values(&self) -> bool {
         self.encode || self.format().has_schema(RecordField::Value)
@@ -48,7 +60,7 @@ impl EncodingArgs {
     /// Returns the checks for records that do not fit the subjects of their topic. Binary input needs no schema.
     pub fn advisor(&self, is_binary: bool, context: &mut Context) -> SchemaAdvisor {
         let format = self.format();
-        let is_plain = |field| !is_binary && !self.encode && !format.describes(field);
+        let is_plain = |field| !is_binary && self.is_plain(field);
         let has_latest_key_schema = match &format.fields.key.schema {
             _ if format.id_place.is_some_and(|place| place != IdPlace::Prefix) => false,
             Some(name) => matches!(name, SchemaName::Subject(_, Version::Latest)),

@@ -350,6 +350,22 @@ impl ProduceArgs {
         })
     }
 
+    /// Warns of a delimiter or a header that is probably read in another way than it was meant.
+    fn warn_of_misreadings(&self, context: &mut Context) {
+        if let Some(delimiter) = self.delimiter.as_deref().filter(|text| has_unknown_escape(text)) {
+            context.warn(&format!(
+                "warning: -D {delimiter} has an unknown escape, which is taken as text: -D knows only \\t, \\n and \\0"
+            ));
+            context.warn("hint: -f also knows \\r and \\xFF, as in -f '%v\\x1e'");
+        }
+        for name in self.headers.iter().filter_map(|header| name_with_value(header)) {
+            context.warn(&format!(
+                "warning: -H {name}:... is split at its first =, so the text before that becomes the header's key"
+            ));
+            context.warn(&format!("hint: write -H {name}=VALUE"));
+        }
+    }
+
     fn sources(&self, context: &mut Context) -> Result<Vec<Source>, CliError> {
         let stdin = std::path::Path::new("-");
         if self.files.is_empty() {
@@ -372,6 +388,24 @@ fn unescape(text: &str) -> Vec<u8> {
     text.replace("\\t", "\t").replace("\\n", "\n").replace("\\0", "\0").into_bytes()
 }
 
+/// Returns true if a delimiter has an escape sequence that [`unescape`] does not know, such as `\r`, `\x1e` or `\036`.
+fn has_unknown_escape(text: &str) -> bool {
+    text.split('\\').skip(1).any(|rest| match rest.as_bytes() {
+        [b'0', b'0'..=b'7', b'0'..=b'7', ..] => true,
+        [] | [b't' | b'n' | b'0', ..] => false,
+        [first, ..] => first.is_ascii_alphanumeric(),
+    })
+}
+
+/// Returns the KEY of a header that looks like `KEY:VALUE` with a `=` in its value, such as a URL or padded Base64. A name
+/// such as `ns:key` does not look like that.
+fn name_with_value(header: &str) -> Option<&str> {
+    let (key, value) = header.split_once('=')?;
+    let (name, rest) = key.split_once(':')?;
+    let is_name = rest.chars().all(|c| c.is_alphanumeric() || "._-:".contains(c));
+    (!is_name || value.trim_matches('=').is_empty()).then_some(name)
+}
+
 /// Runs `kr produce`: connects, sends the input, accounts for the input that was not sent, and prints the report.
 pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
@@ -382,10 +416,11 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
     let cut = args.cut()?;
     let topic = args.topic(&cut, context)?;
     let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
+    args.warn_of_misreadings(context);
     let mut deliveries = Deliveries::new(failed::create(&args, &rules)?, args.txn.is_some());
 
     let connected = tokio::select! {
-        connected = Sending::connect(&args, topic.as_ref(), context) => connected,
+        connected = Sending::connect(&args, &rules.cut, topic.as_ref(), context) => connected,
         () = signals::interrupted() => Err(sending::interruption()),
     };
     let (inputs, sent, limits) = match connected {

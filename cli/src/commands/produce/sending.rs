@@ -5,12 +5,12 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::{NewRecord, Producer, Transaction};
+use kr_client::{ErrorCode, NewRecord, Producer, Transaction};
 use kr_ops::observer::warn_each;
 use kr_ops::written::{Partitioning, WrittenSample};
 use kr_records::deliveries::Deliveries;
 use kr_records::feed::{FeedError, FeedWarning, RecordFeed, SizeLimits};
-use kr_records::input::{Inputs, JsonLayout, Origin, OtherEncoding};
+use kr_records::input::{Cut, Inputs, JsonLayout, Origin, OtherEncoding};
 use kr_records::rate::RateLimiter;
 use kr_records::schemas::RecordField;
 use kr_wire::compression::Codec;
@@ -34,12 +34,15 @@ pub(super) struct Sending {
     warns_of_fragments: bool,
     /// True if the context, and no option, asks for encoding.
     has_stored_format: bool,
+    /// Field in which a line break shows that the format of `-f` lacks its final delimiter.
+    endless_field: Option<RecordField>,
 }
 
 impl Sending {
     /// Connects, checks the topic and its schemas, and creates the producer. With `--txn`, also begins the transaction.
     pub async fn connect(
         args: &ProduceArgs,
+        cut: &Cut,
         topic: Option<&Arc<str>>,
         context: &mut Context,
     ) -> Result<Self, CliError> {
@@ -80,6 +83,7 @@ impl Sending {
             is_partitioner_requested: args.partitioner.is_some(),
             is_partition_requested: args.partition.is_some(),
         });
+        let endless_field = if let Cut::Format(reader) = cut { reader.endless_field() } else { None };
         Ok(Self {
             feed,
             client,
@@ -88,6 +92,7 @@ impl Sending {
             is_json: args.json,
             warns_of_fragments,
             has_stored_format,
+            endless_field: endless_field.filter(|field| args.encoding.is_plain(*field)),
         })
     }
 
@@ -185,10 +190,21 @@ impl Sending {
             context.warn(&format!("warning: {origin} {reason}"));
             context.warn(&format!("hint: {hint}"));
         };
-        let mut observe = |record: &NewRecord| self.sample.add(record);
-        let Err(error) = self.feed.send_all(inputs, deliveries, &mut warn, &mut observe).await else {
-            return Ok(());
+        let mut with_line_break = None;
+        let mut observe = |record: &NewRecord| {
+            self.sample.add(record);
+            with_line_break =
+                with_line_break.or(self.endless_field.filter(|field| has_line_break(record, *field)));
         };
+        let sent = self.feed.send_all(inputs, deliveries, &mut warn, &mut observe).await;
+        if let Some(field) = with_line_break {
+            context.warn(&format!(
+                "warning: nothing follows the {field} in -f, so it takes the rest of the input, with its line breaks"
+            ));
+            context
+                .warn("hint: for one record per line, end the format with \\n; --binary omits this warning");
+        }
+        let Err(error) = sent else { return Ok(()) };
         Err(match error {
             FeedError::Unreadable(error) => CliError::failed(error.to_string()).caused_by(error.source),
             FeedError::Invalid { .. } if self.is_json => CliError::failed(error.to_string())
@@ -207,6 +223,14 @@ impl Sending {
             FeedError::Producer(error) => error.into(),
         })
     }
+}
+
+fn has_line_break(record: &NewRecord, field: RecordField) -> bool {
+    let data = match field {
+        RecordField::Key => &record.key,
+        RecordField::Value => &record.value,
+    };
+    data.as_ref().is_some_and(|data| data.contains(&b'\n'))
 }
 
 /// Returns the reason for a warning about a text, and a hint.
@@ -237,12 +261,21 @@ async fn commit(transaction: Transaction, deliveries: &mut Deliveries) -> Result
         None | Some(Err(kr_client::Error::Unconfirmed(_))) => deliveries.doubt_written(),
         Some(Err(_)) => deliveries.forget_written(),
     }
-    Ok(committed.ok_or_else(interruption)??)
+    committed.ok_or_else(interruption)?.map_err(transaction_error)
+}
+
+/// Converts the error of a commit or an abort. Brokers also fence a producer whose transaction has timed out.
+fn transaction_error(error: kr_client::Error) -> CliError {
+    match error.code() {
+        Some(ErrorCode::PRODUCER_FENCED | ErrorCode::INVALID_PRODUCER_EPOCH) => CliError::from(error)
+            .hint("a transaction that has timed out fails in the same way; --transaction-timeout gives it more time"),
+        _ => error.into(),
+    }
 }
 
 async fn abort(transaction: Transaction, context: &mut Context) -> Result<(), CliError> {
     match finish(transaction.abort()).await {
-        Some(aborted) => aborted?,
+        Some(aborted) => aborted.map_err(transaction_error)?,
         None => context.note("the broker aborts the transaction after its timeout"),
     }
     context.note("the transaction was aborted: consumers will not see its records");

@@ -39,6 +39,24 @@ fn properties_of_the_producer_take_effect() {
 }
 
 #[test]
+fn probable_misreading_gets_a_warning() {
+    for (options, input, warning, healthy) in [
+        (r"-D \x1e", "a\x1eb", "unknown escape", r"-D \t\0\"),
+        (r"-D \r\n", "a\r\nb", "unknown escape", r"-D \n"),
+        (r"-D \036", "a\x1eb", "unknown escape", r"-D \0"),
+        ("-f %k -Z", "a\nb\n", "nothing follows the key", r"-f %k\n -Z"),
+        ("-f %k,%v", "a,1\nb,2\n", "nothing follows the value", "-f %k,%v --binary"),
+        ("-f %v", "a\nb", "nothing follows the value", r"-f %k\n%v"),
+        ("-H auth:dG9rZW4=", "v", "-H auth=VALUE", "-H auth=dG9rZW4="),
+        ("-H url:http://x/?a=b", "v", "-H url=VALUE", "-H ns:url=http://x/?a=b"),
+    ] {
+        let ran = run(&cluster(), input, &format!("produce u {options}"));
+        assert!(ran.code == 0 && ran.stderr.contains(warning), "{options}: {}", ran.page());
+        printed(&cluster(), input, &format!("produce u {healthy}"));
+    }
+}
+
+#[test]
 fn property_that_cannot_take_effect_fails_before_anything_is_written() {
     for (options, message) in [
         ("-X parse.keys=true", "did you mean parse.key?"),

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use kr_client::Header;
 
 use super::{NumberForm, Piece, Token, no_modifier, parse};
+use crate::schemas::RecordField;
 
 /// Format for reading records.
 #[derive(Debug)]
@@ -105,6 +106,15 @@ impl RecordReader {
         match self.steps.last() {
             Some(Step::Literal(bytes)) => bytes,
             _ => &[],
+        }
+    }
+
+    /// Returns the key or the value if it takes all remaining lines of a text, because nothing follows it in the format.
+    pub fn endless_field(&self) -> Option<RecordField> {
+        match self.steps.last().filter(|_| self.is_text())? {
+            Step::Data(Token::Key, Encoding::Plain) => Some(RecordField::Key),
+            Step::Data(Token::Value, Encoding::Plain) => Some(RecordField::Value),
+            _ => None,
         }
     }
 
