@@ -40,6 +40,7 @@ use kr_text::zone;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 
+use change::journal::Attempt;
 use commands::{Cli, Command};
 use config::Config;
 use context::program::{NestedRun, Program};
@@ -51,7 +52,7 @@ use output::{ViewOptions, schemas, watch_option};
 use parse::guess::{self, Guess, Surroundings, has_foreign_value};
 use parse::piped_names::{self, ExpandedLine};
 use parse::tree::Parsed;
-use parse::{mistyped_secret, output_schema, pasted_comment, repeated_options, tree};
+use parse::{ineffective_options, mistyped_secret, output_schema, pasted_comment, repeated_options, tree};
 use syntax::help;
 
 pub use error::{CliError, Exit};
@@ -113,7 +114,7 @@ fn run_parsed(
         Err(error) => return finish_parse(&error, &args, surroundings, &mut io),
     };
 
-    let (path, _) = args::innermost(&matches);
+    let (path, own_matches) = args::innermost(&matches);
     let overridden = match repeated_options::check(&args, path.split(' ').count(), &cli.global) {
         Ok(warnings) => warnings,
         Err(error) => return error::report(error, &mut io),
@@ -140,7 +141,9 @@ fn run_parsed(
     if selects_nothing {
         return show_nothing(&matches, &mut context).unwrap_or_else(|error| context.report_error(&error));
     }
-    overridden.iter().for_each(|warning| context.warn(&format!("warning: {warning}")));
+    for warning in overridden.into_iter().chain(ineffective_options::warnings(&path, own_matches)) {
+        context.warn(&format!("warning: {warning}"));
+    }
     warn_of_unknown_zone(&mut context);
     carry_out(cli.command, &matches, context)
 }
@@ -157,6 +160,7 @@ fn warn_of_unknown_zone(context: &mut Context) {
 
 /// Prints the result of a command whose list of names is empty: a document without items, or nothing.
 fn show_nothing(matches: &ArgMatches, context: &mut Context) -> Result<Exit, CliError> {
+    Attempt::end(Attempt::begin(matches, context), &Ok(Exit::DONE));
     if context.view.format == output::Format::Json
         && let Some(kind) = schemas::kind_of(&args::innermost(matches).0)
     {
@@ -188,7 +192,10 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
             .map_err(|error| CliError::internal("cannot read the command line").caused_by(error))?;
         let _rights = rights::declare(&matches);
         context.declare_need_of_controller(&matches);
-        commands::run(cli.command, context).await
+        let attempt = Attempt::begin(&matches, context);
+        let outcome = commands::run(cli.command, context).await;
+        Attempt::end(attempt, &outcome);
+        outcome
     })
 }
 
@@ -234,7 +241,9 @@ fn run_in_new_runtime(
         if let Some(interval) = watch_option::interval(matches) {
             return watch::run(matches, interval, context).await;
         }
+        let attempt = Attempt::begin(matches, context);
         let outcome = commands::run(command, context).await;
+        Attempt::end(attempt, &outcome);
         suggest::names(outcome, context).await
     });
     // Without this, a blocked read of standard input would keep the process alive.

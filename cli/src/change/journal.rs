@@ -1,11 +1,53 @@
-//! Reads the journal, for `kr journal` and `kr undo`.
+//! Reads the journal for `kr journal` and `kr undo`, and notes the commands that have started no change.
 
-use kr_client::journal::JournalEntry;
+use clap::ArgMatches;
+use kr_client::journal::{IdleCommand, Journal, JournalEntry};
 use kr_ops::error::Kind;
 use kr_text::count::counted;
 
+use crate::args;
 use crate::context::Context;
-use crate::error::CliError;
+use crate::declaration::{Declaration, Selects};
+use crate::error::{CliError, Exit};
+
+/// Commands with the options of a change that nobody expects `kr undo` to revert, by their first words.
+const NO_ATTEMPTS: [&str; 3] = ["undo", "backup", "txn hung"];
+
+/// Running command that may change a cluster. If it leaves no trace, `kr undo` would take an older change for its own.
+pub struct Attempt {
+    command: String,
+    journal: Journal,
+    journal_bytes: u64,
+}
+
+impl Attempt {
+    /// Returns `None` for another command, for a dry run, and if the journal has no older change.
+    pub fn begin(matches: &ArgMatches, context: &Context) -> Option<Self> {
+        let (command, own) = args::innermost(matches);
+        let flag = |id: &str| own.try_get_one::<bool>(id).ok().flatten().copied();
+        let is_change = flag("dry_run") == Some(false)
+            && flag("yes").is_some()
+            && Declaration::find(&command)?.selects == Selects::Cluster
+            && !NO_ATTEMPTS.iter().any(|words| command.starts_with(words));
+        let journal = context.journal().filter(|_| is_change)?;
+        let journal_bytes = size(&journal).filter(|bytes| *bytes > 0)?;
+        Some(Self { command, journal, journal_bytes })
+    }
+
+    /// Notes the command in the journal, unless it has written an entry.
+    pub fn end(attempt: Option<Self>, outcome: &Result<Exit, CliError>) {
+        let Some(Self { command, journal, journal_bytes }) = attempt else { return };
+        if size(&journal) == Some(journal_bytes) {
+            let has_failed = !outcome.as_ref().is_ok_and(|exit| *exit == Exit::DONE);
+            // The next change warns of a journal that cannot be written.
+            let _ = journal.idle(format!("kr {command}"), has_failed);
+        }
+    }
+}
+
+fn size(journal: &Journal) -> Option<u64> {
+    journal.file().metadata().ok().map(|metadata| metadata.len())
+}
 
 /// Returns the changes of the cluster that `-c` or `-b` selects, or all changes without these options.
 pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliError> {
@@ -41,13 +83,18 @@ pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliE
 
 /// Returns all changes in the journal, oldest first.
 pub fn entries(context: &Context) -> Result<Vec<JournalEntry>, CliError> {
+    read(context).map(|(entries, _)| entries)
+}
+
+/// Like [`entries`], and also returns the commands that have started no change.
+pub fn read(context: &Context) -> Result<(Vec<JournalEntry>, Vec<IdleCommand>), CliError> {
     let Some(journal) = context.journal() else {
         return Err(CliError::new(
             Kind::Config,
             "cannot find the journal: neither $XDG_STATE_HOME nor $HOME is set",
         ));
     };
-    journal.entries().map_err(|error| {
+    journal.read().map_err(|error| {
         CliError::failed(format!("cannot read the journal {}", journal.file().display())).caused_by(error)
     })
 }

@@ -6,7 +6,9 @@ use std::fmt;
 
 use kr_client::options::secret::redact;
 use kr_client::options::service::Service;
+use kr_client::options::{Address, properties};
 use kr_client::safety::Operation;
+use kr_devcluster::is_localhost;
 use kr_ops::error::Kind;
 
 use super::{Config, ValueSource, are_among, dev_login};
@@ -110,6 +112,34 @@ impl Config {
         let is_source = matches!(self.bootstrap.source, ValueSource::Context { .. });
         self.controllers.is_empty()
             && (is_source || are_among(&self.bootstrap.value, &entry.bootstrap_servers))
+    }
+
+    /// Returns the current context if it applies to `--bootstrap-controller`, although nothing shows that these are the
+    /// controllers of its cluster.
+    pub fn assumed_context(&self) -> Option<&str> {
+        let name = &self.context.as_ref().filter(|context| context.source.is_default())?.value.name;
+        let entry = self.store.contexts.get(name).filter(|_| !self.controllers.is_empty())?;
+        let brokers: Vec<Address> =
+            self.bootstrap.value.iter().filter_map(|server| server.parse().ok()).collect();
+        let dev_state = entry.dev.directory().and_then(|directory| directory.state().ok()?);
+
+        let is_own = |controller: Address| {
+            // A local port may belong to any cluster.
+            if controller.host == "localhost" || controller.host.parse().is_ok_and(is_localhost) {
+                dev_state.as_ref().is_some_and(|state| state.ports().any(|port| port == controller.port))
+            } else {
+                brokers.iter().any(|broker| broker.host == controller.host)
+            }
+        };
+        (!self.controllers.iter().all(|server| server.parse().is_ok_and(is_own))).then_some(name)
+    }
+
+    /// Returns true if the secret for SASL is that of the context.
+    pub fn has_login_of_context(&self) -> bool {
+        let secrets =
+            self.properties().filter(|(key, _)| key.starts_with("sasl.") && properties::is_secret(key));
+        let source = secrets.last().map(|(_, value)| &value.source);
+        !self.password_stdin && matches!(source, Some(ValueSource::Context { .. }))
     }
 
     /// Returns an error if these operations would go to a fallback, because the file of the project has changed.

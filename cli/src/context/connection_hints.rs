@@ -30,7 +30,11 @@ impl Context {
 
 fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<String> {
     if !global.bootstrap_controllers.is_empty() {
-        return vec!["the address was set by --bootstrap-controller".to_owned()];
+        let mut hints = vec!["the address was set by --bootstrap-controller".to_owned()];
+        hints.extend(config.assumed_context().map(|name| {
+            format!("the settings of the current context \"{name}\" were used; select another one with -c")
+        }));
+        return hints;
     }
     let source = &config.bootstrap.source;
     let mut hints = vec![if source.is_default() {

@@ -36,7 +36,6 @@ use kr_connect::Connect;
 use kr_kafka::properties::Properties;
 use kr_ops::cluster::lost_quorum::QuorumWatch;
 use kr_ops::error::Kind;
-use kr_ops::identity::Identities;
 use kr_ops::reassign::throttle_alarm::ThrottleAlarm;
 use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
@@ -88,8 +87,8 @@ pub struct Context {
     pub(crate) open_change: Option<JournalEntry>,
     /// Hints about what goes on if the command is interrupted now.
     pub(crate) interruption_hints: Vec<String>,
-    /// Objects that the dry run of a dialog has shown, if the terminal UI runs the command.
-    pub(crate) preview: Option<Arc<OnceLock<Identities>>>,
+    /// Change that the dry run of a dialog has shown, if the terminal UI runs the command.
+    pub(crate) preview: Option<Arc<review_dialog::Preview>>,
     /// Dialog of the terminal UI that shows the review of this dry run.
     pub(crate) dialog: Option<Arc<review_dialog::ReviewDialog>>,
     /// Cluster that a verb of `kr dev` acts on.
@@ -281,10 +280,23 @@ impl Context {
                 CliError::usage(error.to_string()).hint("the address was set by --bootstrap-controller")
             })?;
             options.controllers = true;
+            if options.security.protocol().is_sasl() && config.has_login_of_context() {
+                self.warn_of_assumed_context("gets the login");
+            }
         }
         options.guard = guard;
         options.deadline = self.deadline.clone();
         Ok(options)
+    }
+
+    /// Warns once that the current context is used for controllers that may belong to another cluster.
+    fn warn_of_assumed_context(&mut self, effect: &str) {
+        let Some(name) = self.config.assumed_context() else { return };
+        let line = format!(
+            "warning: --bootstrap-controller {effect} of the current context \"{name}\"; select the context of these controllers with -c"
+        );
+        self.warn(&line);
+        self.previous_messages.insert(line);
     }
 
     /// Returns the client of the schema registry, or `None` if none is configured. It does not connect. Cheap to clone.
@@ -313,7 +325,7 @@ impl Context {
     pub fn add_service(&mut self, service: Service, options: &mut Options) -> Result<(), CliError> {
         let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
         for warning in self.config.add_service(service, options, &mut lookup)? {
-            self.note(&format!("warning: {warning}"));
+            self.warn(&format!("warning: {warning}"));
         }
         Ok(())
     }
@@ -360,7 +372,7 @@ impl Context {
         let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
         let (options, warnings) = config.client_options(&mut lookup)?;
         for warning in warnings {
-            self.note(&format!("warning: {warning}"));
+            self.warn(&format!("warning: {warning}"));
         }
         Ok(Options { logins: self.logins.clone(), unanswered: self.unanswered.clone(), ..options })
     }
@@ -388,7 +400,7 @@ impl Context {
     pub fn warn_of_unused_cluster(&mut self) {
         let GlobalArgs { bootstrap, bootstrap_controllers, context, .. } = &self.global;
         if !bootstrap.is_empty() || !bootstrap_controllers.is_empty() || context.is_some() {
-            self.note("warning: the selected cluster is not used: this command needs no connection");
+            self.warn("warning: the selected cluster is not used: this command needs no connection");
         }
     }
 
@@ -407,6 +419,11 @@ impl Context {
     pub fn show<T: Item>(&mut self, report: &Report<T>) -> Result<Exit, CliError> {
         self.show_contents(AnyReport::of(report), None)?;
         Ok(Exit::of(report))
+    }
+
+    /// Returns the error that the output options would cause for this report, and prints nothing.
+    pub(crate) fn check_view<T: Item>(&self, report: &Report<T>) -> Result<(), CliError> {
+        render::render(AnyReport::of(report), &self.view, Destination::default()).map(drop)
     }
 
     /// Returns true for the usual view, in which an [`Answer`] replaces the items.
@@ -495,7 +512,17 @@ impl Context {
             (Some(watched), None) if self.view.format == Format::Jsonl => {
                 watched.extend(render::named_items(report.items, &self.view)?)
             }
-            _ => self.io.print_result(render::render(report, &self.view, destination)?)?,
+            _ => {
+                let is_made = report.applied == Some(true) && report.failures.is_empty();
+                let text = render::render(report, &self.view, destination).map_err(|error| {
+                    if is_made {
+                        error.hint("the change was made; only its result cannot be shown")
+                    } else {
+                        error
+                    }
+                })?;
+                self.io.print_result(text)?;
+            }
         }
 
         if let Some(warning) = crate::output::sort::warning(report.items, &self.view) {

@@ -3,8 +3,9 @@
 //! The context holds the entry, so that an interrupted command still records how to undo the completed parts.
 
 use jiff::Timestamp;
-use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
+use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome, RunningChange};
 use kr_client::undo::UndoData;
+use kr_ops::change::Change;
 use kr_ops::review::{Reviewed, Risk};
 use kr_text::causes::with_causes;
 
@@ -21,6 +22,8 @@ pub struct JournalEntry {
     pub so_far: Option<UndoData>,
     /// Undo data of the part whose request has no answer yet.
     pub(super) in_flight: Option<UndoData>,
+    /// Tells `kr undo` and `kr reassign cancel` of moves that Kafka does not know yet.
+    _running: Option<RunningChange>,
 }
 
 impl JournalEntry {
@@ -60,6 +63,7 @@ pub fn open_journal_entry(
 ) -> Option<JournalEntry> {
     signals::expect_cleanup();
     let journal = context.journal()?;
+    context.warn_of_assumed_context("journals this change under the name");
     let review = reviewed.review();
     let begun = ChangeStart {
         at: Timestamp::now().to_string(),
@@ -74,7 +78,20 @@ pub fn open_journal_entry(
         topic_ids: reviewed.identities().journaled_topic_ids(),
     };
     match journal.begin(begun) {
-        Ok(id) => Some(JournalEntry { journal, id, risk: review.risk, so_far: None, in_flight: None }),
+        Ok(id) => {
+            let is_delayed =
+                |change: &Change| matches!(change, Change::MoveReplicas(step) if step.starts_later());
+            let running = reviewed.intent().changes.iter().any(is_delayed).then(|| journal.announce(&id));
+            let risk = review.risk;
+            Some(JournalEntry {
+                journal,
+                id,
+                risk,
+                so_far: None,
+                in_flight: None,
+                _running: running.flatten(),
+            })
+        }
         Err(error) => {
             cannot_write(context, &journal, &error);
             None

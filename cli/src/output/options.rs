@@ -234,7 +234,6 @@ impl ViewOptions {
         match self.format {
             Format::Name => false,
             Format::JsonPath | Format::Template => self.text.contains(field),
-            Format::Table | Format::Wide => true,
             _ => self.columns.is_empty() || self.columns.iter().any(|column| normal(column) == field),
         }
     }

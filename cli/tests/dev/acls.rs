@@ -1,6 +1,6 @@
 //! Tests of ACLs on a dev cluster: learning them, and enforcing what was learned.
 
-use super::{User, text};
+use super::{User, text, words};
 
 const LEARN: &str = "authorizer.class.name=kr.LearningAuthorizer";
 const ENFORCE: &str = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
@@ -17,6 +17,9 @@ fn open_cluster_warns_that_acls_are_not_enforced() {
     let output = user.kr(&["acl", "add", "--deny", "*", "--op", "all", "--topic", "*", "--yes"]);
     assert!(output.status.success() && text(&output.stderr).contains("does not enforce"), "{output:?}");
     user.done(&["topic", "create", "orders"]);
+    for line in ["acl can a read topic:orders", "acl who-can read topic:orders"] {
+        assert!(text(&user.kr(&words(line)).stderr).contains("does not enforce"), "{line}");
+    }
     assert!(user.fails(&["dev", "acls"]).1.contains("--learn-acls"));
 }
 
@@ -56,4 +59,23 @@ fn learned_acls_allow_the_same_work_and_nothing_else() {
     user.fails(&["topic", "describe", "other"]);
     let logs = user.done(&["dev", "logs"]);
     assert!(logs.contains("kr acl add --allow User:ANONYMOUS --op describe --topic other"), "{logs}");
+}
+
+#[test]
+fn mistakes_with_users_and_their_quotas_are_caught() {
+    let user = User::new();
+    up(&user, &[]);
+    let said = |line: &str| text(&user.kr(&words(line)).stderr).to_string();
+
+    assert_eq!(user.fails(&words("user set u --generate --columns pasword")).0, 2);
+    assert_eq!(user.done(&words("user list -o name")), "");
+    assert!(said("user set u --generate --columns name").contains("the password of user \"u\" is"));
+    assert!(said("user set User:v --generate").contains("literal name"));
+    assert!(said("quota set --user * producer_byte_rate=1MB").contains("literal name"));
+
+    assert!(!said("quota effective --client-id app").contains("--user"));
+    let misspelled = said("quota set --user-default consumer_byte_rate=3MB --columns nope");
+    assert!(misspelled.contains("the change was made"), "{misspelled}");
+    assert!(said("quota effective --client-id app").contains("add --user"));
+    assert!(!said("quota effective --client-id app --user u").contains("--user"));
 }

@@ -111,3 +111,11 @@ fn undo_spares_a_recreated_user_but_ignores_another_mechanism() {
     user.done(&["undo", &third, "--yes"]);
     user.done(&["undo", &second, "--yes"]);
 }
+
+#[test]
+fn undo_spares_a_password_that_was_replaced_while_another_was_added() {
+    let user = cluster();
+    let first = change(&user, "user set bob --generate");
+    change(&user, "user set bob --generate --mechanism sha256,sha512");
+    assert_refused(&user, &first, "credentials of user \"bob\" were set or deleted after the change");
+}

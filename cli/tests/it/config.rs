@@ -123,7 +123,7 @@ fn unsupported_properties_cause_a_warning() {
     warning: unknown client property "colour", set by FILE
     "#);
     let quiet = kr_on(&cluster, &["-q", "topic", "list", "--command-config", &file.display().to_string()]);
-    assert_eq!(quiet.stderr, "");
+    assert_eq!(quiet.stderr, ran.stderr);
 }
 
 #[test]

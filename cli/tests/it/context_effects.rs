@@ -195,3 +195,82 @@ fn changed_project_file_stops_only_the_changes_that_it_would_redirect() {
     assert_eq!(["", " -c prod", " -b CLOSED"].map(exit_code), [refused, refused, unreachable]);
     assert_eq!(exit_code(" -c prod -b CLOSED"), refused, "the rules of the project's context would be lost");
 }
+
+#[test]
+fn login_of_the_current_context_for_unknown_controllers_is_warned_of() {
+    let shell = Shell::new();
+    let login = "-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=PLAIN -X sasl.username=ops";
+    shell.done(&format!("context add prod -b p:1 {login} --sasl-password-stdin <<< secret"));
+    let said =
+        |options: &str| shell.run(&format!("context export --as java -q --bootstrap-controller {options}")).1;
+
+    assert!(said("other:2").contains("gets the login of the current context \"prod\""));
+    for options in ["p:2", "other:2 -c prod", "other:2 -X security.protocol=PLAINTEXT"] {
+        assert!(!said(options).contains("warning"), "{options}");
+    }
+}
+
+#[test]
+fn edit_refuses_a_property_that_a_stored_one_would_override() {
+    let shell = Shell::new();
+    shell.done("context add p -b p:1 -X sasl.mechanisms=PLAIN -X sasl.username=old -X sasl.password=env:OLD");
+    for (pair, keys) in [
+        ("sasl.mechanism=SCRAM-SHA-512", "sasl.mechanisms"),
+        ("sasl.jaas.config=env:NEW", "sasl.username,sasl.password"),
+    ] {
+        let (code, said) = shell.run(&format!("context edit p -X {pair}"));
+        assert!(code == 2 && said.contains(&format!("--unset {keys}")), "{said}");
+        shell.done(&format!("context edit p -X {pair} --unset {keys}"));
+    }
+    shell.done("context edit p -X sasl.password=env:NEWER -X sasl.mechanisms=PLAIN");
+}
+
+#[test]
+fn only_usable_addresses_are_stored() {
+    let shell = Shell::new();
+    shell.done("context add p -b SASL_SSL://p:1,q,");
+    for line in ["context edit p -b ", "context add q -b ,", "context edit p -b a:1;b:2"] {
+        assert_eq!(shell.run(line).0, 2, "{line}");
+    }
+    shell.done("context edit p -b ${env:BROKERS}");
+}
+
+#[test]
+fn export_spares_the_files_of_contexts_and_names_variables() {
+    let shell = Shell::new();
+    shell.write("client.properties", "bootstrap.servers=p:1\nsasl.username=u\nsasl.password=pw\n");
+    shell.done("context add p --command-config client.properties");
+    let export = "context export p --as java --replace --out";
+
+    assert_eq!(shell.run(&format!("{export} client.properties")).0, 6);
+    assert_eq!(shell.run(&format!("{export} -")).0, 2);
+    assert!(!shell.done(&format!("{export} client")).contains("warning"));
+    assert!(shell.done(&format!("KR_SASL_USERNAME=v {export} client")).contains("of $KR_SASL_USERNAME"));
+}
+
+#[test]
+fn selections_that_will_not_work_are_warned_of_even_with_quiet() {
+    let shell = Shell::new();
+    shell.done("context add prod -b p:1");
+    shell.write("k.yml", "contexts:\n  test:\n    brokers: [t:1]\n");
+    assert!(shell.done("context import kafkactl k.yml --use -q").contains("--use has no effect"));
+
+    shell.write(".kr.toml", "contexts.team.bootstrap_servers = 't:1'");
+    assert!(shell.done("context export --as java -q").contains(".kr.toml"));
+    shell.done("context trust --yes");
+    assert!(shell.done("context use team -q").contains("outside its project"));
+    assert_eq!(shell.done("context use prod -q"), "");
+}
+
+#[test]
+fn changes_keep_comments_and_name_abandoned_secrets() {
+    let shell = Shell::new();
+    let text = "current = 'p' # one\n[contexts.p]\n# two\nbootstrap_servers = 'p:1' # three\n";
+    shell.write(".config/kr/config.toml", text);
+    shell.done("context use p");
+    assert!(!shell.done("context edit p -b q:1 --sasl-password-stdin <<< secret").contains("not deleted"));
+
+    let text = std::fs::read_to_string(shell.home.path().join(".config/kr/config.toml")).unwrap();
+    assert_eq!(text.matches('#').count(), 3, "{text}");
+    assert!(shell.done("context remove p").contains("p.sasl.password was not deleted"));
+}

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::undo::UndoData;
-use kr_os::lock::UpdateLock;
+use kr_os::lock::{LockedFile, UpdateLock, is_locked};
 use kr_os::private_file::{ExistingFile, open_private};
 
 /// Size of the end of the journal in which a new id must not occur. Only ids of the same second can be equal.
@@ -94,6 +94,18 @@ impl JournalEntry {
     }
 }
 
+/// Command that could have made a change, and has changed nothing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IdleCommand {
+    /// Name of the command, or its action.
+    pub name: String,
+    /// True if it has failed or was refused.
+    pub has_failed: bool,
+    /// Number of earlier entries, which follows from its place in the file.
+    #[serde(skip)]
+    pub entries_before: usize,
+}
+
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "event", rename_all = "kebab-case")]
 enum JournalLine {
@@ -111,6 +123,21 @@ enum JournalLine {
         id: String,
         by: String,
     },
+    Idle(IdleCommand),
+}
+
+/// Shows other commands that a change is in progress, until it is dropped or the process ends.
+#[derive(Debug)]
+pub struct RunningChange {
+    path: PathBuf,
+    _lock: LockedFile,
+}
+
+impl Drop for RunningChange {
+    fn drop(&mut self) {
+        // A file that remains has no lock, and so no meaning.
+        let _ = fs::remove_file(&self.path);
+    }
 }
 
 /// Journal in a file.
@@ -155,15 +182,42 @@ impl Journal {
         self.append(&JournalLine::Undone { id: id.to_owned(), by: by.to_owned() })
     }
 
+    /// Announces that this process is making a change. Returns `None` if the file system does not allow that.
+    pub fn announce(&self, id: &str) -> Option<RunningChange> {
+        let path = self.lock_file(id);
+        let file = open_private(&path, ExistingFile::Keep).ok()?;
+        Some(RunningChange { path, _lock: LockedFile::try_lock(file).ok()?? })
+    }
+
+    /// Returns true if a process has announced this change, and is still making it.
+    pub fn is_running(&self, id: &str) -> bool {
+        is_locked(&self.lock_file(id)).unwrap_or(false)
+    }
+
+    fn lock_file(&self, id: &str) -> PathBuf {
+        self.file.with_file_name(format!("{id}.lock"))
+    }
+
+    /// Writes that a command has ended without starting a change.
+    pub fn idle(&self, name: String, has_failed: bool) -> io::Result<()> {
+        self.append(&JournalLine::Idle(IdleCommand { name, has_failed, entries_before: 0 }))
+    }
+
     /// Returns all changes, oldest first. Empty if the file does not exist.
     pub fn entries(&self) -> io::Result<Vec<JournalEntry>> {
+        self.read().map(|(entries, _)| entries)
+    }
+
+    /// Like [`Journal::entries`], and also returns the commands that have started no change.
+    pub fn read(&self) -> io::Result<(Vec<JournalEntry>, Vec<IdleCommand>)> {
         let file = match File::open(&self.file) {
             Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok((Vec::new(), Vec::new())),
             Err(error) => return Err(error),
         };
         let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
         let mut entries: Vec<JournalEntry> = Vec::new();
+        let mut idle = Vec::new();
         for line in BufReader::new(file).split(b'\n') {
             match serde_json::from_slice(&line?) {
                 Ok(JournalLine::Begun { id, begun }) => {
@@ -175,6 +229,8 @@ impl Journal {
                 }
                 Ok(JournalLine::Ended { id, ended }) => {
                     if let Some(index) = indexes.get(&id) {
+                        // A change that has completed after its undo is in effect again.
+                        entries[*index].undone_by.take_if(|_| ended.outcome == Outcome::Done);
                         entries[*index].ended = Some(ended);
                     }
                 }
@@ -183,11 +239,14 @@ impl Journal {
                         entries[*index].undone_by = Some(by);
                     }
                 }
+                Ok(JournalLine::Idle(command)) => {
+                    idle.push(IdleCommand { entries_before: entries.len(), ..command })
+                }
                 // The line is incomplete after a crash, or was written by a newer version.
                 Err(_) => {}
             }
         }
-        Ok(entries)
+        Ok((entries, idle))
     }
 
     fn recent_text(&self) -> io::Result<String> {
@@ -276,6 +335,32 @@ mod tests {
         assert_eq!(entries[0].ended, Some(ended()));
         assert_eq!(entries[0].undone_by.as_deref(), Some(second.as_str()));
         assert_eq!((&entries[1].begun, &entries[1].ended), (&begun("create 2 topics"), &None));
+    }
+
+    #[test]
+    fn change_runs_while_it_is_announced() {
+        let dir = tempfile::tempdir().unwrap();
+        let journal = Journal::at(dir.path().join("journal.jsonl"));
+
+        let running = journal.announce("one");
+        assert!(journal.is_running("one") && !journal.is_running("other"));
+        drop(running);
+        assert!(!journal.is_running("one"));
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn change_that_completes_after_its_undo_can_be_undone_again() {
+        let dir = tempfile::tempdir().unwrap();
+        let journal = Journal::at(dir.path().join("journal.jsonl"));
+        for outcome in [Outcome::Done, Outcome::Partly] {
+            let id = journal.begin(begun("one")).unwrap();
+            journal.undone(&id, "other").unwrap();
+            journal.end(&id, ChangeEnd { outcome, ..ended() }).unwrap();
+        }
+
+        let undoable: Vec<bool> = journal.entries().unwrap().iter().map(JournalEntry::is_undoable).collect();
+        assert_eq!(undoable, [true, false]);
     }
 
     #[test]

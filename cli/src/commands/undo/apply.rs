@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use kr_client::Client;
 use kr_client::journal::JournalEntry;
-use kr_client::journal::Outcome;
 use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
 use kr_connect::Connect;
 use kr_maps::CollectMap;
@@ -12,7 +11,7 @@ use kr_ops::send::Target;
 use kr_ops::topic::connectors::Workers;
 use kr_ops::undo::connector_secrets::SuppliedSecrets;
 use kr_ops::undo::connectors::ConnectorUndo;
-use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, undo_data_of};
+use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, skipped_command, undo_data_of};
 use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::undo_plan::UndoPlan;
 use kr_ops::undo::value::RestoredValue;
@@ -22,7 +21,7 @@ use kr_text::size::parse_bytes;
 
 use super::secrets;
 use crate::change::confirm::with_place;
-use crate::change::journal::entries;
+use crate::change::journal::{self, entries};
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 
@@ -143,7 +142,7 @@ pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, C
     // A user who names no change may not know which one is the last.
     args.change.always_asks = args.id.is_none();
 
-    let entry = find_change_to_undo(args.id.as_deref().unwrap_or("last"), context)?;
+    let entry = find_change_to_undo(&args, context)?;
     let mut undo = undo_data_of(&entry)?;
     if args.chooses_rate() && !undo.set_throttle(args.throttle) {
         let option = if args.no_throttle { "--no-throttle" } else { "--throttle" };
@@ -168,23 +167,21 @@ pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, C
     }
 }
 
-/// Finds a change in the journal. Warns if `last` selects an earlier change because the newest one has failed.
-fn find_change_to_undo(id: &str, context: &mut Context) -> Result<JournalEntry, CliError> {
-    let journal = entries(context)?;
-    let has_failed =
-        |entry: &JournalEntry| entry.ended.as_ref().is_some_and(|end| end.outcome == Outcome::Failed);
-    let skipped_action = match journal.last() {
-        Some(newest) if id == "last" && has_failed(newest) => Some(newest.begun.action.clone()),
-        _ => None,
-    };
-
-    let entry = find_change(id, journal)?;
-    if let Some(action) = skipped_action {
-        context.warn(&format!(
-            "warning: the last change failed ({action}), so an earlier change is undone instead ({})",
-            entry.begun.action
-        ));
+/// Finds a change in the journal. If that skips a command without effect, it warns, or refuses to undo the change unseen.
+fn find_change_to_undo(args: &ApplyArgs, context: &mut Context) -> Result<JournalEntry, CliError> {
+    let id = args.id.as_deref().unwrap_or("last");
+    let (entries, idle) = journal::read(context)?;
+    let entry = find_change(id, entries.clone())?;
+    if id != "last" || !entry.is_undoable() {
+        return Ok(entry);
     }
+    let Some(skipped) = skipped_command(&entry, &entries, idle) else { return Ok(entry) };
+
+    let outcome = if skipped.has_failed { "failed" } else { "had no effect" };
+    let reason = format!("the last change {outcome} ({})", skipped.name);
+    require_id_or_question(args, &entry, &reason, context)?;
+    context
+        .warn(&format!("warning: {reason}, so an earlier change is undone instead ({})", entry.begun.action));
     Ok(entry)
 }
 
@@ -197,6 +194,7 @@ async fn apply_to_cluster(
 ) -> Result<Exit, CliError> {
     check_cluster(entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
+    refuse_waiting_run(&client, entry, context).await?;
     let parts = read_parts(&client, entry, undo, context).await?;
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
@@ -220,7 +218,7 @@ async fn apply_to_cluster(
     });
     let reviewed = change::review(context, intent).await?;
     if reviewed.review().deletes_records {
-        require_id_or_question(args, entry, context)?;
+        require_id_or_question(args, entry, "undoing it can delete records", context)?;
     }
     let sent = change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         report.items = parts::restored(&parts, sent);
@@ -239,17 +237,39 @@ async fn apply_to_cluster(
     print(report, context)
 }
 
+/// Refuses to undo a run that is paused or between two waves, because it would not notice the undo.
+async fn refuse_waiting_run(
+    client: &Client,
+    entry: &JournalEntry,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let Some(planned) = change::reassignment::live_runs(client, context).remove(&entry.id) else {
+        return Ok(());
+    };
+    if client.list_reassignments(None).await?.keys().any(|name| planned.contains(name)) {
+        return Ok(());
+    }
+
+    let id = &entry.id;
+    let message = format!("did not undo {id}: its command is still running, and will start its next wave");
+    Err(CliError::new(Kind::Refused, message)
+        .hint(format!("interrupt that command, and then run `kr undo {id}`")))
+}
+
 /// Refuses to undo the last change unseen. It may be another one than the user has in mind.
-fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Context) -> Result<(), CliError> {
+fn require_id_or_question(
+    args: &ApplyArgs,
+    entry: &JournalEntry,
+    reason: &str,
+    context: &Context,
+) -> Result<(), CliError> {
     let is_asked = context.io.can_ask() && !args.change.confirm.yes;
     if args.id.is_some() || args.change.dry_run || is_asked {
         return Ok(());
     }
 
-    let message = format!(
-        "did not undo \"{}\": undoing it can delete records, so specify the id of the change",
-        entry.begun.action
-    );
+    let message =
+        format!("did not undo \"{}\": {reason}, so specify the id of the change", entry.begun.action);
     let unsafe_option = if args.anyway { " --unsafe" } else { "" };
     Err(CliError::new(Kind::Refused, message)
         .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id)))

@@ -107,9 +107,11 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
         password: Password::Known(Secret::new(password.clone())),
     };
     let credentials = mechanisms.iter().zip(&rows).map(credential).collect();
-    let reviewed = change::review(context, Change::SetCredentials(credentials).into()).await?;
-
     let mut report = Report::of(rows);
+    // A generated password is shown only once.
+    context.check_view(&report)?;
+
+    let reviewed = change::review(context, Change::SetCredentials(credentials).into()).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         // The rows may hold the generated password, which is shown only if every mechanism was set.
         if !sent.failures.is_empty() {
@@ -118,14 +120,14 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     })
     .await?;
 
-    let exit = context.show(&report)?;
+    let shown = context.show(&report);
     if let Some(generated) = report.items.iter().find_map(|row| row.password.as_ref())
-        && !context.view.holds("password")
+        && (shown.is_err() || !context.view.holds("password"))
     {
         // The password cannot be read later, so it is printed even with --quiet.
         context.warn(&format!("the password of user \"{}\" is {generated}", args.name));
     }
-    Ok(exit)
+    shown
 }
 
 /// Returns the credentials of a user; empty if there are none.

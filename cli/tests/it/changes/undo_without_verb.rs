@@ -97,3 +97,45 @@ fn undo_that_finds_no_record_to_delete_needs_no_id() {
     assert_eq!(fixture.line("undo --yes").code, 0);
     assert!(!fixture.has("new"));
 }
+
+#[test]
+fn undo_after_a_command_without_effect_needs_an_id_if_nobody_is_asked() {
+    for (line, reason) in
+        [("topic delete orders --if-exists --yes", "had no effect"), ("topic delete missing --yes", "failed")]
+    {
+        let fixture = after_deletion();
+        fixture.line(line);
+
+        let refused = fixture.line("undo --yes");
+        assert!(refused.code == 6 && refused.stderr.contains(reason), "{line}\n{}", refused.page());
+        assert!(!fixture.has("orders"));
+        let warned = fixture.line("undo last");
+        assert!(warned.code == 0 && warned.stderr.contains(reason), "{line}\n{}", warned.page());
+    }
+}
+
+#[test]
+fn undo_walks_back_past_reads_dry_runs_and_repeated_attempts() {
+    let fixture = after_deletion();
+    assert_ne!(fixture.line("topic delete missing --yes").code, 0);
+    for line in
+        ["topic create new -p 1", "topic list", "topic delete new --dry-run", "undo --yes", "undo --yes"]
+    {
+        let ran = fixture.line(line);
+        assert!(ran.code == 0 && !ran.stderr.contains("earlier change"), "{line}\n{}", ran.page());
+    }
+    assert!(fixture.has("orders"));
+}
+
+#[test]
+fn undo_stops_only_once_at_a_command_without_effect() {
+    let fixture = after_deletion();
+    for line in ["topic create a -p 1", "topic create a --if-not-exists", "topic create b -p 1", "undo --yes"]
+    {
+        assert_eq!(fixture.line(line).code, 0, "{line}");
+    }
+    assert_eq!(fixture.line("undo --yes").code, 6);
+    assert_eq!(fixture.line("undo last --yes").code, 0);
+    assert_eq!(fixture.line("undo --yes").code, 0);
+    assert!(fixture.has("orders"));
+}

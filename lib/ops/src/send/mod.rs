@@ -19,7 +19,7 @@ mod planned_leaders;
 mod requests;
 mod sent;
 mod throttles;
-mod undo;
+pub(crate) mod undo;
 
 use kr_client::undo::{TopicBefore, UndoData};
 use kr_client::{Client, Route};

@@ -117,7 +117,8 @@ fn lost(secrets: Vec<String>) -> Option<UndoData> {
     })
 }
 
-fn password(user: &str, mechanism: ScramMechanism) -> String {
+/// Describes a password that cannot be restored.
+pub(crate) fn password(user: &str, mechanism: ScramMechanism) -> String {
     format!("the {} password of user \"{user}\"", mechanism.name())
 }
 

@@ -1,6 +1,6 @@
 //! Finds a change in the journal, and checks that it can be undone on this cluster.
 
-use kr_client::journal::{JournalEntry, Outcome};
+use kr_client::journal::{IdleCommand, JournalEntry, Outcome};
 use kr_client::undo::UndoData;
 use kr_text::list::first_few;
 use kr_text::shell;
@@ -22,15 +22,10 @@ pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEn
     if id == "last" {
         // Repeating the command undoes earlier changes. An undo itself can only be undone by its id. An irreversible
         // change is not skipped, because otherwise an older change would be undone unexpectedly.
-        let has_no_effect = |entry: &JournalEntry| {
-            let outcome = entry.ended.as_ref().map(|ended| ended.outcome);
-            matches!(outcome, Some(Outcome::Failed | Outcome::Unchanged))
-        };
-        let found = entries.into_iter().rev().find(|entry| {
-            entry.undone_by.is_none()
-                && !entry.begun.action.starts_with(ACTION_PREFIX)
-                && !has_no_effect(entry)
-        });
+        let found = entries
+            .into_iter()
+            .rev()
+            .find(|entry| entry.undone_by.is_none() && !is_undo(entry) && !has_no_effect(entry));
         return found.ok_or_else(|| OpsError::failed("no change can be undone"));
     }
     entries.retain(|entry| entry.id.starts_with(id));
@@ -41,6 +36,41 @@ pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEn
         count => Err(OpsError::usage(format!("\"{id}\" matches {count} changes"))
             .hint("`kr journal` shows their full ids")),
     }
+}
+
+fn is_undo(entry: &JournalEntry) -> bool {
+    entry.begun.action.starts_with(ACTION_PREFIX)
+}
+
+pub(super) fn has_no_effect(entry: &JournalEntry) -> bool {
+    entry.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Failed | Outcome::Unchanged))
+}
+
+/// Returns a command without effect that `last` has skipped to reach `found`. The user may mean that command.
+pub fn skipped_command(
+    found: &JournalEntry,
+    entries: &[JournalEntry],
+    mut idle: Vec<IdleCommand>,
+) -> Option<IdleCommand> {
+    let found_at = entries.iter().position(|entry| entry.id == found.id)?;
+    for (index, entry) in
+        entries.iter().enumerate().filter(|(_, entry)| has_no_effect(entry) && !is_undo(entry))
+    {
+        let has_failed = entry.ended.as_ref().is_some_and(|ended| ended.outcome == Outcome::Failed);
+        idle.push(IdleCommand { name: entry.begun.action.clone(), has_failed, entries_before: index });
+    }
+    idle.retain(|command| command.entries_before > found_at);
+    idle.sort_by_key(|command| command.entries_before);
+
+    idle.into_iter().rev().find(|command| {
+        let (before, after) = entries.split_at(command.entries_before);
+        // A user who goes on after a failure has seen it.
+        let is_settled =
+            command.has_failed && after.iter().any(|entry| !is_undo(entry) && !has_no_effect(entry));
+        let mut undos = before[found_at..].iter().filter_map(|entry| entry.undone_by.as_ref());
+        let was_passed = undos.any(|undo| after.iter().any(|entry| entry.id == *undo));
+        !is_settled && !was_passed
+    })
 }
 
 /// Returns the undo data of a change, or an error if it cannot be undone.

@@ -7,16 +7,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::ConfigTarget;
-use kr_client::journal::{JournalEntry, Outcome};
+use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
 use kr_client::undo::UndoData;
+use kr_kafka::scram::ScramMechanism;
 
+use super::entry::has_no_effect;
 use super::intent::ACTION_PREFIX;
 use super::undo_plan::UndoPlan;
 use crate::config::key_change::target;
 use crate::error::OpsError;
 use crate::observer::{Observer, warn_each};
 use crate::send::Target;
+use crate::send::undo::password;
 use crate::topic::lookup::existing_topics;
 
 /// Marks the values of replaced objects as changed since `entry`, and warns of these objects.
@@ -98,9 +101,6 @@ fn later_changes<'a>(entry: &JournalEntry, journal: &'a [JournalEntry]) -> Vec<&
         (Some(own), Some(other)) => own == other,
         _ => entry.begun.bootstrap.iter().any(|server| other.begun.bootstrap.contains(server)),
     };
-    let has_no_effect = |other: &JournalEntry| {
-        other.ended.as_ref().is_some_and(|end| matches!(end.outcome, Outcome::Failed | Outcome::Unchanged))
-    };
 
     let later = journal.iter().skip_while(|other| other.id != entry.id).skip(1);
     later.filter(is_same_cluster).filter(|other| !has_no_effect(other)).collect()
@@ -152,7 +152,10 @@ fn created_mechanisms(part: &UndoData, user: &str) -> Vec<i8> {
 /// Returns true if a change may have set or deleted a credential of a user that `earlier` has created.
 fn replaces_credential(entry: &JournalEntry, user: &str, earlier: &UndoData) -> bool {
     let created: Vec<i8> = parts_of(entry).iter().flat_map(|part| created_mechanisms(part, user)).collect();
-    if !created.is_empty() {
+    let passwords =
+        [ScramMechanism::Sha256, ScramMechanism::Sha512].map(|mechanism| password(user, mechanism));
+    let replaces = |part: &UndoData| matches!(part, UndoData::Irreversible { secrets, .. } if secrets.iter().any(|lost| passwords.contains(lost)));
+    if !created.is_empty() && !parts_of(entry).iter().any(replaces) {
         return created_mechanisms(earlier, user).iter().any(|mechanism| created.contains(mechanism));
     }
 
