@@ -4,11 +4,11 @@
 //!
 //! The user has confirmed the change in the terminal UI before. Yes/no questions are therefore answered with yes, and
 //! questions for a name with the typed text. If another name is required, it is returned to the terminal UI. The command
-//! stops if its targets are no longer those that its dry run has shown.
+//! keeps the plan and the offsets of its dry run, and stops if it would do anything else that the dry run has not shown.
 
 use std::ffi::OsString;
 use std::io::{self, Cursor};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use kr_client::Options;
 use kr_connect::Connect;
@@ -16,7 +16,6 @@ use kr_devcluster::{ActiveFault, ClusterDir, NodeView, Remote};
 use kr_monitor::lab::scenario::{ScenarioId, ScenarioProgress};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::Adviser;
-use kr_ops::identity::Identities;
 use kr_records::schemas::{ConfiguredRegistry, RecordSchemas};
 use kr_text::zone;
 use kr_tui::app::command_runner::MigrationFeed;
@@ -31,7 +30,7 @@ use crate::config::Config;
 use crate::context::Context;
 use crate::context::dev_clusters::remove_leftovers;
 use crate::context::program::Program;
-use crate::context::review_dialog::ReviewDialog;
+use crate::context::review_dialog::{Preview, ReviewDialog};
 use crate::error::Exit;
 use crate::process::ask::AnswerSource;
 use crate::process::environment::Environment;
@@ -60,15 +59,7 @@ pub struct CommandRunner {
     /// The cluster, if it is one of `kr dev`.
     pub dev_cluster: Option<ClusterDir>,
     /// Latest dry run. Only one dialog is open at a time.
-    pub latest_preview: Mutex<Preview>,
-}
-
-/// Dry run whose result a dialog shows.
-#[derive(Default)]
-pub struct Preview {
-    /// Command line of the change itself.
-    words: Vec<String>,
-    identities: Arc<OnceLock<Identities>>,
+    pub latest_preview: Mutex<Arc<Preview>>,
 }
 
 impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
@@ -101,7 +92,7 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
         let root = self.dev_cluster()?.root();
         new_runtime()?.block_on(async {
             // The cluster of a killed process is still on the disk. It does not keep this one from starting.
-            let _ = remove_leftovers(&mut self.context(&[], Io::behind_screen())).await;
+            let _ = remove_leftovers(&mut self.context(Io::behind_screen())).await;
             kr_lab::play(&scenario, root, next_step, report).await.map_err(|error| error.to_string())
         })
     }
@@ -130,36 +121,44 @@ impl CommandRunner {
 
     /// Runs a command, after the one that produces its input. `dialog` receives the review of a dry run.
     fn execute(&self, command: &Command, typed: &str, dialog: Option<&Arc<ReviewDialog>>) -> CommandResult {
-        let run_words = |words: &[String], input: Vec<u8>| {
+        let preview = self.preview_of(command);
+        let run_words = |words: &[String], input: Vec<u8>, preview: Option<&Arc<Preview>>| {
             let line = std::iter::once("kr").chain(words.iter().map(String::as_str)).map(OsString::from);
-            self.captured(words, input, typed, dialog, &|context| {
+            self.captured(preview, input, typed, dialog, &|context| {
                 (self.program.run_line)(line.clone().collect(), context)
             })
         };
 
         match &command.input {
-            CommandInput::Nothing => run_words(&command.words, Vec::new()),
+            CommandInput::Nothing => run_words(&command.words, Vec::new(), preview.as_ref()),
             CommandInput::Record(write) => {
-                self.captured(&command.words, Vec::new(), typed, dialog, &|context| {
+                self.captured(preview.as_ref(), Vec::new(), typed, dialog, &|context| {
                     written_record::run(write, dialog.is_some(), context)
                 })
             }
             CommandInput::Of(words) => {
-                let first = run_words(words, Vec::new());
+                if let Some(plan) = preview.as_ref().and_then(|preview| preview.plan.get()) {
+                    return run_words(&command.words, plan.clone().into_bytes(), preview.as_ref());
+                }
+
+                let first = run_words(words, Vec::new(), None);
                 if first.code != 0 || first.output.trim().is_empty() {
                     // Without a plan there is nothing to execute.
                     return CommandResult { code: first.code.max(1), ..first };
                 }
-                let ran = run_words(&command.words, first.output.into_bytes());
+                if let Some(preview) = &preview {
+                    preview.plan.get_or_init(|| first.output.clone());
+                }
+                let ran = run_words(&command.words, first.output.into_bytes(), preview.as_ref());
                 CommandResult { said: first.said + &ran.said, ..ran }
             }
         }
     }
 
-    /// Calls `run` with the context for the command with these words, and collects its output.
+    /// Calls `run` with the context for a command, and collects its output.
     fn captured(
         &self,
-        words: &[String],
+        preview: Option<&Arc<Preview>>,
         input: Vec<u8>,
         typed: &str,
         dialog: Option<&Arc<ReviewDialog>>,
@@ -182,7 +181,8 @@ impl CommandRunner {
 
         // The time zone is set per thread, and this is not the thread of the terminal UI.
         let _zone = zone::choose(self.global.utc);
-        let mut context = self.context(words, io);
+        let mut context = self.context(io);
+        context.preview = preview.cloned();
         context.dialog = dialog.cloned();
         let code = run(context).0;
         let wanted = wanted.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -190,22 +190,21 @@ impl CommandRunner {
     }
 
     /// Returns a new preview for a dry run, and the same one for the change that follows it.
-    fn preview_of(&self, words: &[String]) -> Option<Arc<OnceLock<Identities>>> {
+    fn preview_of(&self, command: &Command) -> Option<Arc<Preview>> {
         let mut latest = self.latest_preview.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut words = words.to_vec();
-        if let Some(index) = dry_run_position(&words) {
-            words.remove(index);
-            *latest = Preview { words: words.clone(), identities: Arc::default() };
+        let mut command = command.clone();
+        if let Some(index) = dry_run_position(&command.words) {
+            command.words.remove(index);
+            *latest = Arc::new(Preview { command: command.clone(), ..Preview::default() });
         }
-        (latest.words == words).then(|| Arc::clone(&latest.identities))
+        (latest.command == command).then(|| Arc::clone(&latest))
     }
 
-    fn context(&self, words: &[String], io: Io) -> Context {
+    fn context(&self, io: Io) -> Context {
         let global = GlobalArgs { no_color: true, quiet: false, verbose: 0, ..self.global.clone() };
         let mut context =
             Context::new(self.program, global, self.config.clone(), self.environment.clone(), io);
         context.known_options = Some(self.client.clone());
-        context.preview = self.preview_of(words);
         context
     }
 }

@@ -8,6 +8,7 @@ use kr_ops::change::Change;
 use kr_ops::error::Kind;
 use kr_ops::identity::Servers;
 use kr_ops::report::Failure;
+use kr_ops::review::shown::ShownReview;
 use kr_ops::review::{Review, Reviewed, Risk};
 use kr_registry::Registry;
 use kr_text::list::remainder;
@@ -74,19 +75,22 @@ async fn permit(
     let is_asked = !change.dry_run && needs_answer(context, review, change)?;
     let is_shown = context.preview.is_some() || is_asked && context.io.can_ask();
     let shown = context.preview.clone().unwrap_or_default();
-    if is_shown && shown.get().is_none() {
+    if is_shown && shown.identities.get().is_none() {
         let identities = Box::pin(reviewed.identities().completed(&servers, changes)).await;
         if let Some(unread) = identities.unread(changes).first() {
             context.note(&format!(
                 "note: cannot read {unread}, so kr cannot detect concurrent changes before you confirm"
             ));
         }
-        shown.get_or_init(|| identities);
+        shown.identities.get_or_init(|| identities);
     }
 
     if change.dry_run {
         match context.dialog.clone() {
-            Some(dialog) => dialog.show(context, review, name_in_dialog(context, review, change, &dialog)?),
+            Some(dialog) => {
+                shown.review.get_or_init(|| ShownReview::of(reviewed));
+                dialog.show(context, review, name_in_dialog(context, review, change, &dialog)?);
+            }
             None => print_verdict(context, review),
         }
         guards(&servers).for_each(Guard::begin_dry_run);
@@ -106,9 +110,10 @@ async fn permit(
     } else if let Some(place) = place(context, &review.operations) {
         context.note(&format!("{place}: {}", review.action));
     }
-    if let Some(shown) = shown.get() {
-        Box::pin(shown.check(&servers, changes, &review.action)).await?;
+    if let Some(identities) = shown.identities.get() {
+        Box::pin(identities.check(&servers, changes, &review.action)).await?;
     }
+    shown.review.get().map_or(Ok(()), |shown| shown.check(reviewed))?;
 
     for operation in &review.operations {
         guards(&servers).for_each(|guard| guard.consent(*operation));

@@ -1,13 +1,27 @@
-//! Hands the review of a dry run to the dialog of `kr tui` as a value, instead of printing it.
+//! Hands the review of a dry run to the dialog of `kr tui` as a value, instead of printing it, and keeps it for
+//! the change that follows.
 
 use std::sync::OnceLock;
 
+use kr_ops::identity::Identities;
 use kr_ops::observer::{Event, warn_each};
 use kr_ops::review::Review;
-use kr_tui::change::ChangeReview;
+use kr_ops::review::shown::ShownReview;
+use kr_tui::change::{ChangeReview, Command};
 
 use crate::config::place::Place;
 use crate::context::Context;
+
+/// Change that the dry run of a dialog has shown. Its confirmation covers nothing else.
+#[derive(Default)]
+pub struct Preview {
+    /// Command that makes the change.
+    pub(crate) command: Command,
+    /// Plan that another command has written for it.
+    pub(crate) plan: OnceLock<String>,
+    pub(crate) identities: OnceLock<Identities>,
+    pub(crate) review: OnceLock<ShownReview>,
+}
 
 /// Dialog that waits for the review of a dry run.
 #[derive(Default)]

@@ -21,8 +21,9 @@ use kr_monitor::event::{Change, Event};
 use kr_monitor::poller::PollerCommand;
 use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
-use kr_tui::app::command_runner;
+use kr_tui::app::command_runner::{self, CommandRunner as _};
 use kr_tui::app::inbox::{self, Inbox};
+use kr_tui::change::{ChangeRequest, CommandResult};
 use kr_tui::commands::parse_key;
 use kr_tui::model::msg::{Cmd, Msg, TaskCommand};
 use kr_tui::model::{Model, Settings};
@@ -36,6 +37,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// Terminal UI without a terminal.
 struct Screen {
     client: Options,
+    runner: Arc<CommandRunner>,
     model: Model,
     messages: Inbox,
     polls: mpsc::UnboundedSender<PollerCommand>,
@@ -70,7 +72,7 @@ impl Screen {
         let (polls, wanted_polls) = mpsc::unbounded_channel();
         let (tasks, wanted_tasks) = mpsc::unbounded_channel();
         let options = kr_monitor::poller::PollOptions::new(client.clone());
-        tokio::spawn(command_runner::run(runner, options, wanted_polls, wanted_tasks, outbox));
+        tokio::spawn(command_runner::run(runner.clone(), options, wanted_polls, wanted_tasks, outbox));
         let settings = Settings {
             cluster: "test".to_owned(),
             is_dev: true,
@@ -82,7 +84,14 @@ impl Screen {
         let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
         let mut model = Model::new(settings, theme, ClusterState::default());
         model.size = (120, 60);
-        Self { client, model, messages, polls, tasks }
+        Self { client, runner, model, messages, polls, tasks }
+    }
+
+    /// Runs a change or its dry run, as its dialog does.
+    async fn run(&self, change: &ChangeRequest, is_trial: bool) -> CommandResult {
+        let runner = Arc::clone(&self.runner);
+        let command = change.command(is_trial, "test");
+        tokio::task::spawn_blocking(move || runner.run(&command, "")).await.expect("the command ends")
     }
 
     fn update(&mut self, msg: Msg) {
@@ -287,6 +296,61 @@ async fn topic_that_is_replaced_while_the_dialog_is_open_is_not_deleted() {
 
     screen.shows("created again").await;
     assert!(client.find_topic("orders").await.expect("the cluster runs").is_some());
+    cluster.down().await;
+}
+
+/// Runs a command line in another process, and returns its output.
+async fn elsewhere(cluster: &Cluster, line: &str, input: &str) -> String {
+    let home = tempfile::tempdir().expect("a temporary directory can be created");
+    let file = home.path().join("input");
+    std::fs::write(&file, input).expect("the input is written");
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kr"));
+    command.env_clear().env("HOME", home.path()).args(["-b", &cluster.bootstrap()]).args(line.split(' '));
+    command.stdin(std::fs::File::open(file).expect("the input exists"));
+
+    let output = tokio::task::spawn_blocking(move || command.output()).await;
+    let output = output.expect("the thread ends").expect("the program starts");
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn confirmed_reset_and_drain_do_what_their_dialogs_have_shown() {
+    let home = tempfile::tempdir().expect("a temporary directory can be created");
+    let (cluster, screen) = start(home.path()).await;
+    elsewhere(&cluster, "topic delete orders --yes", "").await;
+    elsewhere(&cluster, "topic create early --assign 3 -C min.insync.replicas=1", "").await;
+
+    assert_eq!(screen.run(&ChangeRequest::Drain(NodeId(3)), true).await.code, 0);
+    elsewhere(&cluster, "topic create late --assign 3,3 -C min.insync.replicas=1", "").await;
+    let moved = screen.run(&ChangeRequest::Drain(NodeId(3)), false).await;
+    assert!(moved.code == 0 && moved.output.contains("early") && !moved.output.contains("late"), "{moved:?}");
+
+    elsewhere(&cluster, "produce late -p 0", "1\n2\n").await;
+    let topic = Some("late:0".to_owned());
+    let reset = ChangeRequest::ResetOffsets { group: "g".into(), topic, to: "latest".to_owned() };
+    assert_eq!(screen.run(&reset, true).await.code, 0);
+    elsewhere(&cluster, "produce late -p 0", "3\n").await;
+    assert_eq!(screen.run(&reset, false).await.code, 0);
+    assert_eq!(elsewhere(&cluster, "consume late -g g -e", "").await, "3\n");
+    cluster.down().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn resend_replaces_a_newer_record_only_after_a_warning() {
+    let home = tempfile::tempdir().expect("a temporary directory can be created");
+    let (cluster, screen) = start(home.path()).await;
+    elsewhere(&cluster, "topic create prices -p 1 -C cleanup.policy=compact", "").await;
+    elsewhere(&cluster, "produce prices -K:", "k:1\n").await;
+    let partition = TopicPartition::new("prices", PartitionId(0));
+    let resend = ChangeRequest::Resend { partition, offset: kr_wire::ids::Offset(0), to: None };
+
+    for code in [6, 0] {
+        assert_eq!(screen.run(&resend, true).await.code, 0);
+        elsewhere(&cluster, "produce prices -K:", "k:2\n").await;
+        let sent = screen.run(&resend, false).await;
+        assert_eq!(sent.code, code, "{sent:?}");
+    }
     cluster.down().await;
 }
 

@@ -408,6 +408,30 @@ fn ctx_switches_cluster_rules_and_recording_and_survives_a_broken_context() {
 }
 
 #[test]
+fn ctx_returns_to_the_first_context_only_while_its_rules_are_the_same() {
+    let (first, second, home) = (cluster(), FakeCluster::start(1), tempfile::tempdir().unwrap());
+    let config = format!(
+        "[contexts.other]\nbootstrap_servers = \"{}\"\n[contexts.mine]\nbootstrap_servers = \"{}\"\n",
+        second.bootstrap()[0],
+        first.bootstrap()[0]
+    );
+    let file = home.path().join(".config/kr/config.toml");
+    std::fs::create_dir_all(home.path().join(".config/kr")).unwrap();
+    std::fs::write(&file, &config).unwrap();
+    let terminal = Terminal::start_at(home, env!("CARGO_BIN_EXE_kr"), &["tui", "-c", "mine"], &[]);
+    terminal.wait_text("LIVE");
+    for name in ["other", "mine", "other"] {
+        terminal.write(&format!(":ctx {name}\r"));
+        terminal.wait_text(&format!("$ kr -c {name} "));
+    }
+
+    std::fs::write(&file, config + "read_only = true\n").unwrap();
+    terminal.write(":ctx mine\r");
+
+    terminal.wait_text("has changed");
+}
+
+#[test]
 fn recording_contains_neither_records_nor_the_text_of_a_search() {
     let cluster = cluster();
     let batch = kr_test_support::fake::batch(&["pin-4711"], kr_wire::compression::Codec::None);

@@ -273,9 +273,9 @@ impl ChangeRequest {
     }
 }
 
-/// Returns the option that selects a development cluster.
-fn name_option(dev: &str) -> Vec<String> {
-    if dev == "dev" { Vec::new() } else { vec!["--name".to_owned(), dev.to_owned()] }
+/// Returns the option that selects a development cluster. Without it, `KR_DEV_NAME` could select another one.
+fn name_option(dev: &str) -> [String; 2] {
+    ["--name".to_owned(), dev.to_owned()]
 }
 
 impl Command {
@@ -356,7 +356,7 @@ mod tests {
         let kill = ChangeRequest::Lab(Fault::Kill, Some(NodeId(2)));
         assert_eq!(kill.command(false, "mine").line(""), "kr dev kill 2 --name mine");
         let all = ChangeRequest::Lab(Fault::Rebalance, None);
-        assert_eq!(all.command(false, "dev").line(""), "kr dev rebalance --all");
+        assert_eq!(all.command(false, "dev").line(""), "kr dev rebalance --all --name dev");
         let one = ChangeRequest::Rebalance("-x".into());
         assert_eq!(one.command(false, "mine").line(""), "kr dev rebalance --name mine -- -x");
     }

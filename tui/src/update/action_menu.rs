@@ -199,9 +199,10 @@ fn of_node(model: &Model, id: NodeId, offers: &mut Vec<ActionEntry>) {
     if !model.settings.has_lab {
         return;
     }
-    let is = |state: &str| model.cluster_state().lab.state_of(id).is_none_or(|found| found == state);
+    let known_state = model.cluster_state().lab.state_of(id);
+    let is = |state: &str| known_state.is_none_or(|found| found == state);
     for (fault, title, is_possible) in [
-        (Fault::Kill, "kill", !is("killed")),
+        (Fault::Kill, "kill", known_state != Some("killed")),
         (Fault::Pause, "pause", is("running")),
         (Fault::Stop, "shut down", is("running")),
         (Fault::PowerOff, "power off", true),

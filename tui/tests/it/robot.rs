@@ -473,11 +473,17 @@ fn invalid_replicas_are_rejected_while_typing() {
 fn fault_is_injected_at_once_and_its_effects_are_shown() {
     let mut robot = Robot::new(120, 40, Palette::Mono);
     robot.press("8 down K");
-    assert_eq!(errands(&robot).pop().unwrap().command.line(""), "kr dev kill 2");
+    assert_eq!(errands(&robot).pop().unwrap().command.line(""), "kr dev kill 2 --name dev");
     crate::fixture::lab_story().into_iter().for_each(|msg| robot.send(msg));
     robot.expect("After: kill node 2").expect("FENCE").expect("broker 2: fenced");
     // A probe that was not started from this screen is not shown.
     assert_eq!(robot.model.live.lab.probe, None);
+}
+
+#[test]
+fn menu_offers_to_kill_a_node_of_unknown_state() {
+    let mut robot = Robot::new(120, 40, Palette::Mono);
+    robot.press(": b r o k e r space 3 enter !").expect("kill node 3");
 }
 
 #[test]

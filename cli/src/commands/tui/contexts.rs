@@ -69,9 +69,24 @@ impl ConfiguredContexts {
         })
     }
 
+    /// Returns an error if the first cluster was opened with rules or addresses that its context no longer has.
+    fn check_first(&self) -> Result<(), CliError> {
+        let Some(name) = self.config.context_name() else { return Ok(()) };
+        let settings = |config: &Config| {
+            let ContextEntry { safety, bootstrap_servers, properties, .. } =
+                config.store.contexts.get(name)?.clone();
+            Some((safety, bootstrap_servers, properties))
+        };
+        if settings(&self.config) == settings(&self.config.reload(&self.global, &self.environment)?) {
+            return Ok(());
+        }
+        Err(CliError::new(Kind::Refused, format!("context \"{name}\" has changed"))
+            .hint("start `kr tui` again to use it"))
+    }
+
     fn open(&self, name: &str) -> Result<ClusterAccess, CliError> {
         if name == self.first.settings.cluster {
-            return Ok(self.first.clone());
+            return self.check_first().map(|()| self.first.clone());
         }
         let global = GlobalArgs { context: Some(name.to_owned()), ..self.global.clone() };
         let config = self.config.reload(&global, &self.environment)?;

@@ -27,6 +27,7 @@ mod predict;
 pub mod read;
 mod resend;
 mod schemas;
+pub mod shown;
 pub mod state;
 mod stray_words;
 #[cfg(test)]

@@ -171,6 +171,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
         failures.extend_from_slice(&readers.failures);
     }
 
+    keep_shown_offsets(&mut wanted, context);
     let mut changes = whole::plan(&client, wanted, &mut failures, context).await;
     if let Source::File(file) = &source {
         restore_saved(&client, file, &mut changes).await;
@@ -187,6 +188,13 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     let words = Words { action: "reset the offsets of", step: Change::SetOffsets };
     apply::run::<ResetRow>(context, &words, changes, failures, &args.change).await
+}
+
+/// Requests the offsets that a dialog of `kr tui` has shown, if the user has confirmed one.
+fn keep_shown_offsets(wanted: &mut BTreeMap<String, changes::RequestedPositions>, context: &Context) {
+    if let Some(shown) = context.preview.as_ref().and_then(|preview| preview.review.get()) {
+        changes::pin_positions(wanted, shown);
+    }
 }
 
 /// Gives new groups the type of the other group, or the type that the file has saved for them.

@@ -14,6 +14,7 @@ use crate::group::changeable::ChangeableGroup;
 use crate::group::hidden_offsets::note_if_all_hidden;
 use crate::group::record_times::record_times;
 use crate::report::{Failure, successes};
+use crate::review::shown::ShownReview;
 
 /// Maximum number of partitions for which the preview shows timestamps of records.
 const TIMES_MAX: usize = 2_000;
@@ -80,6 +81,20 @@ pub async fn at_time(
     let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
     let found = successes(found, &mut failures).into_iter();
     (found.map(|(partition, found)| (partition, position(found))).collect_map(), failures)
+}
+
+/// Replaces positions such as `latest` by the offsets that a review has shown, and omits the partitions that it has not.
+pub fn pin_positions(wanted: &mut BTreeMap<String, RequestedPositions>, shown: &ShownReview) {
+    for (group, RequestedPositions { positions, offsets, .. }) in wanted {
+        positions.retain(|partition, position| {
+            let Some(offset) = shown.offset(group, partition) else { return false };
+            // Only `current` keeps a committed offset that is outside the log.
+            if *position != RequestedPosition::Current || !offsets.contains_key(partition) {
+                *position = RequestedPosition::Exactly(offset.0);
+            }
+            true
+        });
+    }
 }
 
 /// Plans the change of each partition of each group. Partitions that cannot be read or reset are among the failures, and

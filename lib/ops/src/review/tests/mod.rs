@@ -2,6 +2,7 @@
 
 mod disk_space;
 mod partitions;
+mod shown;
 
 use std::collections::BTreeSet;
 
