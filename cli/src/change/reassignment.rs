@@ -1,14 +1,16 @@
 //! Parts of `kr reassign` that other commands share: the option `--by`, and the elections and the environment of an
 //! execution.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ValueEnum;
 use kr_client::Client;
+use kr_client::admin::TopicPartition;
+use kr_client::journal::Outcome;
 use kr_client::safety::Operation;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::error::Kind;
-use kr_ops::reassign::earlier_runs::EarlierRuns;
+use kr_ops::reassign::earlier_runs::{EarlierRuns, planned_partitions};
 use kr_ops::reassign::execution::ExecutionEnvironment;
 use kr_ops::reassign::plan::{self, BalanceMeasure, Plan, PlanCluster, PlanError, PlanRequest, Strategy};
 use kr_ops::reassign::planned_leaders::{needed_elections, not_elected};
@@ -50,6 +52,20 @@ pub fn interruption_hints(next_step: &str) -> Vec<String> {
 pub fn earlier_runs(client: &Client, context: &Context) -> EarlierRuns {
     let entries = journal::entries(context).unwrap_or_default();
     EarlierRuns::from_journal(&entries, cluster_identity(client, &context.environment).as_deref())
+}
+
+/// Returns the plans with waves or pauses that processes of this user are running in a cluster, by their id in the journal.
+/// Such a run stops only if one of its running moves is cancelled.
+pub fn live_runs(client: &Client, context: &Context) -> BTreeMap<String, BTreeSet<TopicPartition>> {
+    let Some(journal) = context.journal() else { return BTreeMap::new() };
+    let cluster = cluster_identity(client, &context.environment);
+
+    let mut entries = journal.entries().unwrap_or_default();
+    entries.retain(|entry| {
+        let has_no_result = entry.ended.as_ref().is_some_and(|ended| ended.outcome == Outcome::Unknown);
+        has_no_result && entry.begun.cluster_id == cluster && journal.is_running(&entry.id)
+    });
+    entries.iter().map(|entry| (entry.id.clone(), planned_partitions(entry))).collect()
 }
 
 /// Returns an environment that stores the previous throttles next to the journal.

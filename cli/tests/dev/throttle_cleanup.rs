@@ -163,3 +163,21 @@ fn deleted_topic_leaves_no_throttle() {
     assert_eq!(run.wait().unwrap().code(), Some(1));
     assert_eq!(throttles(&user), before);
 }
+
+#[test]
+fn list_and_clear_name_a_broker_that_is_down() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0"));
+    let warnings = || {
+        ["throttle list", "throttle clear --all --yes"].map(|line| {
+            let output = user.kr(&words(line));
+            assert!(output.status.success(), "{output:?}");
+            text(&output.stderr).contains("keeps its rates: broker 3")
+        })
+    };
+    assert_eq!(warnings(), [false; 2]);
+
+    user.done(&words("dev stop 3"));
+
+    assert!(within(Duration::from_secs(120), || warnings() == [true; 2]));
+}

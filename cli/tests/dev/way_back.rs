@@ -253,3 +253,54 @@ fn piped_deletion_asks_at_the_terminal() {
     assert!(terminal.end().success());
     assert_eq!(user.done(&words("topic list -o name")), "");
 }
+
+#[test]
+fn cancel_and_undo_fail_until_a_paused_run_is_interrupted() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0"));
+    user.done(&words("topic create first second --assign 1 -C min.insync.replicas=1"));
+    user.done(&words("topic create lagging --assign 1:3 -C min.insync.replicas=1"));
+    user.done(&words("dev stop 3"));
+    let mut command = user.command(&words("reassign run first-0=2 --pause-on-urp --interval 100ms --yes"));
+    let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    let is_planned = || user.done(&words("undo list")).contains("reassign");
+    assert!(within(Duration::from_secs(120), is_planned));
+
+    let lines =
+        ["reassign cancel first-0=2", "reassign cancel --all", "reassign cancel second-0=2", "undo last"];
+    let codes = || lines.map(|line| user.kr(&words(&format!("{line} --yes"))).status.code().unwrap());
+    let while_paused = codes();
+    run.kill().unwrap();
+    run.wait().unwrap();
+
+    assert_eq!(while_paused, [1, 1, 0, 6]);
+    assert_eq!(codes(), [0; 4]);
+}
+
+#[test]
+fn undo_during_a_wave_stops_the_run() {
+    let user = cluster("first");
+    let run = start_run(&user, "first");
+
+    user.done(&words("undo last --yes"));
+
+    assert_eq!(run.wait_with_output().unwrap().status.code(), Some(1));
+    assert_eq!(replicas(&user), ["[3,1]", "[3,1]"]);
+}
+
+#[test]
+fn undo_reports_the_log_directories_that_it_leaves() {
+    let user = User::new();
+    user.done(&words("dev up -d --port 0 -n 1"));
+    user.done(&words("topic create first --assign 1"));
+    let directory = user.item(&words("logdir describe 1"))["dir"].to_string();
+    let entry = format!(r#"{{"topic":"first","partition":0,"replicas":[1],"log_dirs":[{directory}]}}"#);
+    let plan = user.file("plan.json", &format!(r#"{{"version":1,"partitions":[{entry}]}}"#));
+
+    let review = text(&user.kr(&["reassign", "run", &plan, "--dry-run"]).stderr);
+    assert!(review.contains("an undo does not restore log directories"), "{review}");
+    user.done(&["reassign", "run", &plan, "--yes"]);
+
+    let (code, said) = user.fails(&words("undo last --yes"));
+    assert!(code == 1 && said.contains("cannot restore the log directories"), "{said}");
+}

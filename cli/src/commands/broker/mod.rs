@@ -38,8 +38,8 @@ pub enum BrokerCommand {
     /// Move the leadership of all partitions off brokers, without copying data
     ///
     /// Use it for a broker that is slow or needs maintenance. The broker keeps its replicas, but comes last in
-    /// their order, so that Kafka does not hand the leadership back. `kr undo` restores the order
-    /// and the leaders.
+    /// their order, so that Kafka does not hand the leadership back. `kr undo` restores the order,
+    /// and elects the preferred leaders.
     #[command(after_help = "Examples:\n  kr broker demote 3 --dry-run\n  kr broker demote 3")]
     Demote(demote::DemoteArgs),
     /// Get, set and compare broker configs

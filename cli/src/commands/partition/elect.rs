@@ -125,6 +125,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     let predicted_leaders: BTreeMap<String, _> =
         moves.iter().map(|reorder| (reorder.partition.to_string(), Some(reorder.to[0].0))).collect_map();
 
+    note_kept_replicas(&moves, context);
     let mut changes = Vec::new();
     if !moves.is_empty() {
         changes.push(Change::from(moves));
@@ -162,6 +163,18 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     }
     context.show(&report)
+}
+
+/// Names the new leaders that a running reassignment was about to remove.
+fn note_kept_replicas(reorders: &[kr_ops::reassign::plan::Move], context: &mut Context) {
+    for reorder in reorders {
+        if let Some(broker) = reorder.adding().next() {
+            context.note(&format!(
+                "note: {} keeps its replica on broker {broker}, which its reassignment would remove; reassign it again afterwards",
+                reorder.partition
+            ));
+        }
+    }
 }
 
 /// Adds the expected result for each partition to the report, and returns the partitions that need an election.

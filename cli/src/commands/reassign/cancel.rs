@@ -97,6 +97,15 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     for name in under_way.keys().filter(|name| finished.contains(&Target::Partition((*name).clone()))) {
         context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
     }
+    if !args.stalled {
+        let cancelled =
+            under_way.keys().filter(|name| !finished.contains(&Target::Partition((*name).clone())));
+        let runs = change::reassignment::live_runs(&client, context);
+        let selected =
+            runs.iter().filter(|(_, planned)| args.all || plan.keys().any(|name| planned.contains(name)));
+        let unstopped = selected.filter(|(_, planned)| !cancelled.clone().any(|name| planned.contains(name)));
+        report.failures.extend(unstopped.map(|(id, _)| not_stopped(id)));
+    }
     if args.change.dry_run {
         return context.show(&report);
     }
@@ -114,4 +123,11 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         ));
     }
     Ok(exit)
+}
+
+/// Returns the failure for a run that notices no cancellation, because none of its moves is cancelled.
+fn not_stopped(id: &str) -> Failure {
+    let message =
+        format!("the command that began change {id} is still running, and will start its next wave");
+    Failure::new("NOT_CANCELLED", id, message).hint("interrupt that command, and then cancel again")
 }

@@ -44,6 +44,7 @@ pub enum ReassignCommand {
     ///
     /// The new replicas are deleted, but moves that have finished are not reverted. The throttles of
     /// `kr reassign run` return to their earlier values. Remove those of other tools with `kr throttle clear --stale`.
+    /// A run that is paused or between two waves goes on, so interrupt it first.
     #[command(after_help = "Examples:\n  kr reassign cancel plan.json\n  kr reassign cancel --all --dry-run")]
     Cancel(cancel::CancelArgs),
 }

@@ -157,6 +157,16 @@ impl EarlierRuns {
     }
 }
 
+/// Returns the partitions that a change moves, also in waves that have not started.
+pub fn planned_partitions(entry: &JournalEntry) -> BTreeSet<TopicPartition> {
+    let parts = entry.ended.iter().flat_map(|ended| &ended.undo).flat_map(UndoData::parts);
+    let moved = parts.flat_map(|part| match part {
+        UndoData::Assignment { partitions, .. } => partitions.as_slice(),
+        _ => &[],
+    });
+    moved.map(partition_of).collect()
+}
+
 /// Returns true if two lists of replicas differ at most in their order.
 pub(crate) fn has_same_brokers(one: &[NodeId], other: &[NodeId]) -> bool {
     one.len() == other.len() && one.iter().all(|id| other.contains(id))

@@ -1,6 +1,6 @@
 //! Steps that move replicas, or cancel such moves.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use kr_client::admin::{Reassignment, TopicPartition};
@@ -70,7 +70,11 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
     if throttle.is_some() {
         step.operations.extend([Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG]);
     }
-    if directories(&wanted.requested).next().is_some() {
+    let places: BTreeSet<String> =
+        directories(&wanted.requested).map(|(broker, path)| format!("{path} of broker {broker}")).collect();
+    if !places.is_empty() {
+        let places = first_few(&places, PARTITIONS_NAMED);
+        step.effects.push(format!("puts replicas into {places}; an undo does not restore log directories"));
         step.operations.push(Operation::LOGDIR_MOVE);
     }
     if wanted.how.directory_throttle.is_some() {

@@ -41,6 +41,13 @@ pub async fn read(
     if has_appended(entry, undo) {
         observer.warn("the records that the copy added to existing topics stay".to_owned());
     }
+    if has_moved_directories(entry, undo) {
+        let message = "the log directories of the replicas: the journal does not have the earlier ones";
+        let failure = not_restored("log directories", message.to_owned());
+        leftovers
+            .permanent
+            .push(failure.hint("see `kr logdir describe`, and move them with `kr logdir move`"));
+    }
     let UndoData::Parts { parts } = undo else { return Ok(leftovers) };
     // Entries of earlier releases have no `Irreversible` parts, even if the change had such steps.
     if !parts.iter().any(|part| matches!(part, UndoData::Irreversible { .. })) {
@@ -91,6 +98,13 @@ fn has_appended(entry: &JournalEntry, undo: &UndoData) -> bool {
     };
     let has_written = entry.begun.operations.iter().any(|name| name == Operation::PRODUCE.name());
     has_written && !entry.begun.targets.iter().all(is_reverted)
+}
+
+/// Returns true if a plan has named log directories, and its undo keeps a replica that may have moved into one.
+fn has_moved_directories(entry: &JournalEntry, undo: &UndoData) -> bool {
+    let UndoData::Assignment { partitions, .. } = undo else { return false };
+    let keeps_replica = partitions.iter().any(|one| one.after.iter().any(|id| one.before.contains(id)));
+    keeps_replica && entry.begun.operations.iter().any(|name| name == Operation::LOGDIR_MOVE.name())
 }
 
 /// Warns of what may remain. Earlier releases recorded only the operations of such parts, and not whether they were sent.

@@ -6,6 +6,7 @@ use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
 use kr_client::{Client, Error};
 use kr_health::{StandingThrottles, ThrottleKey, ThrottleNeeds};
 use kr_kafka::throttle_keys::{DIRECTORY_RATE, REPLICAS};
+use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use super::requests::{self, PresentValues};
@@ -37,6 +38,17 @@ pub async fn find_throttles(
     let mut targets = vec![ConfigTarget::BrokerDefault];
     targets.extend(live.map(ConfigTarget::Broker));
     let topics = if among.is_some() { client.visible_topics().await? } else { client.list_topics().await? };
+
+    // Before Kafka 4.0, only its replicas tell of a broker that is down.
+    let hosts = topics.iter().flat_map(|topic| &topic.partitions).flat_map(|partition| &partition.replicas);
+    let known: BTreeSet<NodeId> = brokers.iter().map(|broker| broker.id).chain(hosts.copied()).collect();
+    let mut down: Vec<ConfigTarget> = known.into_iter().map(ConfigTarget::Broker).collect();
+    down.retain(|broker| !targets.contains(broker) && among.is_none_or(|among| among.contains(broker)));
+    if !down.is_empty() {
+        let reason = format!("a broker that is down keeps its rates: {}", comma_separated(&down));
+        client.note_gap("throttles", reason);
+    }
+
     targets.extend(topics.into_iter().map(|topic| ConfigTarget::Topic(topic.name)));
     targets.retain(|target| among.is_none_or(|among| among.contains(target)));
 
