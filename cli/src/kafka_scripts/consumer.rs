@@ -145,12 +145,12 @@ async fn connect_and_read_properties(call: &mut Call) -> Result<ConsumerProperti
             return Err(call.options.missing(expected).into());
         }
     };
-    let default_start = match offset_reset.map(|value| value.to_lowercase()).as_deref() {
+    let default_start = match offset_reset.map(|value| value.trim().to_lowercase()).as_deref() {
         Some("earliest") => Some(StartAt::Earliest),
         None | Some("latest") => Some(StartAt::Latest),
         Some(_) => None,
     };
-    let commits = match auto_commit.map(|value| value.to_lowercase()).as_deref() {
+    let commits = match auto_commit.map(|value| value.trim().to_lowercase()).as_deref() {
         None | Some("true") => true,
         Some("false") => false,
         Some(_) => return Err(call.options.missing("true or false for enable.auto.commit").into()),

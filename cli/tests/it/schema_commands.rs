@@ -445,6 +445,18 @@ fn undo_names_a_reference_that_an_earlier_undo_has_renumbered() {
 }
 
 #[test]
+fn soft_deletion_before_a_refused_permanent_one_can_be_undone() {
+    let project = Project::new();
+    project.write("orders.avsc", r#"{"type":"array","items":"shop.Order"}"#);
+    project.items("schema register batches ~/orders.avsc --reference shop.Order=orders-value");
+    project.items("schema delete batches --yes");
+    project.expect("schema delete orders-value --permanent --yes", 1, "it is now soft-deleted");
+    assert_eq!(project.versions(), "");
+    project.items("undo last");
+    assert_eq!(project.versions(), "orders-value@3=1 orders-value@4=2");
+}
+
+#[test]
 fn undo_of_a_first_version_warns_of_the_level_of_its_subject() {
     let project = Project::new();
     project.write("a.avsc", order(""));

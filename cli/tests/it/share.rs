@@ -8,7 +8,8 @@ use kr_wire::messages::*;
 use rustix::process::Signal;
 
 use super::acls::{request, respond};
-use super::{FakeCluster, Ran, kr_on};
+use super::consume_produce::Closed;
+use super::{FakeCluster, Ran, Setting, kr_on, kr_with};
 use crate::process::Started;
 
 /// Starts a cluster with two partitions on different brokers. One has three records in two batches, the other one
@@ -84,6 +85,15 @@ fn limit_acquires_no_records_from_a_second_leader() {
     assert_eq!((ran.code, ran.stdout.as_str()), (0, "one\ntwo\nthree\n"), "{}", ran.stderr);
     assert_eq!(cluster.count(78), 1);
     assert!(!ran.stderr.contains("warning"), "{}", ran.stderr);
+}
+
+#[test]
+fn closed_pipe_releases_the_records_with_a_warning() {
+    let cluster = cluster();
+    let setting = Setting { stdout: Some(Box::new(Closed)), ..Setting::clean() };
+    let ran = kr_with(&cluster, setting, &["consume", "jobs", "--share", "workers"]);
+    assert!(ran.code == 0 && ran.stderr.contains("1 delivery attempt"), "{}", ran.stderr);
+    assert_eq!(acknowledgements(&cluster), []);
 }
 
 #[test]

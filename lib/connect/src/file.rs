@@ -66,11 +66,11 @@ pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> 
     if text.matches([',', '[', '{']).nth(SEPARATORS_MAX).is_some() {
         return Err(format!("it has more than {SEPARATORS_MAX} commas and opening brackets; split it"));
     }
-    let mut document: Value =
-        kr_text::document::json(text).map_err(|error| format!("it is not valid JSON: {error}"))?;
-    if let Some(index) = text.lines().position(has_rewritten_number) {
-        return Err(format!("a number in line {} would not be sent as written; put it in quotes", index + 1));
-    }
+    let json = |text: &str| {
+        kr_text::document::json::<Value>(text).map_err(|error| format!("it is not valid JSON: {error}"))
+    };
+    // The first pass reports errors at their positions in the file.
+    let mut document = json(text).and_then(|_| json(&with_exact_numbers(text)))?;
     // This is the output of `kr connect describe -o json`.
     if let Some(items) = document.get_mut("items") {
         document = items.take();
@@ -85,13 +85,22 @@ pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> 
     objects.into_iter().map(|object| of_json(object, name)).collect()
 }
 
-/// Returns true if a line of valid JSON has a number that parsing changes, such as `1.10` or `1e3`.
-fn has_rewritten_number(line: &str) -> bool {
-    let without_escapes = line.replace(r"\\", "").replace(r#"\""#, "");
-    let outside_strings = without_escapes.split('"').step_by(2);
-    let mut words =
-        outside_strings.flat_map(|part| part.split([',', ':', '[', ']', '{', '}'])).map(str::trim);
-    words.any(|word| word.parse::<Number>().is_ok_and(|number| number.to_string() != word))
+/// Returns valid JSON with quotes around each number that parsing would change, such as `1.10` or `1e3`.
+fn with_exact_numbers(text: &str) -> String {
+    let mut exact = String::new();
+    let (mut is_in_string, mut is_escaped) = (false, false);
+    for part in text.split_inclusive(['"', '\\', ',', ']', '}', ':', '[']) {
+        let word = part.trim_end_matches([',', ']', '}']).trim();
+        if !is_in_string && word.parse::<Number>().is_ok_and(|number| number.to_string() != word) {
+            exact.push_str(&part.replacen(word, &format!("\"{word}\""), 1));
+        } else {
+            exact.push_str(part);
+        }
+        let is_ending_escaped = is_escaped && part.len() == 1;
+        is_in_string ^= part.ends_with('"') && !is_ending_escaped;
+        is_escaped = part.ends_with('\\') && !is_ending_escaped;
+    }
+    exact
 }
 
 /// Returns true if a text has a nested block or a quoted value of YAML. Properties may have `key: value` too.
@@ -230,13 +239,18 @@ mod tests {
     }
 
     #[test]
-    fn number_is_sent_as_written_or_refused() {
-        let parsed = |value: &str| parse(&format!(r#"{{"connector.class": "C", "n": {value}}}"#), Some("a"));
-        for value in ["1.10", "1e3", "12345678901234567890123"] {
-            assert!(parsed(value).unwrap_err().contains("put it in quotes"), "{value}");
-        }
-        for value in ["-1", "0.5", r#""1.10""#, r#""a\":1.10,\\""#] {
-            assert!(parsed(value).is_ok(), "{value}");
+    fn number_is_sent_as_written() {
+        for (value, sent) in [
+            ("1.10", "1.10"),
+            ("1e3", "1e3"),
+            ("12345678901234567890123", "12345678901234567890123"),
+            ("-1", "-1"),
+            (r#""1.10""#, "1.10"),
+            (r#""a\":1.10,\\""#, r#"a":1.10,\"#),
+        ] {
+            let text = format!(r#"{{"connector.class": "C", "n": {value}, "last": 0.50}}"#);
+            let config = &parse(&text, Some("a")).unwrap()[0].config;
+            assert_eq!([config.get("n"), config.get("last")], [Some(sent.into()), Some("0.50".into())]);
         }
     }
 

@@ -61,12 +61,15 @@ impl Connect {
         .await
     }
 
-    /// Returns the keys that a plugin declares as passwords. There are none before Kafka 3.2, or if the plugin is missing.
+    /// Returns the keys that a plugin declares as passwords. None are known before Kafka 3.2, if the plugin is missing, or
+    /// if the user may not ask.
     pub(crate) async fn password_keys(&self, class: &str) -> Result<BTreeSet<String>, Error> {
         let call = Call::get(format!("/connector-plugins/{}/config", segment(class))).once();
         match self.call::<Vec<Definition>>(call, "ask the plugin which keys are passwords").await {
             Ok(definitions) => Ok(definitions.into_iter().filter_map(Definition::password_key).collect()),
-            Err(error) if matches!(error.kind(), ErrorKind::Rejected(_)) => Ok(BTreeSet::new()),
+            Err(error) if matches!(error.kind(), ErrorKind::Rejected(_) | ErrorKind::Forbidden) => {
+                Ok(BTreeSet::new())
+            }
             // After any other failure, the plugin may have passwords, which would stay unmasked.
             Err(error) => Err(error),
         }

@@ -117,6 +117,8 @@ pub struct ConsumeArgs {
     /// Commit the offsets of the records that were read, including those that --key or --where leaves out
     ///
     /// A record counts as read once it is written to the output. To read only a few, use -n instead of `| head`.
+    /// Like Java's consumer, this also commits the start, by default the first record, of each partition that has no
+    /// committed offset. The group's applications then begin there; --no-start-commit prevents that.
     #[arg(long, requires = "group", help_heading = GROUPS)]
     pub(super) commit: bool,
     /// Do not commit the start offset of a partition in which no record was read, like librdkafka
@@ -376,8 +378,7 @@ async fn read_topics(
             rebalance_timeout: args.console.rebalance_timeout.unwrap_or(defaults.rebalance_timeout),
             start: selection.window.start,
             to_the_end: !args.follow,
-            // A few records say nothing about where the group should start in the other partitions.
-            commits_start: !args.no_start_commit && (args.offset.is_some() || args.count.is_none()),
+            commits_start: !args.no_start_commit,
             instance_id: args.instance_id.clone(),
             consumer: args.consumer_options(),
             ..defaults

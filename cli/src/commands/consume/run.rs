@@ -37,6 +37,8 @@ pub enum EndReason {
     Counted,
     /// The share group had no records for this member for some time.
     Quiet,
+    /// The share group gave no further records while this member held those that it had printed.
+    Held,
     /// The user interrupted the run.
     Interrupted,
 }
@@ -48,6 +50,7 @@ impl EndReason {
             Self::Reached => "end reached; use -F to keep following",
             Self::Counted => "limit reached",
             Self::Quiet => "the group has no more records for now; use -F to keep following",
+            Self::Held => "the group may have more; a broker locks at most 2000 of a partition by default",
             Self::Interrupted => "interrupted",
         }
     }

@@ -83,6 +83,8 @@ pub async fn read_as_share_member(
         }
     }
 
+    let end =
+        end.map(|end| if end == EndReason::Quiet && !work.kept.is_empty() { EndReason::Held } else { end });
     if let Some(attempt) = work.released {
         context.warn(&format!(
             "warning: released records have used up to {} of share.delivery.count.limit (5 by default); \
@@ -168,12 +170,13 @@ impl Work {
     ) -> Result<bool, CliError> {
         let mut printed = None;
         let appended = append_records(&chunk, run, &mut printed, context).await;
-        run.flush(context)?;
+        let flushed = run.flush(context);
         let is_enough = run.output.is_complete();
         // The acquired range may end with offsets without records, such as transaction markers. They are acknowledged
         // as well.
         let last = chunk.acquired.last().map(|range| range.last);
         let up_to = if is_enough || appended.is_err() { printed } else { last };
+        let up_to = up_to.filter(|_| flushed.is_ok());
         let is_released = |last: Offset| self.ack == Ack::Release || up_to < Some(last);
         let released = chunk.acquired.iter().filter(|range| is_released(range.last));
         self.released = self.released.max(released.map(|range| range.delivery).max());
@@ -182,7 +185,7 @@ impl Work {
             Some(up_to) => self.member.acknowledge(&chunk, up_to, self.ack.into()),
             None => {}
         }
-        appended.map(|()| is_enough)
+        flushed.and(appended).map(|()| is_enough)
     }
 
     async fn close(mut self) -> Result<(), kr_client::Error> {

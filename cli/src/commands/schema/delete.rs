@@ -148,19 +148,25 @@ impl SchemaDeleteRow {
         None
     }
 
-    async fn send(&self, registry: &Registry) -> Result<(), Error> {
+    /// Returns the refusal of a permanent deletion if the row has become a soft deletion, which comes first.
+    async fn send(&mut self, registry: &Registry) -> Result<Option<Error>, Error> {
         let version = if self.is_whole { None } else { self.versions.first().copied() };
         let needs_soft_deletion =
             registry.has_soft_deletion() && self.versions.iter().any(|number| self.live.contains(number));
         if needs_soft_deletion {
             registry.delete(&self.subject, version, false).await?;
         }
-        if self.permanent {
-            let done = if needs_soft_deletion { "; it is now soft-deleted" } else { "" };
-            let deleted = registry.delete(&self.subject, version, true).await;
-            deleted.map_err(|error| error.map_message(|message| format!("{message}{done}")))?;
+        if !self.permanent {
+            return Ok(None);
         }
-        Ok(())
+
+        let Err(error) = registry.delete(&self.subject, version, true).await else { return Ok(None) };
+        if !needs_soft_deletion {
+            return Err(error);
+        }
+        let error = error.map_message(|message| format!("{message}; it is now soft-deleted"));
+        self.permanent = error.may_have_been_done();
+        if self.permanent { Err(error) } else { Ok(Some(error)) }
     }
 }
 
@@ -237,13 +243,15 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let reviewed = change::review(context, intent).await?;
 
     change::make(context, &reviewed, &args.change, report, async |context, report| {
-        for row in std::mem::take(&mut report.items) {
+        for mut row in std::mem::take(&mut report.items) {
             match row.send(&registry).await {
-                Ok(()) => {
+                Ok(refusal) => {
+                    let target = row.target.clone();
                     report.items.push(row);
                     // Undo data is recorded after each deletion instead of returned, so that it survives an interrupt.
                     let changes = undo_of(&report.items);
                     record_completed_part(context, UndoData::Registry { urls: registry.urls(), changes });
+                    report.failures.extend(refusal.map(|error| failure(&target, error)).transpose()?);
                 }
                 Err(error) => report.failures.push(failure(&row.target, error)?),
             }

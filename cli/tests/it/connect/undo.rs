@@ -66,6 +66,7 @@ fn unknown_state_is_not_restored_as_running() {
 
     project.worker.state().connectors.get_mut("mirror").unwrap().state = "UNASSIGNED";
     project.expect("connect delete mirror --dry-run", 0, "an undo creates it running");
+    project.expect("connect resume mirror --dry-run", 0, "an undo leaves it running");
     project.expect("connect pause mirror", 0, "an undo leaves it paused");
     project.expect("undo last", 1, "cannot be undone");
 }

@@ -37,11 +37,3 @@ fn start_offset_is_committed_unless_an_option_prevents_it() {
         assert_eq!(committed, commits, "{options:?}");
     }
 }
-
-#[test]
-fn few_records_commit_no_start_in_other_partitions() {
-    let cluster = cluster();
-    let ran = kr_on(&cluster, &["consume", "t", "-g", "new", "--commit", "-n", "1"]);
-    assert_eq!(ran.code, 0, "{}", ran.page());
-    assert_eq!(Vec::from_iter(cluster.state().groups["new"].committed.values().copied()), [1]);
-}

@@ -62,7 +62,7 @@ fn limit_of_undo(name: &str, action: &ConnectorAction) -> Option<String> {
         ConnectorAction::ResetOffsets { .. } if action.undo().is_none() => Some(format!(
             "an undo cannot restore the offsets of connector \"{name}\", because they may contain a secret, and the journal keeps no secrets"
         )),
-        ConnectorAction::SetState { before: None, after } if *after != TargetState::Running => {
+        ConnectorAction::SetState { before: None, after } => {
             Some(format!("{}, so an undo leaves it {}", unknown_state(), after.name()))
         }
         ConnectorAction::Delete(current) if current.summary().is_target_unknown => {
