@@ -2,6 +2,7 @@
 
 pub(crate) mod config_pair;
 pub(crate) mod guess;
+pub(crate) mod ineffective_options;
 pub(crate) mod mistyped_secret;
 pub(crate) mod output_schema;
 pub(crate) mod pasted_comment;

@@ -9,6 +9,7 @@ mod failed_requests;
 mod fixture;
 mod malicious;
 mod names;
+mod options;
 mod pasted_comment;
 mod prompts;
 mod recreated;

@@ -137,6 +137,11 @@ impl Injector {
         self.traffic.lock().unwrap().writes.clone()
     }
 
+    /// Returns the contents of all recorded requests.
+    pub fn requests(&self) -> BTreeSet<String> {
+        self.traffic.lock().unwrap().counts.keys().map(|request| request.content.clone()).collect()
+    }
+
     /// Returns the faults of all recorded requests. The second occurrence of a request stands for all later ones.
     pub fn possible_faults(&self) -> Vec<Fault> {
         let mut faults = Vec::new();

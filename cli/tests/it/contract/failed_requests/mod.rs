@@ -12,9 +12,10 @@ use std::sync::Mutex;
 use kr_test_support::sample::sample_by;
 
 use cases::Case;
-use faults::{Fault, Injector};
+use faults::Fault;
+pub(super) use faults::Injector;
 use law::{Baseline, Outcome, Violation};
-use scenes::Scene;
+pub(super) use scenes::Scene;
 
 /// Number of cases in the sample, besides those that are marked to run always.
 const SAMPLED_CASES: usize = 12;

@@ -56,6 +56,17 @@ impl Scene {
         &self.test.cluster
     }
 
+    pub(in crate::contract) fn test(&self) -> &TestRun {
+        &self.test
+    }
+
+    /// Returns the options that name the services.
+    pub fn service_options(&self) -> impl Iterator<Item = String> {
+        let registry = self.registry.iter().map(|(_, proxy)| format!("schema.registry.url={}", proxy.url));
+        let worker = self.worker.iter().map(|(_, proxy)| format!("connect.url={}", proxy.url));
+        registry.chain(worker).flat_map(|property| ["-X".to_owned(), property])
+    }
+
     /// Runs a command line.
     pub fn run(&self, line: &str) -> Ran {
         let home = self.test.home.path();
@@ -63,13 +74,8 @@ impl Scene {
             std::fs::write(home.join(name), text.replace("SERVERS", &self.test.servers)).unwrap();
         }
 
-        let mut line = line.replace('~', &home.display().to_string());
-        if let Some((_, proxy)) = &self.registry {
-            line += &format!(" -X schema.registry.url={}", proxy.url);
-        }
-        if let Some((_, proxy)) = &self.worker {
-            line += &format!(" -X connect.url={}", proxy.url);
-        }
+        let line = line.replace('~', &home.display().to_string());
+        let line = self.service_options().fold(line, |line, word| format!("{line} {word}"));
         let (command, args) = line.split_once(' ').unwrap_or((&line, ""));
         self.test.run(command, args, &[])
     }
