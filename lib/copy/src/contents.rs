@@ -119,6 +119,9 @@ pub struct SourceOffset {
     pub offset: i64,
     /// Metadata of the commit.
     pub metadata: String,
+    /// True if a later run of an archive has stored the partition without this group. It is not stored.
+    #[serde(skip)]
+    pub is_of_earlier_run: bool,
 }
 
 /// Offsets to read in each partition of a source.

@@ -266,6 +266,7 @@ impl Source {
                 partition: partition.partition.0,
                 offset: committed.offset.0,
                 metadata: committed.metadata,
+                is_of_earlier_run: false,
             });
             let is_share_group = types.get(&id) == Some(&GroupType::Share);
             self.contents.groups.insert(id, SourceGroup { is_share_group, offsets: offsets.collect() });
@@ -450,6 +451,7 @@ impl Source {
         let active = self.active_groups.iter().filter(|id| self.contents.groups.contains_key(*id));
         let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
         warn_each(observer, active.map(|id| format!("group \"{id}\" {outdated}")));
+        self.warn_of_earlier_offsets(observer);
         self.warn_of_dropped_tombstones(observer);
 
         let mut tally = Tally::default();
@@ -466,6 +468,15 @@ impl Source {
         }
         tally.differ(self.shortcomings.drain(..), observer);
         tally
+    }
+
+    /// Warns of the groups whose offsets in an archive are older than its records.
+    fn warn_of_earlier_offsets(&self, observer: &mut dyn Observer) {
+        let groups = self.contents.groups.iter();
+        let kept =
+            groups.filter(|(_, group)| group.offsets.iter().any(|committed| committed.is_of_earlier_run));
+        let state = "has offsets of an earlier backup, which may be outdated: a later one left the group out, or did not see it";
+        warn_each(observer, kept.map(|(id, _)| format!("group \"{id}\" {state}")));
     }
 
     /// Warns of the compacted topics whose tombstones the filter leaves out.

@@ -158,3 +158,21 @@ fn restore_of_a_named_topic_mentions_the_one_that_it_has_replaced() {
     clusters.done("copy orders -c old --to-archive a.kra");
     clusters.says("copy orders --from-archive a.kra -c new", 0, &["left out \"orders.deleted-1\""]);
 }
+
+#[test]
+fn what_a_later_run_leaves_out_gets_a_warning() {
+    let clusters = Clusters::with_orders("");
+    let backup = "copy orders -c old --to-archive a.kra";
+    let list = "copy --from-archive a.kra --list";
+    let is_quiet = |line: &str| !super::text(&clusters.kr(line).stderr).contains("warning");
+    clusters.done(backup);
+    assert!(is_quiet(&format!("{backup} --exclude-config segment.ms")) && is_quiet(list));
+
+    let partial = format!("{backup} --no-groups --exclude-config retention.ms");
+    clusters.says(&partial, 0, &["that the archive has: retention.ms"]);
+    for line in [list, "copy --from-archive a.kra -c new"] {
+        clusters.says(line, 0, &["group \"billing\" has offsets of an earlier backup"]);
+    }
+    assert!(is_quiet(&format!("{list} --no-groups")));
+    assert!(is_quiet(backup) && is_quiet(list));
+}

@@ -153,3 +153,20 @@ fn offset_of_a_share_group_is_not_taken_for_that_of_its_consumers() {
     clusters.done("group reset workers -t orders:0 --to 7 -c new --yes");
     clusters.says(&format!("{COPY} --verify"), 0, &["it skips records unless"]);
 }
+
+#[test]
+fn share_group_keeps_its_acknowledgements_until_its_start_offset_changes() {
+    let clusters = Clusters::with_orders("");
+    clusters.done("group create workers --type share -c old -t orders:0 --to 5 --yes");
+    clusters.done(COPY);
+    clusters.done("consume orders -c new --share workers -n 5");
+    let state = || clusters.done("group describe workers -c new");
+    let acknowledged = state();
+
+    let copy = format!("{COPY} -g workers");
+    assert_eq!(clusters.item(&copy)["offsets"][0]["target"], 3);
+    assert_eq!(state(), acknowledged);
+
+    clusters.done("group reset workers -c old -t orders:0 --to 4 --yes");
+    assert_eq!(clusters.item(&copy)["offsets"][0]["target"], 2);
+}

@@ -89,18 +89,19 @@ fn missed_tombstone_is_found_and_written() {
     clusters.done(&format!("topic create users -c old {COMPACTED} -C delete.retention.ms=1"));
     clusters.send("users -c old -K :", "gone:1\nkept:1");
     let lines = [
-        "copy users --from old --to new --yes",
+        "copy users --from old --to new",
         "copy users -c old --to-archive a.kra",
-        "copy --from-archive a.kra -c new --as restored --yes",
+        "copy --from-archive a.kra -c new --as restored",
     ];
-    let unconfirmed = "copy users --from old --to new --as unconfirmed";
+    let late = "copy users --from old --to new --as late";
     let forgetful = "copy users --from old --to new --as forgetful --yes";
-    lines.iter().chain([&unconfirmed, &forgetful]).for_each(|line| clusters.says(line, 0, &[]));
+    lines.iter().chain([&late, &forgetful]).for_each(|line| clusters.says(line, 0, &[]));
 
     clusters.erase("gone");
-    clusters.says(unconfirmed, 0, &["keeps 1 key that the source has deleted"]);
+    // A run with --until looks for no tombstones, and passes their offsets.
+    clusters.done(&format!("{late} --until 1000000"));
     clusters.says(&format!("{forgetful} --progress-dir b"), 0, &["keeps 1 key that the source lacks"]);
-    for topic in ["unconfirmed", "forgetful"] {
+    for topic in ["late", "forgetful"] {
         assert_eq!(clusters.values(&format!("{topic} -c new --latest-per-key -f %k\\n")), "gone kept filler");
     }
     for line in &lines[..2] {
@@ -115,6 +116,13 @@ fn missed_tombstone_is_found_and_written() {
     for topic in ["users", "restored"] {
         assert_eq!(clusters.values(&format!("{topic} -c new --latest-per-key -f %k\\n")), "kept filler");
     }
+
+    clusters.send("users -c old -K :", "new:1");
+    let review = super::text(&clusters.kr(&format!("{late} --verify")).stderr);
+    assert!(
+        review.contains("keeps 1 key that the source has deleted") && !review.contains("gets 1 tombstone"),
+        "{review}"
+    );
 }
 
 #[test]

@@ -280,13 +280,13 @@ impl Archive {
         // In the partitions of this run, its committed offsets replace the earlier ones of the groups that it has read.
         let may_lack_groups = has_unread_groups || !has_all_groups;
         for (id, group) in &mut self.contents.groups {
-            if may_lack_groups && !groups.contains_key(id) {
-                continue;
-            }
-            let is_renewed = |name: &String, index: &i32| {
-                topics.get(name).is_some_and(|topic| topic.offsets.contains_key(index))
-            };
-            group.offsets.retain(|committed| !is_renewed(&committed.topic, &committed.partition));
+            let is_left_out = may_lack_groups && !groups.contains_key(id);
+            group.offsets.retain_mut(|committed| {
+                let topic = topics.get(&committed.topic);
+                let is_in_run = topic.is_some_and(|topic| topic.offsets.contains_key(&committed.partition));
+                committed.is_of_earlier_run |= is_in_run;
+                is_left_out || !is_in_run
+            });
         }
         for (id, group) in groups {
             let known = self.contents.groups.entry(id).or_default();

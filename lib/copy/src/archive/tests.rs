@@ -138,7 +138,13 @@ async fn later_run_replaces_only_the_groups_and_configs_that_it_has_read() {
         let (Frame::Contents(old), Frame::Contents(new)) = (&mut first[0], &mut later[0]) else {
             panic!("a run starts with its contents")
         };
-        let offset = SourceOffset { topic: "t".to_owned(), partition: 0, offset: 1, metadata: String::new() };
+        let offset = SourceOffset {
+            topic: "t".to_owned(),
+            partition: 0,
+            offset: 1,
+            metadata: String::new(),
+            is_of_earlier_run: false,
+        };
         old.groups.entry("g".to_owned()).or_default().offsets.push(offset);
         old.topics.get_mut("t").unwrap().configs =
             Some([("retention.ms".to_owned(), "-1".to_owned())].into());
@@ -147,6 +153,7 @@ async fn later_run_replaces_only_the_groups_and_configs_that_it_has_read() {
 
         let contents = open(&encoded(first.into_iter().chain(later))).await.unwrap().contents;
         assert_eq!(contents.groups.is_empty(), has_read_all);
+        assert!(contents.groups.values().all(|group| group.offsets[0].is_of_earlier_run));
         assert_eq!(contents.topics["t"].configs.as_ref().unwrap().is_empty(), has_read_all);
     }
 }

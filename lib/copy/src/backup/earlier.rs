@@ -7,6 +7,7 @@ use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::review::copies::describe_missed_tombstones;
 use kr_os::lock::LockedFile;
+use kr_text::list::comma_separated;
 
 use super::ArchiveCopy;
 use super::previous::other_origin;
@@ -46,6 +47,22 @@ pub(super) async fn open(
 }
 
 impl ArchiveCopy {
+    /// Warns of the stored configs that this run excludes. A restore uses only those of the last run that has read them.
+    pub(super) fn warn_of_excluded_configs(&self, earlier: &Archive, observer: &mut dyn Observer) {
+        let readable = self.source.contents.topics.iter().filter(|(_, topic)| topic.configs.is_some());
+        let warnings = readable.filter_map(|(name, _)| {
+            let stored = earlier.contents.topics.get(name)?.configs.as_ref()?;
+            let keys = comma_separated(stored.keys().filter(|key| self.source.selection.excludes_config(key)));
+            (!keys.is_empty()).then(|| {
+                format!(
+                    "--exclude-config removes configs of topic \"{name}\" that the archive has: {keys}; a run without it \
+                     stores them again"
+                )
+            })
+        });
+        warn_each(observer, warnings);
+    }
+
     /// Finds keys of the archive whose tombstones compaction has removed from the source since the earlier run. Gives
     /// tombstones for them to the converter, which adds them to the copy, and warns about them.
     pub(super) async fn find_missed_tombstones(

@@ -93,6 +93,7 @@ impl ArchiveCopy {
         if let Some((mut earlier, lock)) = earlier {
             copy.lock = Some(lock);
             unknown = copy.follow_earlier_runs(&mut earlier, observer).await;
+            copy.warn_of_excluded_configs(&earlier, observer);
             copy.find_deleted_topics(&earlier).await?;
             copy.find_missed_tombstones(&earlier, observer).await?;
             copy.earlier = Some(earlier);

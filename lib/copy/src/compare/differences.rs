@@ -58,8 +58,8 @@ fn describe(partition: &TopicPartition, kind: DifferenceKind, records: Records) 
         DifferenceKind::DeletedKey => (
             "deleted key",
             "with a value in the target",
-            "copy again with --yes; if that adds no tombstone, the source may have lost the key or never had it; \
-             if it was really deleted, delete it there once more",
+            "copy again; if that adds no tombstone, and the source has really deleted the key, delete it there once more; \
+             the source may also have lost the key, or never had it",
         ),
     };
 

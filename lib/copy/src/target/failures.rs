@@ -42,7 +42,7 @@ pub(super) fn other_records(topic: &str) -> Failure {
 pub(super) fn too_few_partitions(topic: &str, has: i32, needs: i32) -> Failure {
     let message = format!("topic \"{topic}\" has {}, and its source {needs}", counted(has, "partition"));
     let hint = format!(
-        "repeat with --yes to add the partitions, or run `kr topic add-partitions {} {needs}`",
+        "repeat with --yes to add the partitions, or run `kr topic add-partitions {} {needs}`; both need Alter on the topic",
         operand(topic)
     );
     Failure::new("TOO_FEW_PARTITIONS", topic, message).hint(hint)

@@ -166,10 +166,11 @@ impl ClusterCopy {
         }
 
         warn_each(observer, warnings);
+        let unchanged: Vec<_> = changes.iter_mut().flat_map(take_unchanged_share_offsets).collect();
         changes.retain(|change| !change.rows.is_empty());
         // The entries are written before the commits, so that a later run recognizes these offsets as its own.
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;
-        self.send_commits(&changes, observer).await;
+        self.send_commits(&changes, &unchanged, observer).await;
         Ok(())
     }
 
@@ -247,8 +248,13 @@ impl ClusterCopy {
         change.copied.insert(partition, translated.commit(source, new));
     }
 
-    /// Commits the offsets, and keeps those in the report that were set.
-    async fn send_commits(&mut self, changes: &[GroupChange], observer: &mut dyn Observer) {
+    /// Commits the offsets, and keeps those in the report that were set, or are `unchanged`.
+    async fn send_commits(
+        &mut self,
+        changes: &[GroupChange],
+        unchanged: &[OffsetChange],
+        observer: &mut dyn Observer,
+    ) {
         let mut events = Vec::new();
         let sent = commit::send(&self.client, changes, &mut events).await;
         let parts = events
@@ -259,8 +265,8 @@ impl ClusterCopy {
             .into_iter()
             .for_each(|undo| self.add_undo(undo, observer));
         self.tally.failures.extend(sent.failures);
-        let set =
-            sent.items.iter().map(|row| ((&*row.group, &*row.topic, row.partition), row.new)).collect_map();
+        let rows = sent.items.iter().chain(unchanged);
+        let set = rows.map(|row| ((&*row.group, &*row.topic, row.partition), row.new)).collect_map();
         for topic in self.tally.topics.values_mut() {
             topic.offsets.retain_mut(|offset| {
                 offset.target = set.get(&(&*offset.group, &*topic.target, offset.partition)).copied();
@@ -268,6 +274,17 @@ impl ClusterCopy {
             });
         }
     }
+}
+
+/// Removes the rows in which a share group already has its start offset. Setting that again would erase the
+/// acknowledgements of later records.
+fn take_unchanged_share_offsets(change: &mut GroupChange) -> Vec<OffsetChange> {
+    let GroupChange { group_type, before, rows, .. } = change;
+    let is_unchanged = |row: &mut OffsetChange| {
+        let current = before.get(&partition_of(&row.topic, row.partition));
+        *group_type == GroupType::Share && current.is_some_and(|committed| committed.offset.0 == row.new)
+    };
+    rows.extract_if(.., is_unchanged).collect()
 }
 
 /// Target offsets by source topic, partition and offset.

@@ -73,8 +73,8 @@ pub struct TargetOptions {
     pub only_compares: bool,
     /// True if existing topics may get more partitions, and configs with which they keep more.
     pub follows_source: bool,
-    /// True if the review can get a confirmation. Only then may the target get missed tombstones, and may groups lose
-    /// offsets that this copy has not set, or skip records that it has not written.
+    /// True if the review can get a confirmation. Only then may groups lose offsets that this copy has not set, or skip
+    /// records that it has not written.
     pub can_confirm: bool,
     /// True if the user has confirmed in advance, which also covers the subjects that only later records show.
     pub has_yes: bool,

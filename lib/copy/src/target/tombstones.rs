@@ -36,7 +36,7 @@ impl ClusterCopy {
                 continue;
             };
             let is_noted = |offset: &i64| noted.get(partition).is_some_and(|noted| noted.has_target(*offset));
-            let (deleted, unexplained): (Vec<i64>, Vec<i64>) =
+            let (mut deleted, unexplained): (Vec<i64>, Vec<i64>) =
                 found.comparison.undeleted.iter().copied().partition(is_noted);
 
             let target = self.target_of(partition);
@@ -47,15 +47,17 @@ impl ClusterCopy {
                     counted(unexplained.len(), "key")
                 ));
             }
-            if self.options.can_confirm {
-                undeleted.insert(target, deleted);
-            } else if !deleted.is_empty() {
+
+            // The tombstones need no confirmation: no later run could add them once this one has passed their offsets.
+            if deleted.len() > found.free_offsets {
                 warnings.push(format!(
-                    "{target} keeps {} that the source has deleted: adding missed tombstones needs a confirmation; a run \
-                     with --verify --yes adds them once the source has compacted newer records",
-                    counted(deleted.len(), "key")
+                    "{target} keeps {} that the source has deleted: an earlier run has passed the offsets of the \
+                     tombstones; delete such a key in the source once more, and copy again",
+                    counted(deleted.len() - found.free_offsets, "key")
                 ));
+                deleted.truncate(found.free_offsets);
             }
+            undeleted.insert(target, deleted);
         }
         warn_each(observer, warnings);
 

@@ -16,12 +16,15 @@ use super::ClusterCopy;
 use crate::compare::{Comparison, DigestLists, DigestStore, PartitionDigests, Rules, read_target};
 use crate::contents::partition_of;
 use crate::mapping::Mapping;
+use crate::tally::length;
 
 /// Result for the records of one partition.
 pub(super) struct ComparedPartition {
     pub comparison: Comparison,
     /// True if the target has replaced timestamps.
     has_append_time: bool,
+    /// Number of the offsets left to copy at which the source has no record. Counted only if tombstones were missed.
+    pub free_offsets: usize,
 }
 
 impl ClusterCopy {
@@ -35,7 +38,7 @@ impl ClusterCopy {
         self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
 
         let mut replaced_times = BTreeSet::new();
-        for (partition, ComparedPartition { comparison, has_append_time }) in &compared {
+        for (partition, ComparedPartition { comparison, has_append_time, .. }) in &compared {
             self.tally.count_verified(partition, comparison.pairing.equal);
             self.tally.failures.extend(comparison.failures(partition));
             if *has_append_time {
@@ -73,6 +76,7 @@ impl ClusterCopy {
         let sources = self.source.read_to_verify(ranges, &mut store, &mut self.tally, observer).await?;
 
         let now_ms = jiff::Timestamp::now().as_millisecond();
+        let left = self.ranges();
         let mut compared = BTreeMap::new();
         for (partition, source) in sources {
             let target = targets.remove(&partition).unwrap_or_default();
@@ -86,7 +90,14 @@ impl ClusterCopy {
             let digests = PartitionDigests { store: &store, source: &source, target: &target };
             let comparison = Comparison::of(digests, &rules)?;
             let has_append_time = target.has_append_time && comparison.pairing.has_other_timestamps;
-            compared.insert(partition, ComparedPartition { comparison, has_append_time });
+
+            let mut free_offsets = 0;
+            if let Some(left) = left.get(&partition).filter(|_| !comparison.undeleted.is_empty()) {
+                let mut records = 0;
+                store.for_each(&source, |record| records += usize::from(left.contains(&record.offset)))?;
+                free_offsets = (length(left) as usize).saturating_sub(records);
+            }
+            compared.insert(partition, ComparedPartition { comparison, has_append_time, free_offsets });
         }
         Ok(compared)
     }

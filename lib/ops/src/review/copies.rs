@@ -55,13 +55,13 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let replaces_offsets = replaced.clone().next().is_some();
     let appends = copy.topics.iter().any(|topic| topic.has_other_records);
     let skips_unread = copy.skips.iter().any(|skip| skip.has_offset);
-    let is_partly_held_back = skips_unread || copy.follows_source || !deletions.is_empty();
+    let is_partly_held_back = skips_unread || copy.follows_source;
     if replaces_offsets || is_partly_held_back || is_restored_in_vain(copy) {
         step.risk = Risk::Lossy;
         if is_partly_held_back {
             step.effects.push("a script without --yes only copies the records, and makes no change that needs a confirmation".to_owned());
         }
-    } else if appends || !losses.is_empty() || !copy.superseded_schemas.is_empty() {
+    } else if appends || !losses.is_empty() || !deletions.is_empty() || !copy.superseded_schemas.is_empty() {
         step.risk = Risk::Careful;
     }
     review.warn(losses);
