@@ -97,7 +97,9 @@ impl Line {
 
     /// Returns the words after `kr`.
     pub fn words(&self) -> impl Iterator<Item = &String> {
-        self.operands.iter().chain(self.options.values())
+        let end = self.operands.iter().position(|word| word == "--").unwrap_or(self.operands.len());
+        let (before, after) = self.operands.split_at(end);
+        before.iter().chain(self.options.values()).chain(after)
     }
 
     fn parse(command: &str, text: &str, args: &[&Arg]) -> Self {

@@ -92,7 +92,7 @@ impl<'a, Run: Fn(&Line) -> Outcome> Judge<'a, Run> {
             let fault = match self.outcome(line) {
                 None => Some("it cannot be parsed".to_owned()),
                 Some(outcome) if outcome.is_usage_error() => {
-                    Some(outcome.stderr.clone()).filter(|message| !message.contains(MISSING))
+                    (!outcome.stderr.contains(MISSING)).then(|| outcome.stderr.clone())
                 }
                 Some(outcome) => {
                     let again = (self.run)(line);

@@ -27,13 +27,14 @@ fn arguments(line: &Line) -> Option<String> {
     Some(format!("{cli:?} {:?}", ViewOptions::of(&matches)))
 }
 
-/// Returns a line that accepts an option, and the word of the option. It adds one other option if that is needed.
+/// Returns a line that accepts an option, and the word of the option. It adds or removes another option if necessary.
 fn accepting_line(case: &Case, choice: &Choice, tree: &mut clap::Command) -> Option<(Line, String)> {
     let others = || case.choices.iter().filter(|other| other.option != choice.option);
     let longer = case.lines.iter().flat_map(|line| {
         others().flat_map(move |other| other.words.iter().map(move |word| line.with(other, word)))
     });
-    for line in case.lines.iter().cloned().chain(longer) {
+    let shorter = case.lines.iter().flat_map(|line| others().map(move |other| line.without(other)));
+    for line in case.lines.iter().cloned().chain(longer).chain(shorter) {
         for word in &choice.words {
             let line = line.with(choice, word);
             if tree
