@@ -17,8 +17,11 @@ const SAMPLED_COMMANDS: usize = 12;
 /// Options that act before a command gets its arguments.
 const READ_EARLIER: [&str; 2] = ["--watch", "--output-schema"];
 
+/// Returns the words of a line. The value of a short option is a word of its own, as users type it.
 fn words(line: &Line) -> Vec<OsString> {
-    std::iter::once("kr").chain(line.words().map(String::as_str)).map(OsString::from).collect()
+    let parts = |word: &str| if word.starts_with('-') && word.find('=') == Some(2) { 2 } else { 1 };
+    let words = line.words().flat_map(|word| word.splitn(parts(word), '='));
+    std::iter::once("kr").chain(words).map(OsString::from).collect()
 }
 
 /// Returns all that a command learns of its line.
