@@ -82,12 +82,10 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
         return outcome.unwrap_or_else(|error| error::report(error, &mut io));
     }
 
-    if let Err(error) = pasted_comment::refuse(&typed_words(&args)) {
-        return error::report(error, &mut io);
-    }
-    let line = match piped_names::expand(args, &mut io) {
+    let words = typed_words(&args);
+    let line = match pasted_comment::refuse(&words).and_then(|()| piped_names::expand(args, &mut io)) {
         Ok(expanded) => expanded,
-        Err(error) => return error::report(error, &mut io),
+        Err(error) => return rejected(error::report(error, &mut io), &words, &environment),
     };
 
     let parsed = tree::parse(&line.args);
@@ -96,9 +94,17 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     let offer = if may_offer { Offer::new(&line.args, &parsed, PROGRAM, surroundings) } else { None };
     match offer.map(|offer| offer.ask(&mut io)) {
         Some(Ok(translation)) => run(translation, environment, io),
-        Some(Err(exit)) => exit,
+        Some(Err(exit)) => rejected(exit, &words, &environment),
         None => run_parsed(parsed, line, environment, io),
     }
+}
+
+/// Ends a line whose command has not begun. Without a note, `kr undo` would take an older change for this one.
+fn rejected(exit: Exit, words: &[String], environment: &Environment) -> Exit {
+    if exit != Exit::DONE {
+        Attempt::note_rejected(&tree::full(), words, environment);
+    }
+    exit
 }
 
 /// Loads the configuration and runs a line, or prints its help or its error.
@@ -109,15 +115,16 @@ fn run_parsed(
     mut io: Io,
 ) -> Exit {
     let surroundings = Surroundings { environment: &environment, stdin_is_terminal: io.stdin_is_terminal };
+    let reject = |exit| rejected(exit, &typed_words(&args), &environment);
     let (cli, matches) = match parsed {
         Ok(parsed) => parsed,
-        Err(error) => return finish_parse(&error, &args, surroundings, &mut io),
+        Err(error) => return reject(finish_parse(&error, &args, surroundings, &mut io)),
     };
 
     let (path, own_matches) = args::innermost(&matches);
     let overridden = match repeated_options::check(&args, path.split(' ').count(), &cli.global) {
         Ok(warnings) => warnings,
-        Err(error) => return error::report(error, &mut io),
+        Err(error) => return reject(error::report(error, &mut io)),
     };
 
     // The time zone applies until this guard is dropped.
@@ -132,7 +139,7 @@ fn run_parsed(
                 let guess = Guess::of(&tree::full(), &typed_words(&args), surroundings);
                 error.hints.splice(0..0, guess.hints());
             }
-            return error::report(error, &mut io);
+            return reject(error::report(error, &mut io));
         }
     };
 
@@ -192,10 +199,7 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
             .map_err(|error| CliError::internal("cannot read the command line").caused_by(error))?;
         let _rights = rights::declare(&matches);
         context.declare_need_of_controller(&matches);
-        let attempt = Attempt::begin(&matches, context);
-        let outcome = commands::run(cli.command, context).await;
-        Attempt::end(attempt, &outcome);
-        outcome
+        commands::run(cli.command, context).await
     })
 }
 

@@ -1,6 +1,6 @@
 //! Reads the journal for `kr journal` and `kr undo`, and notes the commands that have started no change.
 
-use clap::ArgMatches;
+use clap::{ArgMatches, Command};
 use kr_client::journal::{IdleCommand, Journal, JournalEntry};
 use kr_ops::error::Kind;
 use kr_text::count::counted;
@@ -9,6 +9,8 @@ use crate::args;
 use crate::context::Context;
 use crate::declaration::{Declaration, Selects};
 use crate::error::{CliError, Exit};
+use crate::process::environment::Environment;
+use crate::syntax::split_line::SplitLine;
 
 /// Commands with the options of a change that nobody expects `kr undo` to revert, by their first words.
 const NO_ATTEMPTS: [&str; 3] = ["undo", "backup", "txn hung"];
@@ -22,27 +24,52 @@ pub struct Attempt {
 
 impl Attempt {
     /// Returns `None` for another command, for a dry run, and if the journal has no older change.
-    pub fn begin(matches: &ArgMatches, context: &Context) -> Option<Self> {
-        let (command, own) = args::innermost(matches);
+    pub fn begin(matches: &ArgMatches, context: &mut Context) -> Option<Self> {
+        let (path, own) = args::innermost(matches);
         let flag = |id: &str| own.try_get_one::<bool>(id).ok().flatten().copied();
-        let is_change = flag("dry_run") == Some(false)
-            && flag("yes").is_some()
-            && Declaration::find(&command)?.selects == Selects::Cluster
-            && !NO_ATTEMPTS.iter().any(|words| command.starts_with(words));
-        let journal = context.journal().filter(|_| is_change)?;
+        let is_change = flag("dry_run") == Some(false) && flag("yes").is_some() && changes_cluster(&path);
+        context.attempted_command = is_change.then(|| format!("kr {path}"));
+        Self::of(context.attempted_command.clone()?, &context.environment)
+    }
+
+    /// Begins a command that is known to be a change. Returns `None` if the journal has no older one.
+    pub fn of(command: String, environment: &Environment) -> Option<Self> {
+        let journal = Journal::at(environment.journal_file()?);
         let journal_bytes = size(&journal).filter(|bytes| *bytes > 0)?;
         Some(Self { command, journal, journal_bytes })
     }
 
-    /// Notes the command in the journal, unless it has written an entry.
-    pub fn end(attempt: Option<Self>, outcome: &Result<Exit, CliError>) {
-        let Some(Self { command, journal, journal_bytes }) = attempt else { return };
-        if size(&journal) == Some(journal_bytes) {
-            let has_failed = !outcome.as_ref().is_ok_and(|exit| *exit == Exit::DONE);
-            // The next change warns of a journal that cannot be written.
-            let _ = journal.idle(format!("kr {command}"), has_failed);
+    /// Notes a line that has failed before its command began, if its words name a change.
+    pub fn note_rejected(root: &Command, words: &[String], environment: &Environment) {
+        let line = SplitLine::of(root, words);
+        let has_option = |id: &str| line.command.get_arguments().any(|option| option.get_id() == id);
+        // The mistake may be in this very option.
+        let is_dry_run = words.iter().any(|word| word.starts_with('-') && word.contains("dry"));
+        let path = line.path.join(" ");
+        if has_option("dry_run") && has_option("yes") && !is_dry_run && changes_cluster(&path) {
+            Self::end_with(Self::of(format!("kr {path}"), environment), Exit::USAGE);
         }
     }
+
+    /// Notes the command in the journal, unless it has written an entry.
+    pub fn end(attempt: Option<Self>, outcome: &Result<Exit, CliError>) {
+        Self::end_with(attempt, outcome.as_ref().copied().unwrap_or(Exit::FAILED));
+    }
+
+    /// Like [`Attempt::end`], for a command that has reported its error.
+    pub fn end_with(attempt: Option<Self>, exit: Exit) {
+        let Some(Self { command, journal, journal_bytes }) = attempt else { return };
+        if size(&journal) == Some(journal_bytes) {
+            // The next change warns of a journal that cannot be written.
+            let _ = journal.idle(command, exit != Exit::DONE);
+        }
+    }
+}
+
+/// Returns true if `kr undo` is expected to revert a command that has the options of a change.
+fn changes_cluster(path: &str) -> bool {
+    Declaration::find(path).is_some_and(|declaration| declaration.selects == Selects::Cluster)
+        && !NO_ATTEMPTS.iter().any(|words| path.starts_with(words))
 }
 
 fn size(journal: &Journal) -> Option<u64> {

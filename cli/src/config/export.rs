@@ -7,7 +7,7 @@ use kr_client::options::kerberos::{self, KerberosOptions};
 use kr_client::options::secret::redact;
 use kr_client::options::security::{MaterialLocation, OauthOptions};
 use kr_client::options::service::{BasicSource, BearerSource, ServiceOptions, ServiceUrl};
-use kr_client::options::{Options, aws, jaas, strimzi};
+use kr_client::options::{Options, Secret, aws, jaas, strimzi};
 
 /// Client that the exported file is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -83,9 +83,13 @@ fn java_registry(page: &mut Page, registry: &ServiceOptions) {
     page.plain("schema.registry.url", &urls.join(","));
 
     let oauth = &registry.oauth;
+    let user_info = registry.user_info.clone().or_else(|| {
+        let password = registry.password.as_ref().map_or("", Secret::expose);
+        Some(Secret::new(format!("{}:{password}", registry.username.as_ref()?)))
+    });
     let basic = match registry.basic_source {
         Some(BasicSource::SaslInherit) => Some("SASL_INHERIT"),
-        _ => registry.user_info.is_some().then_some("USER_INFO"),
+        _ => user_info.is_some().then_some("USER_INFO"),
     };
     let bearer = match registry.bearer_source {
         Some(BearerSource::SaslInherit) => Some("SASL_OAUTHBEARER_INHERIT"),
@@ -107,7 +111,7 @@ fn java_registry(page: &mut Page, registry: &ServiceOptions) {
     }
 
     for (key, value) in [
-        ("basic.auth.user.info", &registry.user_info),
+        ("basic.auth.user.info", &user_info),
         ("bearer.auth.token", &oauth.token),
         ("bearer.auth.client.secret", &oauth.client_secret),
     ] {

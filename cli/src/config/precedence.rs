@@ -225,6 +225,7 @@ impl Layers<'_> {
             password_stdin: global.sasl_password_stdin,
         };
         config.expand_servers(environment);
+        config.warnings.extend(self.doubt_about_login(&config));
         if config.has_brokers_of_context() {
             config.dev_cluster = entry.dev.directory().cloned();
         } else if config.context.is_none() {
@@ -237,6 +238,27 @@ impl Layers<'_> {
         let command = config.context_command(global);
         Arc::make_mut(&mut config.expectations).context = Some(command);
         Ok(config)
+    }
+
+    /// Returns a warning if the brokers of a context get a password from variables that name other brokers.
+    fn doubt_about_login(&self, config: &Config) -> Option<String> {
+        let last = |keys: &[&str]| config.properties().filter(|(key, _)| keys.contains(key)).last();
+        let (_, login) = last(&["sasl.password", "sasl.jaas.config"])?;
+        let (_, protocol) = last(&["security.protocol"])?;
+        let other = self.of_variables(["KR_BOOTSTRAP_SERVERS", "KR_BOOTSTRAP"]).ok()??;
+        let SourcedValue { value: servers, source } = &config.bootstrap;
+        // The variables of a dev cluster have no password.
+        let is_overruled = matches!(source, ValueSource::Context { .. })
+            && self.environment.var(dev_login::NAME_VARIABLE).is_none()
+            && !other.value.chunks(1).any(|server| are_among(server, servers));
+        let is_sent = matches!(login.source, ValueSource::Variable(_))
+            && protocol.value.to_ascii_uppercase().contains("SASL");
+        (is_overruled && is_sent).then(|| {
+            format!(
+                "{} is not used, but the login in {} goes to the brokers of {source}",
+                other.source, login.source
+            )
+        })
     }
 
     /// Returns the context of `-c`, of `$KR_CONTEXT`, or else the current one.

@@ -4,9 +4,12 @@ use kr_client::Options;
 use kr_client::options::service::Service;
 
 use super::client_options::set_property;
-use super::{Config, Property, SecretResolver, SourcedValue, ValueSource, dev_login, secrets};
+use super::{
+    Config, Property, SecretResolver, SourcedValue, ValueSource, dev_login, secrets, variable_of_property,
+};
 use crate::args::GlobalArgs;
 use crate::error::CliError;
+use crate::process::environment::Environment;
 
 /// Returns the properties that `--schema-registry-url` and `--connect-url` set. They are validated here, so that
 /// `kr context add` stores no invalid value.
@@ -33,6 +36,10 @@ fn is_of_context(source: &ValueSource) -> bool {
     matches!(source, ValueSource::Context { .. })
 }
 
+fn is_same_url(one: &str, other: &str) -> bool {
+    one.trim_end_matches('/') == other.trim_end_matches('/')
+}
+
 /// Returns true if a property alone is enough to select a login.
 fn selects_login(service: Service, key: &str) -> bool {
     let endings = [".credentials.source", ".user.info", ".auth.token", ".issuer.endpoint.url"];
@@ -57,8 +64,8 @@ impl Config {
     /// Returns true if the selected URLs of a service are those of the context.
     pub(super) fn has_service_of_context(&self, service: Service) -> bool {
         let Some(selected) = self.service_url(service) else { return false };
-        let is_selected = |url: &str| url.trim_end_matches('/') == selected.value.trim_end_matches('/');
-        self.service_urls(service).any(|url| is_of_context(&url.source) && is_selected(&url.value))
+        self.service_urls(service)
+            .any(|url| is_of_context(&url.source) && is_same_url(&url.value, &selected.value))
     }
 
     /// Returns the properties of the context for which another source has a different value, each with that source.
@@ -91,7 +98,7 @@ impl Config {
         let Some(url) = self.service_url(service) else { return Ok(Vec::new()) };
 
         let providers = self.providers();
-        let mut warnings = Vec::new();
+        let mut warnings = Vec::from_iter(self.doubt_about_variables(service, url, lookup.environment));
         for (index, property) in self.properties.iter().enumerate() {
             if !self.applies_to_service(index, service, url) {
                 continue;
@@ -108,6 +115,56 @@ impl Config {
         Ok(warnings)
     }
 
+    /// Returns a warning if the variables of the shell suggest that another server is meant than the selected one.
+    fn doubt_about_variables(
+        &self,
+        service: Service,
+        url: &SourcedValue<String>,
+        environment: &Environment,
+    ) -> Option<String> {
+        let (name, variable) = (service.name(), variable_of_property(service.url_property()));
+        let current = self.context.as_ref().filter(|context| context.source.is_default());
+        if let Some(current) =
+            current.filter(|_| is_of_context(&url.source) && environment.is_empty(&variable))
+        {
+            let context = &current.value.name;
+            return Some(format!(
+                "${variable} is set but empty, so the {name} of the current context \"{context}\" is used"
+            ));
+        }
+
+        let is_sent = |(index, property): &(usize, &Property)| {
+            self.is_login_of_overruled_variable(property, service)
+                && self.applies_to_service(*index, service, url)
+        };
+        let (_, login) = self.properties.iter().enumerate().find(is_sent)?;
+        Some(format!(
+            "${variable} is not used, but the login in {} goes to the {name} of {}",
+            login.value.source, url.source
+        ))
+    }
+
+    /// Returns true if a login comes from a variable, and the variable with the URL names a server that is not selected.
+    fn is_login_of_overruled_variable(&self, property: &Property, service: Service) -> bool {
+        let is_of_shell = |source: &ValueSource| matches!(source, ValueSource::Variable(name) if name != dev_login::VARIABLE);
+        let Some(selected) = self.service_url(service) else { return false };
+        service.has_login_property(&property.key)
+            && is_of_shell(&property.value.source)
+            && self
+                .service_urls(service)
+                .any(|url| is_of_shell(&url.source) && !is_same_url(&url.value, &selected.value))
+    }
+
+    /// Returns true if a login in the variables belongs to another server, and the selected one has its own in the context.
+    fn yields_to_context(&self, property: &Property, service: Service) -> bool {
+        let is_login = |key: &str| {
+            selects_login(service, key) || (service.has_login_property(key) && key.ends_with(".username"))
+        };
+        self.is_login_of_overruled_variable(property, service)
+            && self.has_service_of_context(service)
+            && self.properties().any(|(key, value)| is_of_context(&value.source) && is_login(key))
+    }
+
     /// Returns true if the property at this index configures the service at the selected URL.
     fn applies_to_service(&self, index: usize, service: Service, url: &SourcedValue<String>) -> bool {
         let Property { key, value } = &self.properties[index];
@@ -115,7 +172,8 @@ impl Config {
         if key == service.url_property() {
             return std::ptr::eq(value, url);
         }
-        if selects_login(service, key) && self.is_login_overridden(index, service) {
+        let is_overridden = selects_login(service, key) && self.is_login_overridden(index, service);
+        if is_overridden || self.yields_to_context(&self.properties[index], service) {
             return false;
         }
         // The login that is stored with one server must not go to another.
@@ -129,8 +187,11 @@ impl Config {
     ///
     /// So a user and password replace the token of a source with lower precedence, and the other way round.
     fn is_login_overridden(&self, index: usize, service: Service) -> bool {
-        let has_credentials =
-            |property: &Property| selects_login(service, &property.key) && !property.key.ends_with(".source");
+        let has_credentials = |property: &Property| {
+            selects_login(service, &property.key)
+                && !property.key.ends_with(".source")
+                && !self.yields_to_context(property, service)
+        };
         let Some(last) = self.properties.iter().rposition(has_credentials) else { return false };
         index < last && self.properties[last].value.source != self.properties[index].value.source
     }
@@ -139,7 +200,10 @@ impl Config {
     fn stores_other_url(&self, source: &ValueSource, service: Service, url: &str) -> bool {
         let is_stored =
             is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned());
-        is_stored && self.service_urls(service).any(|other| other.source == *source && other.value != url)
+        is_stored
+            && self
+                .service_urls(service)
+                .any(|other| other.source == *source && !is_same_url(&other.value, url))
     }
 
     /// Returns the configuration for a command that needs only a service, so that brokers may be missing.
@@ -157,7 +221,6 @@ impl Config {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::process::environment::Environment;
 
     const FILE: &str = "current = \"prod\"\n[contexts.prod]\nbootstrap_servers = \"a:1\"\n[contexts.prod.properties]\n\
         \"schema.registry.url\" = \"https://own\"\n\"bearer.auth.token\" = \"geheim\"\n";

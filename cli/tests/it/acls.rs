@@ -265,4 +265,7 @@ fn denial_of_one_operation_denies_all() {
 
     let who = ["acl", "who-can", "all", "topic:t", "--columns", "principal,allowed", "--no-headers"];
     assert_eq!(kr_on(&cluster, &who).stdout, "User:a  yes\nUser:b  no\n");
+
+    let (denied_to_everyone, _) = self::cluster(&[("t", "User:a", ALL, ALLOW), ("t", "User:*", READ, DENY)]);
+    assert_eq!(kr_on(&denied_to_everyone, &who).stdout, "User:*  no\nUser:a  no\n");
 }

@@ -274,3 +274,70 @@ fn changes_keep_comments_and_name_abandoned_secrets() {
     assert_eq!(text.matches('#').count(), 3, "{text}");
     assert!(shell.done("context remove p").contains("p.sasl.password was not deleted"));
 }
+
+#[test]
+fn edit_refuses_a_login_of_a_service_that_a_stored_one_would_override() {
+    let user_info = "basic.auth.user.info=env:NEW";
+    for (stored, new) in [
+        ("bearer.auth.token=env:OLD", user_info),
+        ("basic.auth.credentials.source=SASL_INHERIT", user_info),
+        ("basic.auth.user.info=env:OLD", "schema.registry.username=new"),
+        ("connect.bearer.auth.token=env:OLD", "connect.basic.auth.user.info=env:NEW"),
+    ] {
+        let shell = Shell::new();
+        shell.done(&format!("context add p -b p:1 -X {stored}"));
+        let unset = format!("--unset {}", stored.split_once('=').unwrap().0);
+        let (code, said) = shell.run(&format!("context edit p -X {new}"));
+        assert!(code == 2 && said.contains(&unset), "{said}");
+        shell.done(&format!("context edit p -X {new} {unset}"));
+        shell.done(&format!("context edit p -X {stored}"));
+    }
+}
+
+#[test]
+fn empty_option_erases_nothing() {
+    let shell = Shell::new();
+    shell.done("context add p -b p:1 --schema-registry-url http://p:2");
+    assert_eq!(shell.run("context edit p --schema-registry-url=").0, 2);
+    assert_eq!(shell.run("context edit p --expect-cluster-id=").0, 2);
+    shell.done("context edit p --connect-url=");
+    shell.done("context edit p -X schema.registry.url=");
+}
+
+#[test]
+fn login_goes_with_its_registry() {
+    let shell = Shell::new();
+    shell.write("pw", "pw");
+    let login = "-X schema.registry.username=own -X schema.registry.password=file:pw";
+    shell.done(&format!("context add p -b p:1 --schema-registry-url http://p:2 {login}"));
+    shell.done("context add bare -b p:1 --schema-registry-url http://p:2");
+    let export = |url: &str, options: &str| {
+        let said = shell.done(&format!("KR_SCHEMA_REGISTRY_URL={url} {options} --as java --out f --replace"));
+        (std::fs::read_to_string(shell.home.path().join("f")).unwrap(), said)
+    };
+    let of_shell = |context: &str| format!("KR_BASIC_AUTH_USER_INFO=shell:pw context export {context}");
+
+    assert!(export("http://p:2/", "context export").0.contains("user.info=own:pw"));
+    assert!(!export("http://q:2", "context export").0.contains("own:pw"));
+    assert!(export("http://q:2", &of_shell("p")).0.contains("own:pw"));
+    assert!(export("http://q:2", &of_shell("bare")).1.contains("goes to the schema registry"));
+    for url in ["", "http://p:2"] {
+        let (text, said) = export(url, &of_shell("p"));
+        assert!(text.contains("shell:pw") && !said.contains("goes to") && !said.contains("empty"), "{said}");
+    }
+    assert!(export("", "context export").1.contains("is set but empty"));
+    assert!(!export("", "KR_BOOTSTRAP_SERVERS=d:1 context export").1.contains("is set but empty"));
+}
+
+#[test]
+fn password_of_other_brokers_is_warned_of() {
+    let shell = Shell::new();
+    shell.done(
+        "context add p -b p:1 -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN -X sasl.username=u",
+    );
+    for (brokers, warns) in [("q:1", true), ("p:1", false), ("", false)] {
+        let said = shell
+            .done(&format!("KR_BOOTSTRAP_SERVERS={brokers} KR_SASL_PASSWORD=x context export p --as java"));
+        assert_eq!(said.contains("goes to the brokers"), warns, "{said}");
+    }
+}

@@ -50,6 +50,9 @@ pub struct ChangeStart {
     pub servers: Vec<String>,
     /// Id of the cluster.
     pub cluster_id: Option<String>,
+    /// Name of the command, such as `kr topic delete`. Earlier releases and the terminal UI write none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
     /// Verb and object: `delete 2 topics`.
     pub action: String,
     /// Names of the operations ([`crate::safety::Operation`]).
@@ -295,6 +298,7 @@ mod tests {
 
     fn begun(action: &str) -> ChangeStart {
         ChangeStart {
+            command: None,
             at: "2026-11-21T05:49:16Z".to_owned(),
             user: Some("ops".to_owned()),
             context: None,

@@ -52,8 +52,9 @@ pub(in crate::change) async fn change_configs(
     edit::require_support(&client).await?;
     let mut report = Report { items: Vec::new(), failures, applied: Some(!change.dry_run) };
     edit::add_expected_effects(&client, edits, name, &mut report, context).await?;
-    let has_joined_pairs =
-        report.items.iter().filter_map(|row| row.own_after.as_deref()).any(has_further_pair);
+    // The value of `match` in client metrics is itself a list of pairs.
+    let rows = report.items.iter().filter(|row| row.key != "match");
+    let has_joined_pairs = rows.filter_map(|row| row.own_after.as_deref()).any(has_further_pair);
 
     let changing = report.items.iter().filter(|change| !change.is_idle()).cloned().collect();
     let reviewed =

@@ -1,7 +1,7 @@
 //! `kr acl who-can`: lists the principals and hosts that may perform an operation, and those that are denied it.
 
-use kr_client::admin::{AclFilter, AclIndex, AclOperation};
-use kr_ops::acl::access::{Access, who_can};
+use kr_client::admin::{AclFilter, AclIndex, AclOperation, AclQuestion, AclVerdict};
+use kr_ops::acl::access::{ANY_HOST, Access, verdict, who_can};
 use kr_ops::acl::authorizer::{Authorizer, Resource, knows_subnets};
 
 use crate::commands::prelude::*;
@@ -87,6 +87,23 @@ pub async fn run(args: &WhoCanArgs, context: &mut Context) -> Result<Exit, CliEr
         entries.retain(|access| (access.principal, access.host) != (denial.principal, denial.host));
         entries.push(denial);
     }
+    for access in entries.iter_mut().filter(|access| access.is_allowed) {
+        apply_wider_denial(access, &acls, args);
+    }
     entries.sort_by_key(|access| (access.principal, access.host));
     context.show(&Report::of(entries.into_iter().map(row).collect()))
+}
+
+/// Turns access to `all` into a denial if an ACL for more principals or hosts denies one of its operations.
+fn apply_wider_denial<'a>(access: &mut Access<'a>, acls: &'a AclIndex, args: &WhoCanArgs) {
+    let Resource { kind, name } = &args.resource;
+    let principal = access.principal;
+    let host = if access.host == "*" { ANY_HOST } else { access.host };
+    for &operation in super::parts_of(args.operation, *kind) {
+        let question = AclQuestion { principal, host, operation, resource_type: *kind, resource_name: name };
+        if let AclVerdict::Denied(acl) = verdict(acls, &question, None) {
+            (access.is_allowed, access.acl) = (false, acl);
+            return;
+        }
+    }
 }

@@ -191,6 +191,7 @@ fn edit_with_options(args: &EditArgs, file: &Path, context: &mut Context) -> Res
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
+    refuse_erased_urls(table, context)?;
     spellings::check(&args.name, table, &settings.properties)?;
     settings.enter(table, password);
     enter_safety(table, &args.safety)?;
@@ -203,6 +204,19 @@ fn edit_with_options(args: &EditArgs, file: &Path, context: &mut Context) -> Res
     finish(&mut store, file)?;
     args.format.check_result(&store, &args.name, context)?;
     secrets.write_with(&store, file, lock).map(|()| true)
+}
+
+/// Refuses an empty option in place of a stored URL. A script may have set it from a variable that does not exist.
+fn refuse_erased_urls(table: &dyn TableLike, context: &Context) -> Result<(), CliError> {
+    for (option, service, url) in context.global.service_options() {
+        let key = service.url_property();
+        let stored = table.get("properties").and_then(|properties| properties.get(key)?.as_str());
+        if url.trim().is_empty() && stored.is_some_and(|stored| !stored.is_empty()) {
+            return Err(CliError::usage(format!("{option} is empty"))
+                .hint(format!("to remove the URL, use --unset {key}")));
+        }
+    }
+    Ok(())
 }
 
 /// Returns true if the command line names something to change.
@@ -404,6 +418,10 @@ fn enter_safety(table: &mut dyn TableLike, args: &SafetyArgs) -> Result<(), CliE
         set_value(table, "tui_deletes", value(deletes));
     }
     if let Some(id) = &args.expect_cluster_id {
+        if id.trim().is_empty() {
+            return Err(CliError::usage("--expect-cluster-id is empty")
+                .hint("omit it, or remove a stored id with --unset expect_cluster_id"));
+        }
         set_value(table, "expect_cluster_id", value(id));
     }
     if let Some(color) = args.color {

@@ -1,6 +1,7 @@
-//! Finds stored properties that would override new ones, because Java and librdkafka name one setting differently.
+//! Finds stored properties that would override new ones, as other names of one setting or as a preferred login.
 
 use kr_client::options::properties;
+use kr_client::options::service::Service;
 use toml_edit::{Item, TableLike};
 
 use crate::error::CliError;
@@ -20,7 +21,13 @@ pub(super) fn check(name: &str, table: &dyn TableLike, given: &[(String, String)
     let mut winners = Vec::new();
     let mut loser = None;
     for (key, value) in stored.iter().filter(|(key, _)| given.iter().all(|(new, _)| new != key)) {
-        let overridden = given.iter().find(|(new, text)| overrides(key, new) && value.as_str() != Some(text));
+        let old = value.as_str().unwrap_or_default();
+        let is_replaced = given.iter().any(|(new, _)| main_name(new) == main_name(key));
+        let overridden = given.iter().find(|(new, text)| {
+            let is_new_login = !text.is_empty() && !stored.contains_key(new);
+            (overrides(key, new) && value.as_str() != Some(text))
+                || (is_new_login && !is_replaced && outranks_login(key, old, new))
+        });
         if let Some((new, _)) = overridden {
             winners.push(key);
             loser.get_or_insert(new);
@@ -41,4 +48,26 @@ fn overrides(stored: &str, new: &str) -> bool {
         || RIVALS.iter().any(|pair| pair.contains(&one.name) && pair.contains(&other.name));
     // Java has both this and ssl.enabled.protocols.
     is_same && stored > new && stored != "ssl.protocol"
+}
+
+fn main_name(key: &str) -> &str {
+    properties::find(key).map_or(key, |property| property.name)
+}
+
+/// Returns true if a service prefers the login that `stored` selects with this value to that of `new`.
+fn outranks_login(stored: &str, value: &str, new: &str) -> bool {
+    let Some(service) = Service::of_property(new) else { return false };
+    let is = |key: &str, rest: &str| main_name(key) == service.property(rest);
+    let value = value.trim().to_ascii_uppercase();
+    let is_bearer_source = is(stored, "bearer.auth.credentials.source");
+    if is(new, "bearer.auth.token") {
+        return is_bearer_source && value.contains("OAUTHBEARER");
+    }
+
+    let is_bearer =
+        is_bearer_source || is(stored, "bearer.auth.token") || is(stored, "bearer.auth.issuer.endpoint.url");
+    let is_inherited = is(stored, "basic.auth.credentials.source") && value == "SASL_INHERIT";
+    let is_separate = is(new, "username") || is(new, "password");
+    let is_preferred = is_bearer || is_inherited || (is_separate && is(stored, "basic.auth.user.info"));
+    !value.is_empty() && is_preferred && (is_separate || is(new, "basic.auth.user.info"))
 }

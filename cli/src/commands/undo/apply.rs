@@ -11,7 +11,9 @@ use kr_ops::send::Target;
 use kr_ops::topic::connectors::Workers;
 use kr_ops::undo::connector_secrets::SuppliedSecrets;
 use kr_ops::undo::connectors::ConnectorUndo;
-use kr_ops::undo::entry::{check_cluster, check_unchanged, find_change, skipped_command, undo_data_of};
+use kr_ops::undo::entry::{
+    check_cluster, check_unchanged, find_change, is_followed_by_other_command, skipped_command, undo_data_of,
+};
 use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::undo_plan::UndoPlan;
 use kr_ops::undo::value::RestoredValue;
@@ -139,10 +141,10 @@ async fn read_parts(
 ///
 /// Without `--unsafe`, it refuses if these values have changed since.
 pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let entry = find_change_to_undo(&mut args, context)?;
     // A user who names no change may not know which one is the last.
     args.change.always_asks = args.id.is_none();
 
-    let entry = find_change_to_undo(&args, context)?;
     let mut undo = undo_data_of(&entry)?;
     if args.chooses_rate() && !undo.set_throttle(args.throttle) {
         let option = if args.no_throttle { "--no-throttle" } else { "--throttle" };
@@ -168,12 +170,16 @@ pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, C
 }
 
 /// Finds a change in the journal. If that skips a command without effect, it warns, or refuses to undo the change unseen.
-fn find_change_to_undo(args: &ApplyArgs, context: &mut Context) -> Result<JournalEntry, CliError> {
+fn find_change_to_undo(args: &mut ApplyArgs, context: &mut Context) -> Result<JournalEntry, CliError> {
     let id = args.id.as_deref().unwrap_or("last");
     let (entries, idle) = journal::read(context)?;
     let entry = find_change(id, entries.clone())?;
     if id != "last" || !entry.is_undoable() {
         return Ok(entry);
+    }
+    // `last` may then mean that command, so it names no change.
+    if is_followed_by_other_command(&entry, &entries, &idle) {
+        args.id = None;
     }
     let Some(skipped) = skipped_command(&entry, &entries, idle) else { return Ok(entry) };
 
@@ -194,7 +200,7 @@ async fn apply_to_cluster(
 ) -> Result<Exit, CliError> {
     check_cluster(entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
-    refuse_waiting_run(&client, entry, context).await?;
+    refuse_waiting_run(&client, args, entry, context).await?;
     let parts = read_parts(&client, entry, undo, context).await?;
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
@@ -237,23 +243,29 @@ async fn apply_to_cluster(
     print(report, context)
 }
 
-/// Refuses to undo a run that is paused or between two waves, because it would not notice the undo.
+/// Refuses to undo a run that is paused or between two waves, because it would not notice the undo. A wave can also end
+/// during a question.
 async fn refuse_waiting_run(
     client: &Client,
+    args: &ApplyArgs,
     entry: &JournalEntry,
     context: &mut Context,
 ) -> Result<(), CliError> {
     let Some(planned) = change::reassignment::live_runs(client, context).remove(&entry.id) else {
         return Ok(());
     };
-    if client.list_reassignments(None).await?.keys().any(|name| planned.contains(name)) {
+    if !is_asked(args, context) && client.list_reassignments(None).await?.keys().any(|name| planned.contains(name)) {
         return Ok(());
     }
 
     let id = &entry.id;
-    let message = format!("did not undo {id}: its command is still running, and will start its next wave");
+    let message = format!("did not undo {id}: its command is still running, and may start its next wave");
     Err(CliError::new(Kind::Refused, message)
         .hint(format!("interrupt that command, and then run `kr undo {id}`")))
+}
+
+fn is_asked(args: &ApplyArgs, context: &Context) -> bool {
+    context.io.can_ask() && !args.change.confirm.yes
 }
 
 /// Refuses to undo the last change unseen. It may be another one than the user has in mind.
@@ -263,8 +275,7 @@ fn require_id_or_question(
     reason: &str,
     context: &Context,
 ) -> Result<(), CliError> {
-    let is_asked = context.io.can_ask() && !args.change.confirm.yes;
-    if args.id.is_some() || args.change.dry_run || is_asked {
+    if args.id.is_some() || args.change.dry_run || is_asked(args, context) {
         return Ok(());
     }
 

@@ -139,3 +139,49 @@ fn undo_stops_only_once_at_a_command_without_effect() {
     assert_eq!(fixture.line("undo --yes").code, 0);
     assert!(fixture.has("orders"));
 }
+
+#[test]
+fn undo_stops_after_another_change_that_ended_early() {
+    for line in [
+        "topic create new -p many",
+        "topic create new --partitons 1",
+        "topic create new -c missing",
+        "kafka-topics --delete --topic missing --if-exists",
+        "kafka-topics --create --nonsense",
+    ] {
+        let fixture = after_deletion();
+        fixture.line(line);
+        for undo in ["undo --yes", "undo last --yes", "undo last"] {
+            assert_eq!(fixture.line(undo).code, 6, "{line}; {undo}");
+        }
+        assert_eq!(fixture.at_terminal("yes\n", &["undo", "last"]).code, 0, "{line}");
+    }
+}
+
+#[test]
+fn undo_ignores_mistyped_reads_help_and_dry_runs() {
+    let fixture = after_deletion();
+    for line in [
+        "topic list --nonsense",
+        "topic create --help",
+        "topic create new -p many --dry-run",
+        "topic create new --dryrun",
+        "kafka-topics --list",
+        "kafka-topics --delete --topic missing --dry-run",
+    ] {
+        fixture.line(line);
+    }
+    assert_eq!(fixture.line("undo --yes").code, 0);
+}
+
+#[test]
+fn last_passes_a_repeat_of_the_same_command() {
+    for line in ["topic create new -p 1 --if-not-exists", "kafka-topics --create --topic new --if-not-exists"]
+    {
+        let fixture = Fixture::with("");
+        for line in [line, line, "undo last --yes"] {
+            assert_eq!(fixture.line(line).code, 0, "{line}");
+        }
+        assert!(!fixture.has("new"));
+    }
+}

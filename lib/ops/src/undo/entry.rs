@@ -73,6 +73,20 @@ pub fn skipped_command(
     })
 }
 
+/// Returns true if no change has followed `found`, but a command without effect that does not repeat its command.
+pub fn is_followed_by_other_command(
+    found: &JournalEntry,
+    entries: &[JournalEntry],
+    idle: &[IdleCommand],
+) -> bool {
+    let Some(own) = &found.begun.command else { return false };
+    let Some(found_at) = entries.iter().rposition(|entry| !has_no_effect(entry)) else { return false };
+    let of_entries = entries[found_at + 1..].iter().filter_map(|entry| entry.begun.command.as_ref());
+    let of_idle =
+        idle.iter().filter(|command| command.entries_before > found_at).map(|command| &command.name);
+    entries[found_at].id == found.id && of_entries.chain(of_idle).any(|command| command != own)
+}
+
 /// Returns the undo data of a change, or an error if it cannot be undone.
 pub fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, OpsError> {
     if let Some(by) = &entry.undone_by {

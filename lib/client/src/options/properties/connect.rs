@@ -41,7 +41,8 @@ impl Service {
 
     /// Returns true if a property defines the login to this service.
     pub fn has_login_property(self, name: &str) -> bool {
-        Self::of_property(name) == Some(self) && name.contains(".auth.")
+        let is_separate = matches!(name, "schema.registry.username" | "schema.registry.password");
+        Self::of_property(name) == Some(self) && (is_separate || name.contains(".auth."))
     }
 }
 
