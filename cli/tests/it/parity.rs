@@ -119,6 +119,10 @@ fn page() -> String {
             global.insert(quoted);
             continue;
         }
+        let (tool, quoted) = match tool.split_once(' ') {
+            Some((tool, subcommand)) => (tool, format!("`{subcommand} {flag}`")),
+            None => (tool.as_ref(), quoted),
+        };
         let lines = tools.entry(tool).or_default();
         match lines.iter_mut().find(|(other, _)| other == equivalent) {
             Some((_, flags)) => flags.push(quoted),
