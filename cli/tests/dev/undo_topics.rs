@@ -1,4 +1,4 @@
-//! `kr undo` of the creation and deletion of topics.
+//! `kr undo` around the creation, deletion and trimming of topics.
 
 use super::{User, text, words};
 
@@ -55,4 +55,57 @@ fn undo_of_a_creation_stops_at_later_edits_but_not_at_a_deletion() {
     user.done(&words("topic delete b --yes"));
     user.done(&words(&creation));
     assert_eq!(user.done(&words("topic list -o name")), "");
+}
+
+#[test]
+fn undo_of_a_creation_stops_at_an_edit_that_was_redone() {
+    let user = cluster();
+    let creation = undo_of(&user, &words("topic create t"));
+    let undo = undo_of(&user, &words("topic config set t segment.ms=2d"));
+    let redo = undo_of(&user, &words(&undo));
+    let undo_again = undo_of(&user, &words(&redo));
+    assert_eq!(user.fails(&words(&creation)).0, 6);
+    user.done(&words(&undo_again));
+    user.done(&words(&creation));
+}
+
+#[test]
+fn deleted_topic_does_not_keep_the_configs_and_replicas_of_others() {
+    let user = cluster();
+    user.done(&words("topic create gone keep --assign 1 -C segment.ms=2d"));
+    let of_both = undo_of(&user, &words("topic config set gone keep segment.ms=1d --yes"));
+    let of_one = undo_of(&user, &words("topic config set gone segment.ms=3d --yes"));
+    let moves = undo_of(&user, &words("reassign run gone-0=1,2 keep-0=1,2 --yes"));
+    let move_of_one = undo_of(&user, &words("reassign run gone-0=2,1 --yes"));
+    user.done(&words("topic delete gone --yes"));
+    for undo in [move_of_one, moves, of_one, of_both] {
+        let (code, said) = user.fails(&words(&undo));
+        assert!(code == 1 && said.contains("cannot restore topic \"gone\""), "{said}");
+    }
+    assert!(user.done(&words("topic config get keep")).contains("172800000"));
+    assert_eq!(user.item(&words("topic list keep"))["replication_factor"], 1);
+}
+
+#[test]
+fn undo_keeps_a_valid_offset_if_the_old_one_has_left_the_log() {
+    let user = cluster();
+    user.done(&words("topic create t --assign 1"));
+    user.produce("t", 0..9);
+    user.done(&words("group create g -t t --to 2"));
+    let undo = undo_of(&user, &words("group reset g -t t --to 7 --yes"));
+    user.done(&words("topic trim t --to 2 --yes"));
+    let said = text(&user.kr(&words(&format!("{undo} --dry-run"))).stderr);
+    assert!(said.contains("reads 5 records again") && !said.contains("warning"), "{said}");
+
+    user.done(&words("topic trim t --to 4 --yes"));
+    let (code, said) = user.fails(&words(&undo));
+    assert!(code == 6 && said.contains("is outside t-0, which starts at 4"), "{said}");
+    let said = text(&user.kr(&words(&format!("{undo} --unsafe"))).stderr);
+    assert!(said.contains("is outside t-0") && !said.contains("again"), "{said}");
+    assert!(user.done(&words("offset export g")).contains("t,0,2"));
+
+    // A deleted group has no position to lose.
+    let undo = undo_of(&user, &words("group delete g --yes"));
+    let ran = user.kr(&words(&undo));
+    assert!(ran.status.success() && text(&ran.stderr).contains("is outside t-0"), "{}", text(&ran.stderr));
 }

@@ -8,13 +8,15 @@ use kr_wire::messages::describe_share_group_offsets_response::{
     DescribeShareGroupOffsetsResponseTopic,
 };
 use kr_wire::messages::{
-    ConsumerGroupDescribeResponse, DescribeShareGroupOffsetsResponse, ShareGroupDescribeResponse, TopicName,
-    consumer_group_describe_response, share_group_describe_response,
+    ConsumerGroupDescribeResponse, DescribeShareGroupOffsetsResponse, ListGroupsResponse,
+    ShareGroupDescribeResponse, TopicName, consumer_group_describe_response, list_groups_response,
+    share_group_describe_response,
 };
 
 use super::acls::{cluster_with, respond};
 use super::{FakeCluster, Ran, kr_on};
 
+const LIST_GROUPS: i16 = 16;
 const CONSUMER_GROUP_DESCRIBE: i16 = 69;
 const SHARE_GROUP_DESCRIBE: i16 = 77;
 const DESCRIBE_SHARE_GROUP_OFFSETS: i16 = 90;
@@ -45,6 +47,13 @@ fn sharing(states: [(i64, i64); 2]) -> FakeCluster {
         .with_group_state("Empty".into());
     cluster.script(move |seen, _| {
         let response = match seen.header.api_key {
+            LIST_GROUPS => {
+                let listed =
+                    list_groups_response::ListedGroup::default().with_group_id(group.group_id.clone());
+                ListGroupsResponse::default()
+                    .with_groups(vec![listed.with_protocol_type("share".into())])
+                    .into()
+            }
             SHARE_GROUP_DESCRIBE => {
                 ShareGroupDescribeResponse::default().with_groups(vec![group.clone()]).into()
             }
@@ -72,10 +81,30 @@ fn reset_of_all_topics_includes_share_partitions_that_were_never_read() {
 }
 
 #[test]
+fn relative_reset_of_all_groups_skips_a_share_group_that_has_never_read() {
+    let cluster = sharing([(-1, -1), (-1, -1)]);
+    let reset = |to| {
+        kr_on(&cluster, &["group", "reset", "--all-groups", "-t", "jobs", "--to", to, "--dry-run"]).page()
+    };
+    for page in [reset("-1"), reset("current")] {
+        assert!(page.contains("skipping 1 group") && !page.contains("jobs-0"), "{page}");
+    }
+    let page = reset("earliest");
+    assert!(page.contains("s jobs-0: nothing -> 0"), "{page}");
+}
+
+#[test]
 fn reset_of_a_share_group_warns_of_acknowledged_records_instead_of_counting() {
     let acknowledged = sharing([(0, 1), (0, 3)]);
     let page = reset(&acknowledged, "+1").page();
-    assert!(page.contains("may get acknowledged records again") && !page.contains("in total"), "{page}");
+    assert!(
+        page.contains("may get acknowledged records again") && !page.contains("in total, reads"),
+        "{page}"
+    );
+    assert!(
+        page.contains("0 -> 1, skips up to 1 record") && page.contains("skips up to 2 records"),
+        "{page}"
+    );
     assert_eq!(reset(&acknowledged, "current").stdout.matches("unchanged").count(), 1);
 
     for ran in [reset(&acknowledged, "latest"), reset(&sharing([(0, 3), (1, 2)]), "+1")] {

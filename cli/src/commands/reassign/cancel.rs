@@ -127,7 +127,6 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
 
 /// Returns the failure for a run that notices no cancellation, because none of its moves is cancelled.
 fn not_stopped(id: &str) -> Failure {
-    let message =
-        format!("the command that began change {id} is still running, and will start its next wave");
+    let message = format!("the command that began change {id} is still running, and may start its next wave");
     Failure::new("NOT_CANCELLED", id, message).hint("interrupt that command, and then cancel again")
 }

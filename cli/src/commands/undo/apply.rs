@@ -254,7 +254,9 @@ async fn refuse_waiting_run(
     let Some(planned) = change::reassignment::live_runs(client, context).remove(&entry.id) else {
         return Ok(());
     };
-    if !is_asked(args, context) && client.list_reassignments(None).await?.keys().any(|name| planned.contains(name)) {
+    if !is_asked(args, context)
+        && client.list_reassignments(None).await?.keys().any(|name| planned.contains(name))
+    {
         return Ok(());
     }
 

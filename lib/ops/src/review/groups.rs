@@ -38,13 +38,21 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
 
     review.warn(groups.iter().filter_map(redelivery));
     effects.extend(groups.iter().filter_map(effect_on_share_group));
-    if has_commits && !edits.iter().any(|(_, edit)| edit.redelivers) {
+    // The position of a group is unknown if its new offset is outside the log.
+    let is_outside =
+        |edit: &OffsetEdit| edit.after.as_ref().is_some_and(|new| edit.out_of_range == Some(new.offset.0));
+    if has_commits && !edits.iter().any(|(_, edit)| is_outside(edit)) {
         // `skipped` is negative for records that are read again.
         let skips = edits.iter().map(|(_, edit)| edit.skipped);
         let read_again =
             skips.clone().map(|count| count.saturating_neg().max(0)).fold(0, i64::saturating_add);
         let skipped = skips.map(|count| count.max(0)).fold(0, i64::saturating_add);
-        effects.push(format!("in total, reads {} again and skips {skipped}", counted(read_again, "record")));
+        if !edits.iter().any(|(_, edit)| edit.redelivers) {
+            effects
+                .push(format!("in total, reads {} again and skips {skipped}", counted(read_again, "record")));
+        } else if skipped > 0 {
+            effects.push(format!("in total, skips up to {}", counted(skipped, "record")));
+        }
     }
 
     let subject = name_groups(groups);
@@ -121,6 +129,7 @@ fn effect(group: &str, edit: &OffsetEdit) -> String {
     match edit.skipped {
         0 => {}
         ..0 => parts.push(format!("reads {} again", counted(edit.skipped.saturating_neg(), "record"))),
+        skipped if edit.redelivers => parts.push(format!("skips up to {}", counted(skipped, "record"))),
         skipped => parts.push(format!("skips {}", counted(skipped, "record"))),
     }
     parts.extend(edit.record_ms.map(|ms| format!("continues at {}", show_time(ms))));

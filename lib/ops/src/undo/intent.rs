@@ -101,7 +101,9 @@ pub async fn of_parts(
                 changes.push(Change::CreateTopics(topics.iter().map(new_topic).collect()))
             }
             UndoData::Assignment { partitions, throttle } => {
-                changes.push(moves_back(client, partitions, *throttle, observer).await?)
+                let mut existing = partitions.clone();
+                existing.retain(|partition| !plan.missing_topics.contains(&partition.topic));
+                changes.push(moves_back(client, &existing, *throttle, observer).await?)
             }
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
                 changes.push(offsets(entry, undo, plan))
@@ -144,9 +146,15 @@ fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
     let edit = |group: &str, offset: &OffsetBefore| {
         let leader_epoch = offset.leader_epoch.map(LeaderEpoch);
         let metadata = offset.metadata.clone().unwrap_or_default();
-        let now = plan.offsets.get(&(group.to_owned(), topic_partition(offset))).cloned();
+        let key = (group.to_owned(), topic_partition(offset));
+        let now = plan.offsets.get(&key).cloned();
         let old = offset.before.map(|old| NewOffset { offset: Offset(old), leader_epoch, metadata });
-        OffsetEdit::new(topic_partition(offset), now, old)
+        let edit = OffsetEdit::new(topic_partition(offset), now, old);
+        if plan.outside_log.contains_key(&key) {
+            OffsetEdit { skipped: 0, out_of_range: offset.before, ..edit }
+        } else {
+            edit
+        }
     };
 
     let group = |(group, offsets): (&str, &[OffsetBefore])| GroupOffsets {

@@ -11,6 +11,7 @@ use kr_maps::CollectMap;
 use kr_text::list::first_few;
 
 use super::entry::NAMES_MAX;
+use super::leftovers::not_restored;
 use super::undo_plan::{UndoPlan, offsets_of};
 use super::value::RestoredValue;
 use super::{credentials, offsets};
@@ -75,7 +76,7 @@ pub fn values(parts: &[(UndoData, UndoPlan)]) -> Vec<RestoredValue> {
     parts.iter().flat_map(|(_, undo_plan)| &undo_plan.steps).cloned().collect()
 }
 
-/// Returns the values that were restored, and names the failures like them.
+/// Returns the values that were restored, and names the failures like them. Adds a failure for each missing topic.
 pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<RestoredValue> {
     let groups = parts.iter().flat_map(|(part, _)| offsets_of(part)).collect_map();
     for (target, failure) in &mut sent.failures {
@@ -88,6 +89,13 @@ pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<Restored
 
     let mut values = values(&parts[..count_reached(parts, sent)]);
     values.retain(|value| sent.is_made(&value.object));
+
+    let missing: BTreeSet<&String> = parts.iter().flat_map(|(_, plan)| &plan.missing_topics).collect();
+    for name in missing {
+        let topic = format!("topic \"{name}\"");
+        let failure = not_restored(&topic, format!("{topic}: it no longer exists"));
+        sent.failures.push((Target::Topic(name.clone()), failure));
+    }
     values
 }
 

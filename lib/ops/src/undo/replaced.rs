@@ -22,7 +22,8 @@ use crate::send::Target;
 use crate::send::undo::password;
 use crate::topic::lookup::existing_topics;
 
-/// Marks the values of replaced objects as changed since `entry`, and warns of these objects.
+/// Marks the values of replaced objects as changed since `entry`, and warns of these objects. The same holds for an offset
+/// whose log has changed, so that the undo would replace a valid position by an invalid one.
 pub async fn mark(
     client: &Client,
     entry: &JournalEntry,
@@ -50,6 +51,12 @@ pub async fn mark(
             };
             let warning = warning.or_else(|| edited_since_creation(part, &value.object, &later));
             value.is_as_left &= warning.is_none();
+            if let Target::Offset(group, partition) = &value.object
+                && let Some(outside) = plan.outside_log.get(&(group.clone(), partition.clone()))
+            {
+                value.is_as_left &= !outside.loses_position;
+                warnings.insert(outside.warning.clone());
+            }
             warnings.extend(warning);
         }
     }
@@ -135,12 +142,26 @@ fn edited_since_creation(part: &UndoData, object: &Target, later: &[&JournalEntr
     let topic = ConfigTarget::Topic(name.clone());
     let has_configs = |part: &UndoData| matches!(part, UndoData::Configs { resources } if resources.iter().any(|it| target(it) == topic));
     let is_edit = |entry: &&JournalEntry| {
-        entry.undone_by.is_none()
+        is_in_effect(entry, later)
             && !entry.begun.action.starts_with(ACTION_PREFIX)
             && (has_target(entry, Operation::TOPIC_ADD_PARTITIONS, name)
                 || parts_of(entry).iter().any(has_configs))
     };
     later.iter().any(is_edit).then(|| format!("topic \"{name}\" got configs or partitions after the change"))
+}
+
+/// Returns true if a change is not undone, or if its undo was undone in turn.
+fn is_in_effect(entry: &JournalEntry, later: &[&JournalEntry]) -> bool {
+    let mut is_in_effect = true;
+    let mut undone_by = entry.undone_by.as_ref();
+    for other in later {
+        if undone_by == Some(&other.id) {
+            is_in_effect = !is_in_effect;
+            undone_by = other.undone_by.as_ref();
+        }
+    }
+    // An undo that had nothing to change is not among the later changes.
+    is_in_effect == undone_by.is_none()
 }
 
 /// Returns the mechanisms of the credentials of a user that a part has created.

@@ -1,9 +1,9 @@
 //! Undo of each type of change: the current state, and the state after the undo.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
-use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, ReplicationFactor};
+use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, ReplicationFactor, TopicPartition};
 use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
 use kr_maps::CollectMap;
@@ -12,7 +12,7 @@ use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::NodeId;
 
-use super::offsets::{self, CurrentOffsets, OffsetsByGroup};
+use super::offsets::{self, CurrentOffsets, OffsetsByGroup, OutsideLog};
 use super::value::RestoredValue;
 use crate::config::edit;
 use crate::config::key_change::{KeyChange, restoring, target};
@@ -33,6 +33,10 @@ pub struct UndoPlan {
     pub configs: Vec<KeyChange>,
     /// Committed offsets of the groups whose offsets it restores.
     pub offsets: CurrentOffsets,
+    /// Restored offsets that are outside their logs, by group and partition.
+    pub(super) outside_log: BTreeMap<(String, TopicPartition), OutsideLog>,
+    /// Topics whose configs or replicas it leaves out, because they no longer exist.
+    pub(super) missing_topics: BTreeSet<String>,
 }
 
 /// Returns the committed offsets that an undo restores; empty for other changes.
@@ -51,13 +55,18 @@ impl UndoPlan {
     pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, OpsError> {
         let mut changes = Vec::new();
         let mut current = CurrentOffsets::new();
+        let mut outside_log = BTreeMap::new();
+        let mut missing = BTreeSet::new();
         let steps = match undo {
-            UndoData::Configs { resources } => configs(client, resources, &mut changes).await?,
+            UndoData::Configs { resources } => configs(client, resources, &mut changes, &mut missing).await?,
             UndoData::DeleteTopics { topics, written } => created(client, topics, written).await?,
             UndoData::CreateTopics { topics } => deleted(client, topics).await?,
-            UndoData::Assignment { partitions, .. } => replicas(client, partitions).await?,
+            UndoData::Assignment { partitions, .. } => replicas(client, partitions, &mut missing).await?,
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
-                offsets::compare(client, &offsets_of(undo), &mut current).await?
+                let groups = offsets_of(undo);
+                let steps = offsets::compare(client, &groups, &mut current).await?;
+                outside_log = offsets::outside_log(client, &groups, &current).await;
+                steps
             }
             UndoData::Acls { added, removed } => super::acls::compare_acls(client, added, removed).await?,
             UndoData::Quotas { quotas } => super::quotas::compare_quotas(client, quotas).await?,
@@ -67,7 +76,7 @@ impl UndoPlan {
                 return Err(nested_parts());
             }
         };
-        Ok(Self { steps, configs: changes, offsets: current })
+        Ok(Self { steps, configs: changes, offsets: current, outside_log, missing_topics: missing })
     }
 }
 
@@ -80,10 +89,17 @@ async fn configs(
     client: &Client,
     resources: &[ConfigsBefore],
     changes: &mut Vec<KeyChange>,
+    missing_topics: &mut BTreeSet<String>,
 ) -> Result<Vec<RestoredValue>, OpsError> {
     let targets: Vec<ConfigTarget> = resources.iter().map(target).collect();
     let mut steps = Vec::new();
     for (resource, (target, entries)) in resources.iter().zip(edit::describe(client, &targets).await?) {
+        if let ConfigTarget::Topic(name) = &target
+            && entries.as_ref().is_err_and(is_unknown)
+        {
+            missing_topics.insert(name.clone());
+            continue;
+        }
         let entries = entries?;
         let show = |value: &Option<String>| value.clone().unwrap_or_else(|| "not set".to_owned());
         for edit in restoring(&resource.before) {
@@ -193,7 +209,11 @@ pub(super) fn mixed_factor(topic: &TopicBefore) -> Option<ReplicationFactor> {
     factor.is_mixed().then_some(factor)
 }
 
-async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<RestoredValue>, OpsError> {
+async fn replicas(
+    client: &Client,
+    partitions: &[ReplicasBefore],
+    missing_topics: &mut BTreeSet<String>,
+) -> Result<Vec<RestoredValue>, OpsError> {
     let mut names: Vec<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
     names.sort_unstable();
     names.dedup();
@@ -202,8 +222,11 @@ async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<
     let mut steps = Vec::new();
     for partition in partitions {
         let name = partition_of(partition);
-        let topic = topics.get(&partition.topic);
-        let Some(now) = topic.and_then(|topic| topic.partition(name.partition)) else {
+        let Some(topic) = topics.get(&partition.topic) else {
+            missing_topics.insert(partition.topic.clone());
+            continue;
+        };
+        let Some(now) = topic.partition(name.partition) else {
             return Err(OpsError::new(Kind::Failed, format!("{name} no longer exists")));
         };
         let target = under_way.get(&name).map(kr_client::admin::Reassignment::target);

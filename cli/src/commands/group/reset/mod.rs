@@ -146,7 +146,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     let common_topics = Vec::from_iter(source.common_topics(&args.topics.topics));
     let mut readers = None;
     if args.pick.is_pattern() && !common_topics.is_empty() {
-        let found = TopicReaders::find(&client, &names, &common_topics).await?;
+        let found = TopicReaders::find(&client, &names, &common_topics, &source).await?;
         names.retain(|name| found.topics_by_group.contains_key(name));
         readers = Some(found);
     }

@@ -50,7 +50,7 @@ pub struct GroupChange {
 }
 
 /// Log start offset and high watermark of partitions.
-type LogBounds = BTreeMap<TopicPartition, Result<(i64, i64), Failure>>;
+pub(crate) type LogBounds = BTreeMap<TopicPartition, Result<(i64, i64), Failure>>;
 
 /// Returns the committed offsets of groups and adds failures to the report.
 pub async fn offsets_of(
@@ -130,7 +130,7 @@ pub async fn plan(
                     start: *start,
                     end: *end,
                     read_again: step.read_again.filter(|_| !redelivers(step.to)),
-                    skipped: step.skipped.filter(|_| !redelivers(step.to)),
+                    skipped: step.skipped,
                     current_record_ms: None,
                     new_record_ms: None,
                     verified: None,
@@ -156,7 +156,8 @@ fn refused(group: &str, partition: &TopicPartition, reason: &plan::ShiftError) -
         .hint("use a position in the log instead: earliest, latest, an offset or a time")
 }
 
-async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBounds {
+/// Returns the bounds of logs, without waiting for a leader.
+pub(crate) async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBounds {
     let all = |at: OffsetSpec| partitions.iter().map(|partition| (partition.clone(), at)).collect::<Vec<_>>();
     let isolation = IsolationLevel::ReadUncommitted;
     let earliest = all(OffsetSpec::Earliest);

@@ -23,7 +23,7 @@ pub struct OffsetChange {
     pub end: i64,
     /// Records that are read again; null when nothing was committed, or if a share group has acknowledged later ones.
     pub read_again: Option<i64>,
-    /// Records that are skipped; null when `read_again` is.
+    /// Records that are skipped; null when nothing was committed.
     pub skipped: Option<i64>,
     /// Timestamp of the record the group was about to read, milliseconds since 1970; null without one.
     pub current_record_ms: Option<i64>,

@@ -39,6 +39,13 @@ pub enum Target {
     File(PathBuf),
 }
 
+impl Target {
+    /// Returns true if the position depends on the committed offset.
+    pub(super) fn is_relative(&self) -> bool {
+        matches!(self, Self::Current | Self::Shift(_))
+    }
+}
+
 /// Offsets by group (`None` if the file contains no groups) and partition.
 pub type FileOffsets = BTreeMap<Option<String>, Offsets>;
 
@@ -199,7 +206,7 @@ async fn all_partitions(
 ) -> BTreeMap<String, Vec<TopicPartition>> {
     let mut all: BTreeMap<String, Vec<TopicPartition>> =
         offsets.iter().map(|(id, offsets)| (id.clone(), offsets.keys().cloned().collect())).collect_map();
-    if !matches!(target, Target::Current | Target::Shift(_)) {
+    if !target.is_relative() {
         let is_share = |id: &String| groups.get(id).is_some_and(|group| group.group_type == GroupType::Share);
         let sharing: Vec<String> = all.extract_if(.., |id, _| is_share(id)).map(|(id, _)| id).collect();
         for (id, partitions) in successes(client.share_partitions_of(&sharing).await, failures) {

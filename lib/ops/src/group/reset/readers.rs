@@ -11,6 +11,7 @@ use kr_client::{Client, Error, ErrorCode};
 use kr_maps::CollectMap;
 
 use super::changes::RequestedPositions;
+use super::positions::Source;
 use crate::report::{Failure, successes};
 
 /// Groups by their relation to the topics of a reset.
@@ -28,7 +29,12 @@ pub struct TopicReaders {
 
 impl TopicReaders {
     /// Finds the readers of the topics among the groups.
-    pub async fn find(client: &Client, groups: &[String], topics: &[&str]) -> Result<Self, Error> {
+    pub async fn find(
+        client: &Client,
+        groups: &[String],
+        topics: &[&str],
+        source: &Source,
+    ) -> Result<Self, Error> {
         let mut found = Self::default();
         let mut described = client.describe_groups(groups).await;
         // A group may have expired since it was listed.
@@ -39,8 +45,11 @@ impl TopicReaders {
 
         let mut subscriptions: BTreeMap<String, Subscription> =
             described.iter().map(|(id, group)| (id.clone(), Subscription::from(group))).collect_map();
-        // A share group has no offset in a partition that it has never read. Failures are reported with its offsets.
-        let sharing = described.iter().filter(|(_, group)| group.group_type == GroupType::Share);
+        // A share group has no offset in a partition that it has never read, so no relative position applies there.
+        // Failures are reported with its offsets.
+        let is_relative = matches!(source, Source::Position(target) if target.is_relative());
+        let sharing =
+            described.iter().filter(|(_, group)| !is_relative && group.group_type == GroupType::Share);
         let sharing: Vec<String> = sharing.map(|(id, _)| id.clone()).collect();
         for (id, partitions) in client.share_partitions_of(&sharing).await {
             if let (Some(subscription), Ok(partitions)) = (subscriptions.get_mut(&id), partitions) {
