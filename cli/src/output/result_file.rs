@@ -30,8 +30,10 @@ pub enum ResultKind {
     Reassignment,
     /// `kr tui --export`
     Page,
-    /// `--report` of `kr migrate`
-    Report,
+    /// `--report` with the results of checks
+    Checks,
+    /// `--report` with the steps of the runbook that has this title
+    Runbook(&'static str),
     /// `kr migrate export --out`
     Dump,
     /// `kr migrate dry-run --out`
@@ -67,9 +69,10 @@ impl ResultKind {
                 .is_ok_and(|plan| plan["kind"] == SavedPlan::KIND),
             Self::Reassignment => read_file(&text()).is_ok(),
             Self::Page => kr_tui::export::is_page(&text()),
-            Self::Report => text().lines().take(2).any(|line| {
-                line == CHECKS_HEADING || line.starts_with(CHECKS_ELEMENT) || runbook::is_heading(line)
-            }),
+            Self::Checks => {
+                text().lines().take(2).any(|line| line == CHECKS_HEADING || line.starts_with(CHECKS_ELEMENT))
+            }
+            Self::Runbook(title) => runbook::title_of(&text()) == Some(title),
             Self::Dump => {
                 let mut unpacked = Vec::new();
                 let is_packed = MultiGzDecoder::new(content).take(100).read_to_end(&mut unpacked).is_ok();
@@ -85,7 +88,8 @@ impl ResultKind {
             Self::SavedPlan => ("a saved plan", "--plan-out"),
             Self::Reassignment => ("a reassignment plan", "--out"),
             Self::Page => ("an exported page", "--export"),
-            Self::Report => ("a report of `kr migrate`", "--report"),
+            Self::Checks => ("a report of checks", "--report"),
+            Self::Runbook(_) => ("an earlier version of this plan", "--report"),
             Self::Dump => ("an export of ZooKeeper", "--out"),
             Self::Checkpoint => ("the records of a dry run", "--out"),
         }

@@ -26,7 +26,9 @@ fn migrate(directory: &Path, line: &str) -> Ran {
 fn script(directory: &Path, line: &str) -> String {
     let ran = migrate(directory, &format!("{line} --files @/m --report @/script.sh"));
     assert!([0, 3].contains(&ran.code), "{}", ran.page());
-    fs::read_to_string(directory.join("script.sh")).expect("the script was written")
+    let script = fs::read_to_string(directory.join("script.sh")).expect("the script was written");
+    fs::remove_file(directory.join("script.sh")).unwrap();
+    script
 }
 
 #[test]

@@ -42,7 +42,10 @@ fn option_replaces_only_an_empty_file_or_an_earlier_result() {
         assert_eq!(second.code, first.code, "{line}: {}", second.page());
         assert!(!second.stderr.contains("did not replace"), "{line}: {}", second.page());
 
-        for other in ["# Notes\n\nRun `kr migrate plan`, then kr.plan/v1.\n", "{\"partitions\": 3}", topics] {
+        let rollback = "#!/bin/sh\n# Back to ZooKeeper. Run one step at a time: sh FILE STEP\n";
+        for other in
+            [rollback, "# Notes\n\nRun `kr migrate plan`, then kr.plan/v1.\n", "{\"partitions\": 3}", topics]
+        {
             fs::write(&file, other).unwrap();
             let ran = run();
             assert_eq!(fs::read_to_string(&file).unwrap(), other, "{line}");

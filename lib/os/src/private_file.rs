@@ -40,6 +40,14 @@ pub fn replace_private(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<(
     fill(&mut new).and_then(|()| rename(&beside, file)).inspect_err(|_| drop(fs::remove_file(&beside)))
 }
 
+/// Like [`replace_private`], for a path that a user names. A link, a pipe or a device stays, and gets the content.
+pub fn write_named(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
+    if file.symlink_metadata().is_ok_and(|metadata| !metadata.is_file()) {
+        return fill(&mut open_private(file, ExistingFile::Overwrite)?);
+    }
+    replace_private(file, |new| fill(new).and_then(|()| new.sync_all()))
+}
+
 #[cfg(unix)]
 #[cfg(test)]
 mod tests {
@@ -77,6 +85,17 @@ mod tests {
         assert!(replace_private(&file, |_| Err(io::ErrorKind::StorageFull.into())).is_err());
         assert_eq!((fs::read_to_string(&file).unwrap().as_str(), mode(&file)), ("new", 0o600));
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn named_link_stays() {
+        let dir = tempfile::tempdir().unwrap();
+        let (file, link) = (dir.path().join("export"), dir.path().join("latest"));
+        write_named(&file, |new| new.write_all(b"first")).unwrap();
+        symlink(&file, &link).unwrap();
+        write_named(&link, |new| new.write_all(b"last")).unwrap();
+        assert!(link.is_symlink());
+        assert_eq!((fs::read_to_string(&file).unwrap().as_str(), mode(&file)), ("last", 0o600));
     }
 
     #[test]

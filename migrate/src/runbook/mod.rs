@@ -54,11 +54,14 @@ pub use upgrade::Upgrade;
 const PLAN_TITLE: &str = "From ZooKeeper to KRaft";
 const ROLLBACK_TITLE: &str = "Back to ZooKeeper";
 
-/// Returns true for the heading of a runbook in Markdown, in a script or in a playbook.
-pub fn is_heading(line: &str) -> bool {
-    line.strip_prefix("# ").is_some_and(|heading| {
-        [PLAN_TITLE, ROLLBACK_TITLE].contains(&heading) || heading.contains("Run one step at a time: ")
-    })
+/// Returns the title of a runbook that was written as Markdown, as a script or as a playbook.
+pub fn title_of(text: &str) -> Option<&'static str> {
+    let start = text.lines().take(2).collect::<Vec<_>>().join("\n");
+    let is_title = |title: &&str| {
+        text.lines().next() == Some(&format!("# {title}"))
+            || start.contains("Run one step at a time: ") && start.contains(title)
+    };
+    [PLAN_TITLE, ROLLBACK_TITLE].into_iter().find(is_title)
 }
 
 /// Minutes that a node needs to stop and to start again, without its logs.

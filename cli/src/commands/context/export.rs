@@ -1,8 +1,10 @@
 //! `kr context export`: writes a context as a properties file for Java tools or kcat.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use kr_client::options::service::Service;
+use kr_os::private_file::write_named;
 
 use crate::commands::prelude::*;
 use crate::config::export::{ExportFormat, write};
@@ -49,7 +51,13 @@ pub fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
         let message = format!("{} already exists", file.display());
         return Err(CliError::new(Kind::Refused, message).hint("overwrite it with --replace"));
     }
-    secrets::store(file, &text)?;
+    if file.exists() {
+        let failed =
+            |error| CliError::new(Kind::Config, format!("cannot write {}", file.display())).caused_by(error);
+        write_named(file, |new| new.write_all(text.as_bytes())).map_err(failed)?;
+    } else {
+        secrets::store(file, &text)?;
+    }
     context.note(&format!("wrote {}, including secrets; only you can read it", file.display()));
     Ok(Exit::DONE)
 }

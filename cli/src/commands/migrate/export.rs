@@ -7,7 +7,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use jiff::Timestamp;
 use kr_migrate::source::dump::Dump;
-use kr_os::private_file::replace_private;
+use kr_os::private_file::write_named;
 
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
@@ -61,9 +61,9 @@ pub(super) fn write(dump: &Dump, path: &Path) -> Result<(), CliError> {
     write_whole(dump, path).map_err(failed)
 }
 
-/// Writes the document to a temporary file and renames it, so that the target is never incomplete.
+/// Writes the document. A regular file is replaced at once, so that it is never incomplete.
 fn write_whole(dump: &Dump, path: &Path) -> std::io::Result<()> {
-    replace_private(path, |file| {
+    write_named(path, |file| {
         let out = BufWriter::with_capacity(1 << 20, file);
         let mut out = if path.extension().is_some_and(|extension| extension == "gz") {
             // Buffer the output, because the dump is written in small pieces and each write to the encoder is slow.
@@ -75,7 +75,6 @@ fn write_whole(dump: &Dump, path: &Path) -> std::io::Result<()> {
             dump.write(&mut out)?;
             out
         };
-        out.flush()?;
-        out.get_ref().sync_all()
+        out.flush()
     })
 }

@@ -8,6 +8,7 @@ use clap::builder::{StringValueParser, TypedValueParser};
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{Check, GROUPS, Input, Verdict};
 use kr_migrate::runbook::text::plain;
+use kr_migrate::runbook::title_of;
 
 use super::finding::Finding;
 use crate::config::secrets::{ExistingFile, open_private};
@@ -66,7 +67,7 @@ impl Target {
 
     /// Writes the report, and replaces an earlier one.
     pub(super) fn write(&self, text: &str) -> Result<(), CliError> {
-        ResultKind::Report.check_replaceable(&self.path)?;
+        title_of(text).map_or(ResultKind::Checks, ResultKind::Runbook).check_replaceable(&self.path)?;
         let failed =
             |error| CliError::failed(format!("cannot write {}", self.path.display())).caused_by(error);
         // The configs in the report may be confidential.

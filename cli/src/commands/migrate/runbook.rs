@@ -151,16 +151,6 @@ pub(super) fn show(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let name = runbook.script_name;
-    // Both scripts have the steps 1, 2 and 3.
-    let opposite = if name == PLAN { ROLLBACK } else { PLAN };
-    if let Some(target) =
-        args.report.iter().find(|target| target.path.ends_with(opposite) && target.path.exists())
-    {
-        let message =
-            format!("cannot replace {} by the steps in the opposite direction", target.path.display());
-        return Err(CliError::usage(message).hint(format!("use another name, such as {name}")));
-    }
-
     let script = args.report.iter().find(|target| target.form == Form::Script);
     let way_to_script = match (circumstances.folder, script) {
         (Some(folder), _) if folder.join(name).exists() => None,
