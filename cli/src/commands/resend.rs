@@ -220,7 +220,7 @@ pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliEr
     let is_stopped = std::cell::Cell::new(false);
     let exit = change::make(context, &reviewed, &args.change, report, async |context, report| {
         let mut resender = Resender::new(&context.client().await?, plan, context.global.timeout);
-        let sent = send(&mut resender, args.rate, &is_stopped).await;
+        let sent = send(&mut resender, args, &is_stopped).await;
         warn_of_notices(&resender.tally, context);
         report.items = rows(&resend, &outdated, &resender.tally);
         report.failures.extend(resender.tally.take_failures());
@@ -357,10 +357,10 @@ async fn test(
 /// Sends the records. After an interrupt, the current round gets a short time to end.
 async fn send(
     resender: &mut Resender,
-    rate: Option<Rate>,
+    args: &ResendArgs,
     is_stopped: &std::cell::Cell<bool>,
 ) -> Result<(), CliError> {
-    let mut limiter = rate.map(RateLimiter::new);
+    let mut limiter = args.rate.map(RateLimiter::new);
     let pause = |bytes| limiter.as_mut().map_or(Duration::ZERO, |limiter| limiter.pause(bytes));
     let mut sending = pin!(resender.run(pause, is_stopped));
     tokio::select! {
@@ -368,11 +368,34 @@ async fn send(
         () = signals::interrupted() => is_stopped.set(true),
     }
     signals::leave(sending).await;
-    Err(CliError::new(Kind::Interrupted, "interrupted").hint("repeat the command to send the other records"))
+    Err(CliError::new(Kind::Interrupted, "interrupted").hint(way_to_resume(args.again, args.limit)))
+}
+
+fn way_to_resume(is_again: bool, limit: Option<u64>) -> &'static str {
+    match (is_again, limit) {
+        (true, _) => {
+            "with --again, a repetition sends all records again; narrow it with --partition and --offset"
+        }
+        (false, Some(_)) => {
+            "to send the other records, repeat the command with -n lowered by the number sent"
+        }
+        (false, None) => "repeat the command to send the other records",
+    }
 }
 
 fn warn_of_notices(tally: &Tally, context: &mut Context) {
     for (partition, found) in &tally.notices {
         context.warn(&format!("warning: {}", notice::describe(partition, found)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_repetition_is_advised_only_if_the_progress_narrows_it() {
+        let is_plain = |(is_again, limit)| way_to_resume(is_again, limit).starts_with("repeat the command");
+        assert_eq!([(false, None), (true, None), (false, Some(20))].map(is_plain), [true, false, false]);
     }
 }

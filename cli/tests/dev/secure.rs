@@ -310,8 +310,9 @@ fn scram_password_that_was_set_through_the_api_is_never_replaced() {
     let generated = std::fs::read_to_string(user.login("alice")).unwrap();
     let password = client_file(&user, "alice", "KAFKA_SASL_PASSWORD");
 
-    assert!(user.fails(&["dev", "add-user", "svc"]).1.contains("already has a SCRAM password"));
-    user.done(&["dev", "add-user", "alice"]);
+    for name in ["svc", "alice"] {
+        assert!(user.fails(&["dev", "add-user", name]).1.contains("already has a SCRAM password"));
+    }
     let applied = user.kr(&["dev", "up", "-d", "--file", &users("{name: svc, iterations: 4096}")]);
     assert!(text(&applied.stderr).contains("keeps 8192 iterations"), "{applied:?}");
     for name in ["svc", "alice"] {

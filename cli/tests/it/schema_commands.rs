@@ -457,6 +457,19 @@ fn soft_deletion_before_a_refused_permanent_one_can_be_undone() {
 }
 
 #[test]
+fn undo_restores_the_soft_deleted_version_beside_a_permanently_deleted_one() {
+    for versions in ["orders-value@1 orders-value@2", "orders-value@2 orders-value@1"] {
+        let project = Project::new();
+        project.write("orders.avsc", r#"{"type":"array","items":"shop.Order"}"#);
+        project.items("schema register batches ~/orders.avsc --reference shop.Order=orders-value");
+        project.items("schema delete batches --yes");
+        project.expect(&format!("schema delete {versions} --permanent --yes"), 1, "it is now soft-deleted");
+        project.expect("undo last", 1, "cannot restore orders-value@1");
+        assert_eq!(project.versions(), "orders-value@3=2");
+    }
+}
+
+#[test]
 fn undo_of_a_first_version_warns_of_the_level_of_its_subject() {
     let project = Project::new();
     project.write("a.avsc", order(""));
@@ -473,7 +486,7 @@ fn other_settings_of_a_subject_are_removed_only_after_a_confirmation() {
     let project = Project::new();
     project.items("schema compatibility set orders-value FULL");
     project.registry.call("PUT", "/config/orders-value", &json!({ "normalize": true }));
-    for line in ["schema compatibility unset orders-value", "schema delete orders-value", "undo last"] {
+    for line in ["undo last", "schema compatibility unset orders-value", "schema delete orders-value"] {
         project.expect(line, 6, "cannot restore them: normalize");
     }
     assert!(!project.run("schema delete orders-value@2 --dry-run").page().contains("normalize"));

@@ -101,6 +101,7 @@ fn options_that_the_group_decides_are_not_ignored() {
     let cluster = cluster();
     let ran = consume(&cluster, &["--isolation-level", "read_committed"]);
     assert!(ran.code == 0 && ran.stderr.contains("share.isolation.level decides"), "{}", ran.stderr);
+    assert_eq!(consume(&cluster, &["-X", "enable.auto.commit=false"]).code, 2);
     let ran = kr_on(&cluster, &["consume", "jobs", "-g", "g", "--commit", "--ack", "release"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (2, ""), "{}", ran.stderr);
 }

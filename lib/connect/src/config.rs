@@ -21,6 +21,8 @@ pub struct Config {
     values: BTreeMap<String, String>,
     /// Keys that the plugin declares as passwords.
     password_keys: BTreeSet<String>,
+    /// True if the user may not ask the plugin for these keys.
+    pub(crate) are_passwords_unknown: bool,
 }
 
 /// Key whose value differs between two configs. The values are masked.
@@ -37,7 +39,7 @@ pub struct Difference {
 impl Config {
     /// Wraps keys and values.
     pub fn new(values: BTreeMap<String, String>) -> Self {
-        Self { values, password_keys: BTreeSet::new() }
+        Self { values, ..Self::default() }
     }
 
     pub(crate) fn exposed(&self) -> &BTreeMap<String, String> {
@@ -47,6 +49,16 @@ impl Config {
     /// Masks the keys that a plugin declares as passwords, whatever their names are.
     pub(crate) fn add_password_keys(&mut self, keys: &BTreeSet<String>) {
         self.password_keys.extend(keys.iter().cloned());
+    }
+
+    /// Returns a warning if passwords with unusual names may stay unmasked.
+    pub fn masking_warning(&self) -> Option<String> {
+        self.are_passwords_unknown.then(|| {
+            format!(
+                "you may not ask which keys of {} are passwords, so the output and the journal mask only the usual names",
+                self.class()
+            )
+        })
     }
 
     /// Lets two configs of a connector both mask the keys that either knows as passwords.

@@ -185,10 +185,10 @@ impl Connect {
         for name in names {
             let Some(mut connector) = self.read(name, self.time_limit()).await? else { continue };
             // A summary has no config, so a failing plugin need not block a pause or a restart.
-            match self.password_keys(connector.config.class()).await {
-                Ok(keys) => connector.config.add_password_keys(&keys),
-                Err(error) if error.is_unanswered() => return Err(error),
-                Err(_) => {}
+            if let Err(error) = self.learn_password_keys(&mut connector.config).await
+                && error.is_unanswered()
+            {
+                return Err(error);
             }
             summaries.push(connector.summary());
         }
@@ -228,8 +228,7 @@ impl Connect {
     /// Returns a connector, or `None` if it does not exist.
     pub async fn find(&self, name: &str) -> Result<Option<Connector>, Error> {
         let Some(mut connector) = self.read(name, self.time_limit()).await? else { return Ok(None) };
-        let password_keys = self.password_keys(connector.config.class()).await?;
-        connector.config.add_password_keys(&password_keys);
+        self.learn_password_keys(&mut connector.config).await?;
         Ok(Some(connector))
     }
 

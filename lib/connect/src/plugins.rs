@@ -1,7 +1,5 @@
 //! Plugins that a worker has installed, and their validation of a config.
 
-use std::collections::BTreeSet;
-
 use kr_http::{Call, Error, ErrorKind, Method, segment};
 use serde::Deserialize;
 
@@ -61,18 +59,20 @@ impl Connect {
         .await
     }
 
-    /// Returns the keys that a plugin declares as passwords. None are known before Kafka 3.2, if the plugin is missing, or
-    /// if the user may not ask.
-    pub(crate) async fn password_keys(&self, class: &str) -> Result<BTreeSet<String>, Error> {
-        let call = Call::get(format!("/connector-plugins/{}/config", segment(class))).once();
+    /// Lets a config mask the keys that its plugin declares as passwords. There are none before Kafka 3.2, or if the plugin
+    /// is missing.
+    pub(crate) async fn learn_password_keys(&self, config: &mut Config) -> Result<(), Error> {
+        let call = Call::get(format!("/connector-plugins/{}/config", segment(config.class()))).once();
         match self.call::<Vec<Definition>>(call, "ask the plugin which keys are passwords").await {
-            Ok(definitions) => Ok(definitions.into_iter().filter_map(Definition::password_key).collect()),
-            Err(error) if matches!(error.kind(), ErrorKind::Rejected(_) | ErrorKind::Forbidden) => {
-                Ok(BTreeSet::new())
+            Ok(keys) => {
+                config.add_password_keys(&keys.into_iter().filter_map(Definition::password_key).collect())
             }
+            Err(error) if matches!(error.kind(), ErrorKind::Rejected(_)) => {}
+            Err(error) if error.kind() == ErrorKind::Forbidden => config.are_passwords_unknown = true,
             // After any other failure, the plugin may have passwords, which would stay unmasked.
-            Err(error) => Err(error),
+            Err(error) => return Err(error),
         }
+        Ok(())
     }
 
     /// Lets the plugin validate a config, and learns its password keys. Returns each problem as a key and a message.

@@ -175,6 +175,9 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
 
     let client = client_for_lag(&connect, context).await;
     for connector in connectors {
+        if let Some(warning) = connector.config.masking_warning() {
+            context.warn(&format!("warning: {warning}"));
+        }
         let summary = connector.summary();
         // The error is the text that is shown instead of the lag. A connector without a group shows neither.
         let lag = match (&summary.group, &client) {

@@ -8,6 +8,7 @@ use kr_client::options::properties::Role;
 use kr_records::console::{Formatter, Properties};
 
 use super::ConsumeArgs;
+use super::share::Ack;
 use crate::commands::prelude::*;
 use crate::inputs::record_options::console::ConsoleProperties;
 
@@ -70,6 +71,9 @@ pub(super) fn apply(args: &mut ConsumeArgs, context: &mut Context) -> Result<(),
     properties.set("--value-deserializer", "value.deserializer", habits.value_deserializer.take());
 
     set_topics(args);
+    if args.share.is_some() {
+        check_shared(args, &mut properties)?;
+    }
     set_group(args, &mut properties);
     set_range(args, &mut properties, context)?;
     set_layout(args, &mut properties, context)?;
@@ -84,6 +88,23 @@ fn set_topics(args: &mut ConsumeArgs) {
     }
     args.regex |= !patterns.is_empty();
     args.names.extend(patterns);
+}
+
+/// Warns of the properties that a share group decides. Refuses to accept records if a property says not to commit them.
+fn check_shared(args: &ConsumeArgs, properties: &mut ConsoleProperties) -> Result<(), CliError> {
+    if properties.switch("enable.auto.commit") == Some(false) && args.ack != Ack::Release {
+        return Err(CliError::usage(
+            "enable.auto.commit=false does not work with --share, which acknowledges the records",
+        )
+        .hint("to look at records without taking them from the group, leave out --share"));
+    }
+    for key in ["isolation.level", "auto.offset.reset", "session.timeout.ms"] {
+        properties.ignore(key, &format!("the group's config share.{key} decides"));
+    }
+    for key in ["group.instance.id", "max.poll.interval.ms"] {
+        properties.ignore(key, "--share uses no consumer group");
+    }
+    Ok(())
 }
 
 /// Moves the properties of a consumer group into the arguments, and warns of those that `kr consume` cannot honor.
@@ -138,9 +159,6 @@ fn set_range(
         "read_uncommitted" => Some(true),
         _ => None,
     };
-    if args.share.is_some() {
-        properties.ignore("isolation.level", "the group's config share.isolation.level decides");
-    }
     let levels = "read_committed or read_uncommitted";
     args.uncommitted |= properties.parsed("isolation.level", levels, is_uncommitted)? == Some(true);
 

@@ -346,7 +346,7 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
 
     run.finish(end, context)?;
     decoding::summarize(&args, &run.output, context);
-    if context.io.stdout_is_terminal || context.io.stdin_is_terminal {
+    if context.io.stdout_is_terminal || context.io.stdin_is_terminal || end == EndReason::Held {
         context.note(&format!("{}: {}", counted(run.output.count(), "record"), end.why()));
     }
     if args.group.is_some() && !args.commit && run.output.count() > 0 {

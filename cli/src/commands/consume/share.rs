@@ -85,7 +85,13 @@ pub async fn read_as_share_member(
 
     let end =
         end.map(|end| if end == EndReason::Quiet && !work.kept.is_empty() { EndReason::Held } else { end });
-    if let Some(attempt) = work.released {
+    let closed = if let Ok(EndReason::Interrupted) = end {
+        // Records that were not acknowledged are delivered again.
+        signals::leave(work.close()).await.unwrap_or(Ok(()))
+    } else {
+        work.close().await
+    };
+    if let Some(attempt) = work.released.max(work.member.waiting_delivery()) {
         context.warn(&format!(
             "warning: released records have used up to {} of share.delivery.count.limit (5 by default); \
              after the last one, the group never gets them",
@@ -93,12 +99,6 @@ pub async fn read_as_share_member(
         ));
         context.warn("hint: to look at records without using an attempt, leave out --share");
     }
-    let closed = if let Ok(EndReason::Interrupted) = end {
-        // Records that were not acknowledged are delivered again.
-        signals::leave(work.close()).await.unwrap_or(Ok(()))
-    } else {
-        work.close().await
-    };
     let end = end.map_err(|error| with_hint(error, group))?;
     closed?;
 
@@ -188,7 +188,7 @@ impl Work {
         flushed.and(appended).map(|()| is_enough)
     }
 
-    async fn close(mut self) -> Result<(), kr_client::Error> {
+    async fn close(&mut self) -> Result<(), kr_client::Error> {
         for (chunk, up_to) in std::mem::take(&mut self.kept) {
             self.member.acknowledge(&chunk, up_to, self.ack.into());
         }

@@ -185,7 +185,7 @@ fn emptied_subjects(rows: &[SchemaDeleteRow]) -> BTreeSet<&str> {
 fn undo_of(rows: &[SchemaDeleteRow]) -> Vec<RegistryChange> {
     let mut changes = Vec::new();
     for (index, row) in rows.iter().enumerate() {
-        let is_last = rows[index + 1..].iter().all(|later| later.subject != row.subject);
+        let is_last = rows[index + 1..].iter().all(|later| later.subject != row.subject || later.permanent);
         if is_last && !row.permanent {
             changes.extend(undo_of_subject(row, rows));
         }
@@ -197,14 +197,17 @@ fn undo_of(rows: &[SchemaDeleteRow]) -> Vec<RegistryChange> {
 /// latest versions, so it is right only for those that were.
 fn undo_of_subject(row: &SchemaDeleteRow, rows: &[SchemaDeleteRow]) -> Vec<RegistryChange> {
     let of_subject = rows.iter().filter(|other| other.subject == row.subject);
-    let deleted_ids = of_subject.flat_map(|other| other.versions.iter().zip(&other.ids)).collect_map();
+    let (permanent, soft): (Vec<_>, Vec<_>) = of_subject.partition(|other| other.permanent);
+    let is_kept = |version: &&i32| permanent.iter().all(|other| !other.versions.contains(version));
+    let kept: Vec<&i32> = row.live.iter().filter(is_kept).collect();
+    let deleted_ids = soft.iter().flat_map(|other| other.versions.iter().zip(&other.ids)).collect_map();
     let deleted = |version: &i32| {
         let id = **deleted_ids.get(version)?;
         Some(RegistryChange::Deleted { subject: row.subject.clone(), version: *version, id })
     };
-    let mut changes: Vec<RegistryChange> = row.live.iter().rev().map_while(deleted).collect();
+    let mut changes: Vec<RegistryChange> = kept.iter().copied().rev().map_while(deleted).collect();
 
-    let deletes_all_versions = changes.len() == row.live.len();
+    let deletes_all_versions = changes.len() == kept.len();
     if deletes_all_versions && let Some(level) = row.level {
         changes.push(RegistryChange::Level {
             subject: Some(row.subject.clone()),

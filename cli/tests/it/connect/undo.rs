@@ -60,6 +60,16 @@ fn config_is_neither_shown_nor_saved_while_its_plugin_fails_to_name_the_password
 }
 
 #[test]
+fn user_who_may_not_ask_the_plugin_is_warned_of_its_passwords() {
+    let project = Project::new();
+    project.add("bank", json!({}));
+    assert!(!project.run("connect describe bank").page().contains("are passwords"));
+    project.worker.state().forbidden_request = Some("GET /connector-plugins/FileStreamSink/config");
+    project.expect("connect describe bank", 0, "mask only the usual names");
+    project.expect("connect delete bank --dry-run", 0, "mask only the usual names");
+}
+
+#[test]
 fn unknown_state_is_not_restored_as_running() {
     let project = Project::new();
     assert!(!project.run("connect delete mirror --dry-run").page().contains("does not show"));

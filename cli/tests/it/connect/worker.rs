@@ -40,6 +40,8 @@ pub struct State {
     pub next_answers: VecDeque<(u16, String)>,
     /// Method and path of a request that is carried out, but answered with status 500.
     pub failing_request: Option<&'static str>,
+    /// Method and path of a request that is answered with status 403.
+    pub forbidden_request: Option<&'static str>,
     /// Method and path of each request.
     pub requests: Vec<String>,
 }
@@ -91,6 +93,9 @@ impl Service for Server {
         let (status, text) = state.next_answers.pop_front().unwrap_or_else(|| {
             let (status, body) =
                 state.answer(&line, serde_json::from_slice(request.body()).unwrap_or_default());
+            if state.forbidden_request == Some(line.as_str()) {
+                return (403, error(403, "Forbidden").1.to_string());
+            }
             if state.failing_request == Some(line.as_str()) {
                 return (500, error(500, "Request timed out").1.to_string());
             }

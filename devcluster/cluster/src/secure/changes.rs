@@ -56,6 +56,11 @@ pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Re
         (SecureMode::Scram, Some(password)) if !existing.contains(&ScramMechanism::Sha512) => {
             add_scram_credentials(options, name, password.expose(), &existing).await
         }
+        (SecureMode::Scram, Some(password))
+            if is_rejected(options.clone(), name, password.expose()).await =>
+        {
+            return Err(UpError::OwnPassword { user: name.to_owned() });
+        }
         _ => Ok(()),
     };
     outcome.map_err(not_added)?;
@@ -195,6 +200,13 @@ async fn scram_mechanisms(
         Err(error) if error.code() == Some(ErrorCode::RESOURCE_NOT_FOUND) => Ok(Vec::new()),
         Err(error) => Err(error),
     }
+}
+
+/// Returns true if a broker rejects the password of a user.
+async fn is_rejected(mut options: kr_client::Options, name: &str, password: &str) -> bool {
+    let login = [("sasl.username", name), ("sasl.password", password)];
+    login.into_iter().all(|(key, value)| options.set_property(key, value).is_ok())
+        && Client::connect(options).await.is_err_and(|error| error.class() == kr_client::ErrorClass::Denied)
 }
 
 /// Gives a user a credential for each mechanism except the existing ones.

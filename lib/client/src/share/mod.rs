@@ -258,9 +258,18 @@ impl ShareConsumer {
         }
     }
 
+    /// Returns the highest delivery count of the records that were acquired, but not yet returned by [`Self::next`].
+    pub fn waiting_delivery(&self) -> Option<i16> {
+        let chunks = self.ready.iter().filter_map(|event| match event {
+            ShareEvent::Records(chunk) => Some(chunk),
+            _ => None,
+        });
+        chunks.flat_map(|chunk| &chunk.acquired).map(|range| range.delivery).max()
+    }
+
     /// Sends the remaining acknowledgements, releases all other records and leaves the group. Returns only the first
     /// error; after the others, the records are delivered again.
-    pub async fn close(mut self) -> Result<(), Error> {
+    pub async fn close(&mut self) -> Result<(), Error> {
         // A pending fetch may contain acknowledgements, and may acquire records that the end of the session releases.
         // Waiting for it takes no extra time, because the leader answers requests in order.
         let mut outcome = Ok(());
@@ -268,8 +277,9 @@ impl ShareConsumer {
             outcome = outcome.and(joined.map_or(Ok(()), |completed| self.handle_result(completed)));
         }
         for event in std::mem::take(&mut self.ready) {
-            if let ShareEvent::Lost(error) = event {
-                outcome = outcome.and(Err(error));
+            match event {
+                ShareEvent::Lost(error) => outcome = outcome.and(Err(error)),
+                other => self.ready.push_back(other),
             }
         }
         for (leader, session) in std::mem::take(&mut self.sessions) {

@@ -11,7 +11,6 @@ use kr_maps::CollectMap;
 use kr_text::shell;
 use kr_wire::api::ApiKey;
 
-use super::entity::name_of;
 use super::key_change::{KeyChange, TargetName, add_fallback, format_value, lacks_fallback};
 use super::unknown_key;
 use crate::error::{Kind, OpsError};
@@ -101,9 +100,9 @@ fn inherited_list(name: String, change: &KeyChange, wanted: &str) -> Failure {
         format_value(change.before.as_ref(), false),
         change.shown_after()
     );
-    let [entity, pair] = [name_of(target), format!("{key}={wanted}")].map(|word| shell::word(&word));
+    let pair = shell::word(&format!("{key}={wanted}"));
     Failure { kind: Kind::Refused, ..Failure::new("INHERITED_LIST", name, message) }
-        .hint(format!("set the whole list: `kr config set {entity} {pair}`"))
+        .hint(format!("to set the whole list, use the verb `set` with {pair}"))
 }
 
 /// Returns the configs of resources, including the values that would apply without those set on the resource.

@@ -318,7 +318,7 @@ fn timestamps_fit(letter_ms: Option<i64>, header_ms: Option<i64>, original_ms: O
 fn other_record(ConsumedRecord { topic, partition, offset, .. }: &ConsumedRecord) -> Failure {
     let message = format!(
         "the dead letter has no payload, and the timestamp of record {partition}:{offset} of \"{topic}\" does not fit it: \
-        the topic may have been created again"
+        the topic may have been created again, or the clocks of the producers differ"
     );
     Failure::new("OTHER_RECORD", &**topic, message).hint(format!(
         "if it is the right record, send it with `kr resend {topic} --record {partition}:{offset}`; {SKIP_HINT}"

@@ -68,6 +68,9 @@ fn limit_of_undo(name: &str, action: &ConnectorAction) -> Option<String> {
         ConnectorAction::Delete(current) if current.summary().is_target_unknown => {
             Some(format!("{}, so an undo creates it running", unknown_state()))
         }
+        ConnectorAction::Delete(current) | ConnectorAction::Configure { current, .. } => {
+            current.config.masking_warning()
+        }
         _ => None,
     }
 }

@@ -87,8 +87,23 @@ fn moves(reviewed: &Reviewed) -> impl Iterator<Item = &Move> {
     })
 }
 
-/// Removes the words that are numbers. Names such as `orders-0` stay.
+/// Removes the words that are numbers. Names such as `orders-0` and `broker 2` stay.
 fn without_numbers(key: &str) -> String {
-    let is_number = |word: &&str| word.trim_end_matches([',', ';', ':']).parse::<i64>().is_ok();
-    key.split(' ').filter(|word| !is_number(word)).collect::<Vec<_>>().join(" ")
+    let is_number = |word: &str| word.trim_end_matches([',', ';', ':']).parse::<i64>().is_ok();
+    let with_previous = key.split(' ').zip(std::iter::once("").chain(key.split(' ')));
+    let kept = with_previous.filter(|(word, previous)| !is_number(word) || previous.ends_with("broker"));
+    kept.map(|(word, _)| word).collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn id_of_a_broker_is_no_count() {
+        let survivor =
+            |broker, end| without_numbers(&format!("broker {broker} has the records before offset {end}"));
+        assert_ne!(survivor(2, 100), survivor(3, 100));
+        assert_eq!(survivor(2, 100), survivor(2, 101));
+    }
 }
