@@ -3441,10 +3441,10 @@ module completions {
     --all-groups              # Select all groups
     --to: string              # New position: earliest, latest, current, OFFSET, +N or -N (relative to the committed offset), TIME, -DURATION, group:OTHER, file:FILE
     --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
-    --all-topics              # All topics in which the group has committed offsets
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --all-topics              # All topics in which the group has committed offsets, or all of group:OTHER or file:FILE
     --output(-o): string@"nu-complete kr group reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3713,7 +3713,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Remove members from a classic group
+  # Remove members from a consumer group
   export extern "kr group member remove" [
     --member: string          # Member id; may be repeated
     --instance: string        # group.instance.id of a static member; may be repeated
@@ -4405,10 +4405,10 @@ module completions {
     --all-groups              # Select all groups
     --to: string              # New position: earliest, latest, current, OFFSET, +N or -N (relative to the committed offset), TIME, -DURATION, group:OTHER, file:FILE
     --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
-    --all-topics              # All topics in which the group has committed offsets
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --all-topics              # All topics in which the group has committed offsets, or all of group:OTHER or file:FILE
     --output(-o): string@"nu-complete kr offset reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
