@@ -63,3 +63,18 @@ fn records_of_a_dry_run_are_private() {
     run_with(home.path(), &[], "migrate dry-run --sample --out records");
     assert_eq!(home.path().join("records").metadata().unwrap().permissions().mode() & 0o777, 0o600);
 }
+
+#[test]
+fn report_keeps_the_scripts_of_a_migration_folder() {
+    let home = tempdir().unwrap();
+    run_with(home.path(), &[], "migrate prepare m --sample");
+    let script = home.path().join("m/plan.sh");
+    let edited = fs::read_to_string(&script).unwrap() + "# edit\n";
+    fs::write(&script, &edited).unwrap();
+
+    let ran = run_with(home.path(), &[], "migrate plan m --report m/plan.sh");
+    assert!(ran.code == 2 && ran.stderr.contains("belongs to a migration folder"), "{}", ran.page());
+    assert_eq!(fs::read_to_string(&script).unwrap(), edited);
+    run_with(home.path(), &[], "migrate plan m --report m/other.sh");
+    assert!(home.path().join("m/other.sh").exists());
+}

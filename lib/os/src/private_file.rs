@@ -8,6 +8,7 @@ use std::path::Path;
 
 pub use crate::existing_file::ExistingFile;
 use crate::file::{create_dirs_for_owner, open_for_owner};
+use crate::path::canonical;
 use crate::refusals::rename;
 
 /// Opens a file for writing. A new file can be read only by its owner.
@@ -40,12 +41,14 @@ pub fn replace_private(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<(
     fill(&mut new).and_then(|()| rename(&beside, file)).inspect_err(|_| drop(fs::remove_file(&beside)))
 }
 
-/// Like [`replace_private`], for a path that a user names. A link, a pipe or a device stays, and gets the content.
+/// Like [`replace_private`], for a path that a user names. A link stays, and its file is replaced. A pipe or a device
+/// gets the content.
 pub fn write_named(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
-    if file.symlink_metadata().is_ok_and(|metadata| !metadata.is_file()) {
+    let target = canonical(file).unwrap_or_else(|_| file.to_owned());
+    if target.symlink_metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return fill(&mut open_private(file, ExistingFile::Overwrite)?);
     }
-    replace_private(file, |new| fill(new).and_then(|()| new.sync_all()))
+    replace_private(&target, |new| fill(new).and_then(|()| new.sync_all()))
 }
 
 #[cfg(unix)]
@@ -88,12 +91,14 @@ mod tests {
     }
 
     #[test]
-    fn named_link_stays() {
+    fn named_link_stays_and_its_file_is_replaced_at_once() {
         let dir = tempfile::tempdir().unwrap();
         let (file, link) = (dir.path().join("export"), dir.path().join("latest"));
         write_named(&file, |new| new.write_all(b"first")).unwrap();
         symlink(&file, &link).unwrap();
+        fs::set_permissions(&file, PermissionsExt::from_mode(0o644)).unwrap();
         write_named(&link, |new| new.write_all(b"last")).unwrap();
+        assert!(write_named(&link, |_| Err(io::ErrorKind::StorageFull.into())).is_err());
         assert!(link.is_symlink());
         assert_eq!((fs::read_to_string(&file).unwrap().as_str(), mode(&file)), ("last", 0o600));
     }

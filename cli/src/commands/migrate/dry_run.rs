@@ -11,6 +11,7 @@ use kr_migrate::inputs::Inputs;
 use kr_migrate::model::NodeProblem;
 use kr_migrate::runbook::Route;
 use kr_migrate::timeline::Step;
+use kr_os::private_file::write_named;
 
 use super::finding::{Finding, SkippedChecks};
 use super::folder;
@@ -19,7 +20,6 @@ use super::readiness::Question;
 use super::report::{self, Form};
 use super::source::HEADING;
 use crate::commands::prelude::*;
-use crate::config::secrets::{ExistingFile, open_private};
 use crate::output::answer::{Answer, Block};
 use crate::output::result_file::ResultKind;
 
@@ -270,8 +270,7 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     if let Some((path, conversion)) = args.out.as_ref().zip(conversion) {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
         // The records include credentials and sensitive configs.
-        let mut file = open_private(path, ExistingFile::Overwrite).map_err(failed)?;
-        file.write_all(&conversion.checkpoint(&inputs.settings)).map_err(failed)?;
+        write_named(path, |file| file.write_all(&conversion.checkpoint(&inputs.settings))).map_err(failed)?;
         context.note(&format!("records written to {}", path.display()));
     }
     Ok(match end {

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use clap::builder::{StringValueParser, TypedValueParser};
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::{Check, GROUPS, Input, Verdict};
+use kr_migrate::prepared::{FILE, PLAN, ROLLBACK};
 use kr_migrate::runbook::text::plain;
 use kr_migrate::runbook::title_of;
 
@@ -67,6 +68,15 @@ impl Target {
 
     /// Writes the report, and replaces an earlier one.
     pub(super) fn write(&self, text: &str) -> Result<(), CliError> {
+        let is_script_of_folder = [PLAN, ROLLBACK].iter().any(|name| self.path.ends_with(name))
+            && self.path.exists()
+            && self.path.with_file_name(FILE).exists();
+        if is_script_of_folder {
+            let message =
+                format!("did not replace {}: it belongs to a migration folder", self.path.display());
+            return Err(CliError::usage(message)
+                .hint("choose another name, or update the folder with `kr migrate prepare`"));
+        }
         title_of(text).map_or(ResultKind::Checks, ResultKind::Runbook).check_replaceable(&self.path)?;
         let failed =
             |error| CliError::failed(format!("cannot write {}", self.path.display())).caused_by(error);

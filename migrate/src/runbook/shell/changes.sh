@@ -64,7 +64,7 @@ set_up() {                                                            # NODE HOS
     progress "$formatted"
     case $formatted in *'Invalid cluster.id'*) false ;; *) stop "$1" "$2" && archive "$1" "$2" "$5" ;; esac || {
       progress "error: cannot format $1 on $2" >&2
-      case $formatted in *'already formatted'*) progress "hint: if an earlier run has left $5, delete it" >&2 ;; esac
+      case $formatted in *'already formatted'*) progress "hint: if an earlier run has left $5, delete $STORAGE_FILES in it" >&2 ;; esac
       exit 1
     }
     format "$1" "$2" "$3" "$4"
@@ -206,5 +206,6 @@ ZK_CHATTER='^(Connecting to |Welcome to |JLine |WATCHER::|WatchedEvent |SLF4J|lo
 retire() {                                                            # NODE HOST DIRECTORY
   ! uses_systemd || progress "note: so that a reboot does not start $1, run on $2: sudo systemctl disable $(service "$1")"
   is_due rollback-zookeeper "$1" || return 0
-  archive "$@" || echo "warning: before the next attempt, delete the storage of $1 on $2 ($3) if it still exists" >&2
+  archive "$@" || echo "warning: before the next attempt, delete the storage of $1 on $2 if it still exists: $STORAGE_FILES in $3" >&2
 }
+STORAGE_FILES='meta.properties, bootstrap.checkpoint and __cluster_metadata-0'

@@ -54,11 +54,14 @@ format() (                                                            # NODE HOS
   done
   storage_tool "$2" "$user" "$unit" format --cluster-id="$3" --release-version "$4" -c "$(settings_in_use "$1" "$2")"
 )
-# Renames the directory of a stopped controller.
+# Renames the directory of a stopped controller, unless it also has other data, such as that of ZooKeeper or a broker.
 archive() (                                                           # NODE HOST DIRECTORY
   has_ssh "$2" || exit 1
   user=$(acting_user "$1" "$2")
   run_as "$2" "$user" grep -qsx "node.id=${1#controller-}" "$3/meta.properties" || exit 1
+  names=$(run_as "$2" "$user" ls -- "$3") || exit 1
+  other=$(printf '%s\n' "$names" | grep -Evx 'meta\.properties.*|bootstrap\.checkpoint|__cluster_metadata-0|lost\+found' | head -n 1)
+  [ -z "$other" ] || { progress "error: $3 on $2 was not moved: $other in it does not belong to $1" >&2; exit 1; }
   writer=$(writer_of "$2" "$user" "${3%/*}/") || exit 1
   run_as "$2" "$writer" mv -- "$3" "$3.rolled-back-$(date +%Y%m%d-%H%M%S)"
 )

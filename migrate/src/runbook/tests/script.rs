@@ -282,9 +282,11 @@ fn wait_ends_early_on_a_lasting_alarm_or_a_refused_login() {
 
 #[test]
 fn rollback_renames_only_the_storage_of_the_right_controller() {
+    // The directory of controller 3003 also has the data of ZooKeeper.
     let storage = tempfile::tempdir().expect("a temporary directory");
-    for (name, id) in [("it's-3001", 3001), ("it's-3002", 1)] {
-        fs::create_dir(storage.path().join(name)).expect("a directory");
+    for (name, id) in [("it's-3001", 3001), ("it's-3002", 1), ("it's-3003", 3003)] {
+        let inner = if id == 3003 { "version-2" } else { "__cluster_metadata-0" };
+        fs::create_dir_all(storage.path().join(name).join(inner)).expect("a directory");
         fs::write(storage.path().join(name).join("meta.properties"), format!("node.id={id}\n"))
             .expect("a file");
     }
@@ -302,7 +304,9 @@ fn rollback_renames_only_the_storage_of_the_right_controller() {
     );
     assert_eq!(ran.code, Some(0), "{}", ran.output);
     assert!(!storage.path().join("it's-3001").exists() && storage.path().join("it's-3002").exists());
-    assert_eq!(fs::read_dir(&storage).expect("it exists").count(), 2);
+    assert_eq!(fs::read_dir(&storage).expect("it exists").count(), 3);
+    assert!(storage.path().join("it's-3003/version-2").exists());
+    assert!(ran.output.contains("version-2 in it does not belong to controller-3003"), "{}", ran.output);
     assert!(ran.output.contains("delete the storage of controller-3002"), "{}", ran.output);
 }
 

@@ -130,9 +130,15 @@ impl FolderArg {
         } else if !self.typed.has_source()
             && let [export] = folder.stored.options.get(Input::ZkDump)
         {
-            context.note(&format!(
-                "note: ZooKeeper is read from the export {export}; use --zookeeper for its current state"
-            ));
+            let source = format!("ZooKeeper is read from the export {export}");
+            let advice = "use --zookeeper for its current state";
+            if folder.has_changed_nodes() {
+                context.warn(&format!(
+                    "warning: plan.sh has changed nodes, but {source}, so the phase may be outdated; {advice}"
+                ));
+            } else {
+                context.note(&format!("note: {source}; {advice}"));
+            }
         }
 
         folder.forget_upgraded_release(|names| read_nodes(names, context).ok());
