@@ -248,6 +248,13 @@ fn check_sides(args: &CopyArgs, context: &Context) -> Result<(), CliError> {
             path.display()
         ))
         .hint("use `--to-archive -`, or redirect the output to another file")),
+        Some(path)
+            if args.verify
+                && !args.change.dry_run
+                && path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir()) =>
+        {
+            Err(CliError::usage("--verify needs an archive in a file").hint("use --to-archive FILE"))
+        }
         _ => Ok(()),
     }
 }

@@ -126,6 +126,24 @@ fn missed_tombstone_is_found_and_written() {
 }
 
 #[test]
+fn run_of_another_partition_hides_no_missed_tombstone() {
+    let clusters = Clusters::up(CLEANER);
+    let compacted = COMPACTED.replace("-p 1", "-p 2");
+    clusters.done(&format!("topic create users -c old {compacted} -C delete.retention.ms=3000"));
+    // The partitioner puts these keys into partition 0.
+    clusters.send("users -c old -K :", "left:1\nfiller:1");
+    let lines = ["copy users --from old --to new", "copy users -c old --to-archive a.kra"];
+    lines.iter().for_each(|line| clusters.says(line, 0, &[]));
+
+    clusters.erase("left");
+    clusters.send("users -c old -K : -p 1", "other:1");
+    for line in lines {
+        clusters.done(&format!("{line} -p 1"));
+        clusters.says(line, 0, &["users gets 1 tombstone"]);
+    }
+}
+
+#[test]
 fn partial_copy_that_is_copied_back_deletes_no_key_of_the_original() {
     let clusters = Clusters::up("");
     clusters.done("topic create users -c old -p 1 -C cleanup.policy=compact");

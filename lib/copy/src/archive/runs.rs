@@ -67,10 +67,10 @@ pub(crate) struct History {
     runs: usize,
     /// Position after the last end mark.
     pub complete_length: u64,
-    /// Start of the last complete run of each topic.
-    pub completed_ms: BTreeMap<String, i64>,
-    /// Topics of the current run.
-    topics: Vec<String>,
+    /// Start of the last run that has stored each partition to its planned end.
+    pub completed_ms: BTreeMap<TopicPartition, i64>,
+    /// Planned offsets of the current run.
+    planned: Ranges,
     pub planned_ends: BTreeMap<TopicPartition, i64>,
     /// Failures of the last run, and the differences that the last comparison of each partition has found.
     pub end: EndMark,
@@ -127,10 +127,9 @@ impl History {
     /// Notes the topics, planned ends and subjects of a new run.
     fn start_run(&mut self, contents: &Contents) {
         self.runs += 1;
-        self.topics = contents.topics.keys().cloned().collect();
-        for (partition, range) in contents.ranges() {
-            self.planned_ends.insert(partition, range.end);
-        }
+        self.planned = contents.ranges();
+        self.planned_ends
+            .extend(self.planned.iter().map(|(partition, range)| (partition.clone(), range.end)));
 
         let subjects_of = |topic: &String| RecordField::BOTH.map(|field| field.subject(topic));
         self.subjects = contents.topics.keys().flat_map(subjects_of).collect();
@@ -214,7 +213,11 @@ impl Archive {
         }
 
         let started_ms = self.contents.started_ms;
-        history.completed_ms.extend(history.topics.drain(..).filter_map(|name| Some((name, started_ms?))));
+        for (partition, planned) in std::mem::take(&mut history.planned) {
+            let is_complete =
+                self.contents.range_mut(&partition).is_some_and(|stored| stored.end >= planned.end);
+            history.completed_ms.extend(started_ms.filter(|_| is_complete).map(|ms| (partition, ms)));
+        }
         self.retire_deleted_schemas();
     }
 

@@ -75,7 +75,7 @@ impl ArchiveCopy {
             let name = &*partition.topic;
             let has_new_offsets = !self.ranges[partition].is_empty();
             let is_stored = earlier.contents.topics.contains_key(name);
-            let earlier_ms = earlier.history.completed_ms.get(name).copied();
+            let earlier_ms = earlier.history.completed_ms.get(partition).copied();
             has_new_offsets && is_stored && self.source.may_lack_tombstones(name, earlier_ms)
         });
         if wanted.is_empty() {

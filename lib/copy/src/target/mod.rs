@@ -312,6 +312,7 @@ impl ClusterCopy {
         self.note_written_records(observer);
         self.report_schemas(observer);
         written?;
+        self.record_complete_partitions(&ranges);
 
         warn_each(observer, self.source.converter.schemas.iter().flat_map(SchemaCopy::warnings));
         if !self.tally.verifies {

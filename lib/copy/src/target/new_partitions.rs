@@ -100,7 +100,10 @@ impl ClusterCopy {
             if self.progress(&partition).is_none() {
                 self.new_partitions.insert(partition);
             } else if self.discovered.contains(&partition) && self.logs[&partition].end == 0 {
-                self.record(&partition, Entry::At { partition: partition.partition.0, source: 0, target: 0 });
+                self.record(
+                    &partition,
+                    Entry::At { partition: partition.partition.0, source: 0, target: 0, complete_ms: None },
+                );
             }
         }
     }

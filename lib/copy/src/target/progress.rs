@@ -78,7 +78,14 @@ pub(super) enum Entry {
         source_configs: TopicConfigs,
     },
     /// The partition continues at these offsets.
-    At { partition: i32, source: i64, target: i64 },
+    At {
+        partition: i32,
+        source: i64,
+        target: i64,
+        /// See [`PartitionProgress::complete_ms`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        complete_ms: Option<i64>,
+    },
     /// The source has this leader epoch at the start of a run.
     LeaderEpoch { partition: i32, epoch: i32 },
     /// The target has lost all copied records, so the partition starts again.
@@ -136,6 +143,8 @@ pub(super) struct PartitionProgress {
     pub in_doubt: VecDeque<Run>,
     /// Sequence of the next batch.
     pub sequence: Option<Sequence>,
+    /// Start of the last run that has copied a compacted partition to its end. Earlier tombstones have arrived.
+    pub complete_ms: Option<i64>,
     /// True if the target has put a batch at offsets that it had given to earlier ones.
     pub has_lost_records: bool,
 }
@@ -199,13 +208,15 @@ impl TopicProgress {
                 self.is_format_1 = format == FORMAT_1;
                 self.target_topic_id = target_topic_id;
             }
-            Entry::At { partition, source, target } => {
+            Entry::At { partition, source, target, complete_ms } => {
                 let new = || PartitionProgress {
                     first: source,
                     target_start: target,
                     ..PartitionProgress::default()
                 };
-                self.partitions.entry(partition).or_insert_with(new).advance(source, target);
+                let progress = self.partitions.entry(partition).or_insert_with(new);
+                progress.advance(source, target);
+                progress.complete_ms = complete_ms.or(progress.complete_ms);
             }
             Entry::LeaderEpoch { partition, epoch } => {
                 self.started(partition)?.leader_epoch = Some(epoch);
@@ -345,15 +356,6 @@ impl ProgressFile {
         .map(drop)
     }
 
-    /// Returns the time of the last change in milliseconds since 1970.
-    pub fn modified_ms(&self) -> Option<i64> {
-        Some(
-            jiff::Timestamp::try_from(self.file.as_deref()?.metadata().ok()?.modified().ok()?)
-                .ok()?
-                .as_millisecond(),
-        )
-    }
-
     /// Forgets all progress, for a target topic that is new.
     pub fn restart(&mut self, target_topic_id: Option<String>) {
         (self.state, self.length, self.needs_truncation) = (TopicProgress::default(), 0, true);
@@ -457,7 +459,7 @@ mod tests {
     fn started(directory: &Path) -> ProgressFile {
         let mut progress = open(directory).unwrap();
         progress.restart(None);
-        progress.record(Entry::At { partition: 0, source: 100, target: 7 });
+        progress.record(Entry::At { partition: 0, source: 100, target: 7, complete_ms: None });
         progress.record(send(&[Run(100, 2), Run(110, 3)]));
         progress.record(Entry::Ack { partition: 0, target: 7 });
         progress

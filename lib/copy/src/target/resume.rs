@@ -151,7 +151,10 @@ impl ClusterCopy {
         if is_restore && log.is_empty() {
             let index = partition.partition.0;
             self.record(partition, Entry::Reset { partition: index });
-            self.record(partition, Entry::At { partition: index, source: wanted.start, target: log.end });
+            self.record(
+                partition,
+                Entry::At { partition: index, source: wanted.start, target: log.end, complete_ms: None },
+            );
             return Some(format!(
                 "{target} has been emptied since the last restore, so it gets all records again"
             ));
@@ -283,7 +286,12 @@ impl ClusterCopy {
     fn continue_after_all(&mut self, partition: &TopicPartition, source: i64) {
         self.record(
             partition,
-            Entry::At { partition: partition.partition.0, source, target: self.logs[partition].end },
+            Entry::At {
+                partition: partition.partition.0,
+                source,
+                target: self.logs[partition].end,
+                complete_ms: None,
+            },
         );
     }
 
@@ -551,7 +559,10 @@ impl ClusterCopy {
             let source_end = self.selected(partition).end;
             let copies_end =
                 self.progress(partition).map_or(self.logs[partition].start, |known| known.target_end);
-            self.record(partition, Entry::At { partition: index, source: source_end, target: copies_end });
+            self.record(
+                partition,
+                Entry::At { partition: index, source: source_end, target: copies_end, complete_ms: None },
+            );
         } else {
             self.continue_after_all(partition, next);
         }
@@ -589,7 +600,10 @@ impl ClusterCopy {
             None if has_deleted_originals => (source.start, log.end),
             None => (source.start, log.start),
         };
-        self.record(partition, Entry::At { partition: index, source: source_start, target: target_start });
+        self.record(
+            partition,
+            Entry::At { partition: index, source: source_start, target: target_start, complete_ms: None },
+        );
 
         if pairing.has_unmarked_copies
             && let Some((_, target)) = pairing.mapping.end()

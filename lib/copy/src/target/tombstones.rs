@@ -7,6 +7,8 @@ use kr_text::count::counted;
 use kr_wire::fetch::IsolationLevel;
 
 use super::ClusterCopy;
+use super::progress::Entry;
+use crate::contents::{Ranges, is_compacted};
 use crate::reader::{Input, consumer_of};
 use crate::tombstones::{UndeletedValues, ranges_of, read_missed};
 
@@ -83,10 +85,30 @@ impl ClusterCopy {
         partitions.retain(|partition| {
             let topic = &self.topics[&*partition.topic];
             let has_new_offsets = !left[partition].is_empty();
+            let progress = topic.progress.state.partitions.get(&partition.partition.0);
+            let complete_ms = progress.and_then(|progress| progress.complete_ms);
             topic.is_continued
                 && has_new_offsets
-                && self.source.may_lack_tombstones(&partition.topic, topic.progress.modified_ms())
+                && self.source.may_lack_tombstones(&partition.topic, complete_ms)
         });
         partitions
+    }
+
+    /// Notes the compacted partitions that this run has copied to their end. The next run need not compare them for a while.
+    pub(super) fn record_complete_partitions(&mut self, ranges: &Ranges) {
+        let contents = &self.source.contents;
+        let complete = ranges.iter().filter_map(|(partition, range)| {
+            let index = partition.partition.0;
+            let progress = self.topics.get(&*partition.topic)?.progress.state.partitions.get(&index)?;
+            let is_complete =
+                !range.is_empty() && progress.next >= range.end && self.source.selection.stop.is_none();
+            let (source, target) = (progress.next, progress.target_end);
+            let entry = Entry::At { partition: index, source, target, complete_ms: contents.started_ms };
+            (is_complete && is_compacted(&contents.topics.get(&*partition.topic)?.effective_configs))
+                .then_some((partition, entry))
+        });
+        for (partition, entry) in complete.collect::<Vec<_>>() {
+            self.record(partition, entry);
+        }
     }
 }

@@ -64,7 +64,12 @@ impl PartitionWriter {
         let partition = self.target.partition.0;
         let known = &progress.state.partitions[&partition];
         if self.runs.is_empty() && self.failure.is_none() && self.read_end > known.next {
-            progress.record(Entry::At { partition, source: self.read_end, target: known.target_end });
+            progress.record(Entry::At {
+                partition,
+                source: self.read_end,
+                target: known.target_end,
+                complete_ms: None,
+            });
         }
     }
 
@@ -260,7 +265,10 @@ impl ClusterCopy {
         for (partition, range) in ranges {
             let index = partition.partition.0;
             if self.progress(partition).is_none() {
-                self.record(partition, Entry::At { partition: index, source: range.start, target: 0 });
+                self.record(
+                    partition,
+                    Entry::At { partition: index, source: range.start, target: 0, complete_ms: None },
+                );
             }
             if range.is_empty() {
                 // Otherwise each run would warn of an idle partition again.
