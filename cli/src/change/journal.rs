@@ -4,13 +4,14 @@ use clap::{ArgMatches, Command};
 use kr_client::journal::{IdleCommand, Journal, JournalEntry};
 use kr_ops::error::Kind;
 use kr_text::count::counted;
+use kr_text::spelling::nearest;
 
 use crate::args;
 use crate::context::Context;
 use crate::declaration::{Declaration, Selects};
 use crate::error::{CliError, Exit};
 use crate::process::environment::Environment;
-use crate::syntax::split_line::SplitLine;
+use crate::syntax::split_line::{SplitLine, needs_verb};
 
 /// Commands with the options of a change that nobody expects `kr undo` to revert, by their first words.
 const NO_ATTEMPTS: [&str; 3] = ["undo", "backup", "txn hung"];
@@ -41,10 +42,11 @@ impl Attempt {
 
     /// Notes a line that has failed before its command began, if its words name a change.
     pub fn note_rejected(root: &Command, words: &[String], environment: &Environment) {
-        let line = SplitLine::of(root, words);
+        let line = with_nearest_commands(root, words);
         let has_option = |id: &str| line.command.get_arguments().any(|option| option.get_id() == id);
         // The mistake may be in this very option.
-        let is_dry_run = words.iter().any(|word| word.starts_with('-') && word.contains("dry"));
+        let mut names = words.iter().filter_map(|word| word.strip_prefix('-')?.split('=').next());
+        let is_dry_run = names.any(|name| name.contains("dry"));
         let path = line.path.join(" ");
         if has_option("dry_run") && has_option("yes") && !is_dry_run && changes_cluster(&path) {
             Self::end_with(Self::of(format!("kr {path}"), environment), Exit::USAGE);
@@ -64,6 +66,15 @@ impl Attempt {
             let _ = journal.idle(command, exit != Exit::DONE);
         }
     }
+}
+
+/// Splits a line as if its mistyped nouns and verbs were the most similar ones.
+fn with_nearest_commands<'c>(root: &'c Command, words: &[String]) -> SplitLine<'c> {
+    let line = SplitLine::of(root, words);
+    let names = line.command.get_subcommands().map(Command::get_name);
+    let meant = line.rest.first().filter(|_| needs_verb(line.command)).and_then(|word| nearest(word, names));
+    let Some(meant) = meant else { return line };
+    with_nearest_commands(root, &[&line.path, &[meant.to_owned()][..], &line.rest[1..]].concat())
 }
 
 /// Returns true if `kr undo` is expected to revert a command that has the options of a change.

@@ -1,6 +1,7 @@
 //! Properties of the schema registry and of Kafka Connect: the options that name them, and their precedence.
 
 use kr_client::Options;
+use kr_client::options::properties;
 use kr_client::options::service::Service;
 
 use super::client_options::set_property;
@@ -73,7 +74,12 @@ impl Config {
         let effective =
             |key: &str| match Service::ALL.into_iter().find(|service| service.url_property() == key) {
                 Some(service) => self.service_url(service),
-                None => self.properties().filter(|(name, _)| *name == key).last().map(|(_, value)| value),
+                None => {
+                    let replaces = |(name, other): &(&str, &SourcedValue<String>)| {
+                        *name == key || (!is_of_context(&other.source) && properties::set_the_same(name, key))
+                    };
+                    self.properties().filter(replaces).last().map(|(_, value)| value)
+                }
             };
         let of_context = self.properties().filter(|(_, own)| is_of_context(&own.source));
         of_context

@@ -70,6 +70,11 @@ fn mistakes_with_users_and_their_quotas_are_caught() {
     assert_eq!(user.fails(&words("user set u --generate --columns pasword")).0, 2);
     assert_eq!(user.done(&words("user list -o name")), "");
     assert!(said("user set u --generate --columns name").contains("the password of user \"u\" is"));
+    assert!(!said("user set u --generate --yes").contains("old password"));
+    assert!(said("user set u --generate --mechanism sha256").contains("old password for SCRAM-SHA-512"));
+    assert!(!said("user set u --generate --mechanism sha256,sha512 --yes").contains("old password"));
+    assert!(said("quota unset --user u producer_byterate").contains("not a known quota"));
+    assert!(!said("quota unset --user u producer_byte_rate").contains("warning"));
     assert!(said("user set User:v --generate").contains("literal name"));
     assert!(said("quota set --user * producer_byte_rate=1MB").contains("literal name"));
 

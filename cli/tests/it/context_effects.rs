@@ -246,6 +246,16 @@ fn export_spares_the_files_of_contexts_and_names_variables() {
     assert_eq!(shell.run(&format!("{export} -")).0, 2);
     assert!(!shell.done(&format!("{export} client")).contains("warning"));
     assert!(shell.done(&format!("KR_SASL_USERNAME=v {export} client")).contains("of $KR_SASL_USERNAME"));
+    assert_eq!(shell.run(&format!("{export} .config/kr/config.toml")).0, 6);
+
+    shell.write(
+        "jaas",
+        "org.apache.kafka.common.security.plain.PlainLoginModule required username=u password=pw;",
+    );
+    shell.done("context add q -b q:1 -X sasl.jaas.config=file:jaas");
+    let export = "context export q --as java";
+    assert!(!shell.done(export).contains("warning"));
+    assert!(shell.done(&format!("KR_SASL_USERNAME=v {export}")).contains("of $KR_SASL_USERNAME"));
 }
 
 #[test]
@@ -282,6 +292,7 @@ fn edit_refuses_a_login_of_a_service_that_a_stored_one_would_override() {
         ("bearer.auth.token=env:OLD", user_info),
         ("basic.auth.credentials.source=SASL_INHERIT", user_info),
         ("basic.auth.user.info=env:OLD", "schema.registry.username=new"),
+        ("bearer.auth.token=env:OLD", "bearer.auth.issuer.endpoint.url=http://p:3"),
         ("connect.bearer.auth.token=env:OLD", "connect.basic.auth.user.info=env:NEW"),
     ] {
         let shell = Shell::new();
@@ -297,7 +308,8 @@ fn edit_refuses_a_login_of_a_service_that_a_stored_one_would_override() {
 #[test]
 fn empty_option_erases_nothing() {
     let shell = Shell::new();
-    shell.done("context add p -b p:1 --schema-registry-url http://p:2");
+    shell.done("context add p -b p:1 --schema-registry-url http://p:2 --proxy socks5://p:3");
+    assert_eq!(shell.run("context edit p --proxy=").0, 2);
     assert_eq!(shell.run("context edit p --schema-registry-url=").0, 2);
     assert_eq!(shell.run("context edit p --expect-cluster-id=").0, 2);
     shell.done("context edit p --connect-url=");

@@ -191,7 +191,7 @@ fn edit_with_options(args: &EditArgs, file: &Path, context: &mut Context) -> Res
             return Err(CliError::usage(format!("context \"{}\" has no key {key}", args.name)));
         }
     }
-    refuse_erased_urls(table, context)?;
+    refuse_erased_values(table, context)?;
     spellings::check(&args.name, table, &settings.properties)?;
     settings.enter(table, password);
     enter_safety(table, &args.safety)?;
@@ -206,14 +206,17 @@ fn edit_with_options(args: &EditArgs, file: &Path, context: &mut Context) -> Res
     secrets.write_with(&store, file, lock).map(|()| true)
 }
 
-/// Refuses an empty option in place of a stored URL. A script may have set it from a variable that does not exist.
-fn refuse_erased_urls(table: &dyn TableLike, context: &Context) -> Result<(), CliError> {
-    for (option, service, url) in context.global.service_options() {
-        let key = service.url_property();
+/// Refuses an empty option in place of a stored value. A script may have set it from a variable that does not exist.
+fn refuse_erased_values(table: &dyn TableLike, context: &Context) -> Result<(), CliError> {
+    let global = &context.global;
+    let urls =
+        global.service_options().map(|(option, service, url)| (option, service.url_property(), url.clone()));
+    let tunnels = global.tunnel_options().map(|option| (option.flag, option.property, option.value));
+    for (option, key, value) in urls.chain(tunnels) {
         let stored = table.get("properties").and_then(|properties| properties.get(key)?.as_str());
-        if url.trim().is_empty() && stored.is_some_and(|stored| !stored.is_empty()) {
+        if value.trim().is_empty() && stored.is_some_and(|stored| !stored.is_empty()) {
             return Err(CliError::usage(format!("{option} is empty"))
-                .hint(format!("to remove the URL, use --unset {key}")));
+                .hint(format!("to remove the stored value, use --unset {key}")));
         }
     }
     Ok(())

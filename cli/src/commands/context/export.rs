@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use kr_client::options::service::Service;
+use kr_os::path::canonical;
 use kr_os::private_file::write_named;
 
 use crate::commands::prelude::*;
@@ -68,7 +69,13 @@ fn check_destination(file: &Path, context: &Context) -> Result<(), CliError> {
         return Err(CliError::usage("--out needs the name of a file")
             .hint("omit --out to print the properties without secrets"));
     }
-    let Some((name, key)) = secret_files::user_of(&context.config.store, file) else { return Ok(()) };
+    let config = &context.config;
+    let mut own_files = config.file.iter().chain(config.store.contexts.values().map(|entry| &entry.file));
+    if canonical(file).is_ok_and(|file| own_files.any(|own| canonical(own).is_ok_and(|own| own == file))) {
+        let message = format!("did not overwrite {}: it is the configuration of kr", file.display());
+        return Err(CliError::new(Kind::Refused, message).hint("choose another file with --out"));
+    }
+    let Some((name, key)) = secret_files::user_of(&config.store, file) else { return Ok(()) };
     let message = format!("did not overwrite {}: context \"{name}\" reads {key} from it", file.display());
     Err(CliError::new(Kind::Refused, message).hint("choose another file with --out"))
 }

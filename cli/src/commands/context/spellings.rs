@@ -6,18 +6,15 @@ use toml_edit::{Item, TableLike};
 
 use crate::error::CliError;
 
-/// Properties that set the same thing, although they are not aliases.
-const RIVALS: [[&str; 2]; 5] = [
-    ["sasl.jaas.config", "sasl.username"],
-    ["sasl.jaas.config", "sasl.password"],
-    ["ssl.truststore.location", "ssl.truststore.certificates"],
-    ["ssl.keystore.location", "ssl.keystore.key"],
-    ["ssl.certificate.location", "ssl.keystore.certificate.chain"],
-];
-
 /// Returns an error if a property in the table of a context would override one of `given`.
 pub(super) fn check(name: &str, table: &dyn TableLike, given: &[(String, String)]) -> Result<(), CliError> {
     let Some(stored) = table.get("properties").and_then(Item::as_table_like) else { return Ok(()) };
+    let texts = stored.iter().filter_map(|(key, value)| Some((key, value.as_str()?)));
+    let mut all = texts.chain(given.iter().map(|(key, value)| (key.as_str(), value.as_str())));
+    let selects_endpoint = all.any(|(key, value)| {
+        key.ends_with("bearer.auth.credentials.source") && value.to_ascii_uppercase().contains("OAUTHBEARER")
+    });
+
     let mut winners = Vec::new();
     let mut loser = None;
     for (key, value) in stored.iter().filter(|(key, _)| given.iter().all(|(new, _)| new != key)) {
@@ -26,7 +23,7 @@ pub(super) fn check(name: &str, table: &dyn TableLike, given: &[(String, String)
         let overridden = given.iter().find(|(new, text)| {
             let is_new_login = !text.is_empty() && !stored.contains_key(new);
             (overrides(key, new) && value.as_str() != Some(text))
-                || (is_new_login && !is_replaced && outranks_login(key, old, new))
+                || (is_new_login && !is_replaced && outranks_login(key, old, new, selects_endpoint))
         });
         if let Some((new, _)) = overridden {
             winners.push(key);
@@ -43,11 +40,8 @@ pub(super) fn check(name: &str, table: &dyn TableLike, given: &[(String, String)
 
 /// Returns true if `stored` replaces the value of `new`. The properties of a context apply in alphabetical order.
 fn overrides(stored: &str, new: &str) -> bool {
-    let (Some(one), Some(other)) = (properties::find(stored), properties::find(new)) else { return false };
-    let is_same = one.name == other.name
-        || RIVALS.iter().any(|pair| pair.contains(&one.name) && pair.contains(&other.name));
     // Java has both this and ssl.enabled.protocols.
-    is_same && stored > new && stored != "ssl.protocol"
+    properties::set_the_same(stored, new) && stored > new && stored != "ssl.protocol"
 }
 
 fn main_name(key: &str) -> &str {
@@ -55,13 +49,16 @@ fn main_name(key: &str) -> &str {
 }
 
 /// Returns true if a service prefers the login that `stored` selects with this value to that of `new`.
-fn outranks_login(stored: &str, value: &str, new: &str) -> bool {
+fn outranks_login(stored: &str, value: &str, new: &str, selects_endpoint: bool) -> bool {
     let Some(service) = Service::of_property(new) else { return false };
     let is = |key: &str, rest: &str| main_name(key) == service.property(rest);
     let value = value.trim().to_ascii_uppercase();
     let is_bearer_source = is(stored, "bearer.auth.credentials.source");
     if is(new, "bearer.auth.token") {
         return is_bearer_source && value.contains("OAUTHBEARER");
+    }
+    if is(new, "bearer.auth.issuer.endpoint.url") {
+        return is(stored, "bearer.auth.token") && !value.is_empty() && !selects_endpoint;
     }
 
     let is_bearer =

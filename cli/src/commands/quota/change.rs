@@ -129,6 +129,10 @@ pub async fn unset(args: &UnsetArgs, context: &mut Context) -> Result<Exit, CliE
     let entity = args.entity.entity()?;
     let known = context.client_to_change().await?.list_quotas().await?.remove(&entity).unwrap_or_default();
     let keys: Vec<String> = if args.all { known.keys().cloned().collect() } else { args.keys.clone() };
+    let is_quota = |key: &str| known.contains_key(key) || CLIENT_KEYS.contains(&key) || key == IP_KEY;
+    for key in keys.iter().filter(|key| !is_quota(key)) {
+        context.warn(&format!("warning: {key} is not a known quota; see `kr quota list`"));
+    }
     // Quotas that are not set need no removal.
     let edits = keys.into_iter().filter(|key| known.contains_key(key)).map(|key| (key, None)).collect_map();
     apply(context, &entity, &known, &edits, args.change).await

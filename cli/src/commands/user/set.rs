@@ -110,6 +110,14 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     let mut report = Report::of(rows);
     // A generated password is shown only once.
     context.check_view(&report)?;
+    for kept in known.iter().filter(|credential| !mechanisms.contains(&credential.mechanism)) {
+        let mechanism = kept.mechanism.name();
+        context.warn(&format!(
+            "warning: user \"{}\" can still log in with the old password for {mechanism}; to set both, use --mechanism \
+             scram-sha-256,scram-sha-512",
+            args.name
+        ));
+    }
 
     let reviewed = change::review(context, Change::SetCredentials(credentials).into()).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {

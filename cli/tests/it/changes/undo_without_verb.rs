@@ -146,6 +146,9 @@ fn undo_stops_after_another_change_that_ended_early() {
         "topic create new -p many",
         "topic create new --partitons 1",
         "topic create new -c missing",
+        "topic craete new",
+        "topik create new",
+        "topic create new --config=laundry",
         "kafka-topics --delete --topic missing --if-exists",
         "kafka-topics --create --nonsense",
     ] {
@@ -163,6 +166,8 @@ fn undo_ignores_mistyped_reads_help_and_dry_runs() {
     let fixture = after_deletion();
     for line in [
         "topic list --nonsense",
+        "topic lsit",
+        "topic",
         "topic create --help",
         "topic create new -p many --dry-run",
         "topic create new --dryrun",

@@ -56,6 +56,21 @@ pub fn find(name: &str) -> Option<&'static Property> {
     known().find(|property| property.name == name || property.aliases.contains(&name))
 }
 
+/// Properties that set the same thing, although they are not aliases.
+const RIVALS: [[&str; 2]; 5] = [
+    ["sasl.jaas.config", "sasl.username"],
+    ["sasl.jaas.config", "sasl.password"],
+    ["ssl.truststore.location", "ssl.truststore.certificates"],
+    ["ssl.keystore.location", "ssl.keystore.key"],
+    ["ssl.certificate.location", "ssl.keystore.certificate.chain"],
+];
+
+/// Returns true if the later of two known properties replaces the value of the other.
+pub fn set_the_same(one: &str, other: &str) -> bool {
+    let (Some(one), Some(other)) = (find(one), find(other)) else { return false };
+    one.name == other.name || RIVALS.iter().any(|pair| pair.contains(&one.name) && pair.contains(&other.name))
+}
+
 /// Returns true if the value of a property is secret. Unknown properties are judged by their name.
 pub fn is_secret(name: &str) -> bool {
     find(name).map_or_else(|| secret::is_secret_name(name), |property| property.is_secret)
