@@ -172,7 +172,6 @@ const RULES: &[Rule] = &[
         with: &["sections"],
         without: &["sections=configs"],
         reason: "--section leaves out the configs",
-        ..ANY
     },
     Rule {
         commands: &["schema show"],

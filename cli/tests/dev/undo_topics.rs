@@ -100,6 +100,7 @@ fn undo_keeps_a_valid_offset_if_the_old_one_has_left_the_log() {
     user.done(&words("topic trim t --to 4 --yes"));
     let (code, said) = user.fails(&words(&undo));
     assert!(code == 6 && said.contains("is outside t-0, which starts at 4"), "{said}");
+    assert!(said.contains("because old offsets are outside the log of t-0"), "{said}");
     let said = text(&user.kr(&words(&format!("{undo} --unsafe"))).stderr);
     assert!(said.contains("is outside t-0") && !said.contains("again"), "{said}");
     assert!(user.done(&words("offset export g")).contains("t,0,2"));
@@ -108,4 +109,24 @@ fn undo_keeps_a_valid_offset_if_the_old_one_has_left_the_log() {
     let undo = undo_of(&user, &words("group delete g --yes"));
     let ran = user.kr(&words(&undo));
     assert!(ran.status.success() && text(&ran.stderr).contains("is outside t-0"), "{}", text(&ran.stderr));
+}
+
+#[test]
+fn undo_of_offsets_warns_of_a_missing_log_and_can_be_repeated() {
+    let user = cluster();
+    user.done(&words("topic create gone keep --assign 1"));
+    user.done(&words("group create g -t gone -t keep --to 0"));
+    let undo = undo_of(&user, &words("group delete g --yes"));
+    // The journal must not know of the deletion.
+    let mut deletion = user.command(&words("topic delete gone --yes"));
+    let other_journal = tempfile::tempdir().unwrap();
+    assert!(deletion.env("XDG_STATE_HOME", other_journal.path()).output().unwrap().status.success());
+
+    for _ in 0..2 {
+        let (code, said) = user.fails(&words(&undo));
+        assert!(
+            code == 1 && said.contains("cannot check that offset 0 of group \"g\" is still in gone-0"),
+            "{said}"
+        );
+    }
 }

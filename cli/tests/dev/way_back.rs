@@ -266,8 +266,9 @@ fn cancel_and_undo_fail_until_a_paused_run_is_interrupted() {
     let is_planned = || user.done(&words("undo list")).contains("reassign");
     assert!(within(Duration::from_secs(120), is_planned));
 
-    let lines =
-        ["reassign cancel first-0=2", "reassign cancel --all", "reassign cancel second-0=2", "undo last"];
+    // `last` would stop at the cancellations, which have no effect.
+    let undo = format!("undo {}", user.item(&words("journal -n 1"))["id"].as_str().unwrap());
+    let lines = ["reassign cancel first-0=2", "reassign cancel --all", "reassign cancel second-0=2", &undo];
     let codes = || lines.map(|line| user.kr(&words(&format!("{line} --yes"))).status.code().unwrap());
     let while_paused = codes();
     run.kill().unwrap();

@@ -367,3 +367,24 @@ fn command_that_cannot_wait_for_members_does_not_suggest_it() {
         assert!(ran.code == 6 && !ran.stderr.contains("--wait-empty"), "{}", ran.page());
     }
 }
+
+#[test]
+fn offsets_of_another_group_are_read_after_the_wait() {
+    const DESCRIBE_GROUPS: i16 = 15;
+    for line in ["group clone billing busy", "group reset busy --to group:billing"] {
+        let cluster = cluster();
+        let requests = std::sync::atomic::AtomicUsize::new(0);
+        cluster.script(move |seen, state| {
+            // The member leaves only after the command has seen it.
+            if seen.header.api_key == DESCRIBE_GROUPS
+                && requests.fetch_add(1, std::sync::atomic::Ordering::Relaxed) == 3
+            {
+                state.groups.get_mut("billing").unwrap().committed.insert(("orders".to_owned(), 0), 3);
+                state.groups.get_mut("busy").unwrap().member = None;
+            }
+            None
+        });
+        let ran = kr_on(&cluster, &format!("{line} --wait-empty 2m --yes").split(' ').collect::<Vec<_>>());
+        assert_eq!(committed(&cluster, "busy", 0), Some(3), "{}", ran.page());
+    }
+}

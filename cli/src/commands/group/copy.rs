@@ -39,11 +39,21 @@ pub struct CloneArgs {
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
     #[arg(add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
-    /// Wait up to this long for the members of the other group to leave
+    /// Wait up to this long for the members of TO to leave
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     wait_empty: Option<Duration>,
     #[command(flatten)]
     change: ChangeArgs,
+}
+
+/// Returns the selected offsets of FROM.
+async fn read_source(client: &Client, args: &CloneArgs) -> Result<OtherGroup, CliError> {
+    let mut source = offsets_of_other(client, &args.from).await?;
+    topics::check_choices(&args.topics, source.offsets.keys(), &format!("group \"{}\"", args.from))?;
+    source.offsets.retain(|partition, _| {
+        args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
+    });
+    Ok(source)
 }
 
 /// Runs `kr group clone`.
@@ -53,12 +63,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let client = context.client().await?;
-    let OtherGroup { group_type, offsets: mut copied } = offsets_of_other(&client, &args.from).await?;
-    topics::check_choices(&args.topics, copied.keys(), &format!("group \"{}\"", args.from))?;
-    copied.retain(|partition, _| {
-        args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
-    });
-
+    let mut source = read_source(&client, args).await?;
     let (mut found, mut failures) = changeable::find_changeable_groups(
         &client,
         std::slice::from_ref(&args.to),
@@ -66,6 +71,11 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
         args.wait_empty,
     )
     .await;
+    // FROM may have committed during the wait.
+    if args.wait_empty.is_some() {
+        source = read_source(&client, args).await?;
+    }
+    let OtherGroup { group_type, offsets: copied } = source;
     found.values_mut().for_each(|group| group.inherit_type(group_type));
     let (mut offsets, more) = changes::offsets_of(&client, &found).await;
     failures.extend(more);

@@ -1,6 +1,6 @@
 //! `kr reassign cancel`: cancels reassignments in progress. New replicas are deleted, old ones remain in their order.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ArgGroup;
 use kr_client::ErrorCode;
@@ -50,7 +50,7 @@ impl Item for CancelledMoveRow {
         ("KEPT", |row| Cell::text(comma_separated(&row.kept))),
         ("DROPPED", |row| Cell::text(comma_separated(&row.dropped))),
     ];
-    const IF_EMPTY: &str = "no running reassignments";
+    const IF_EMPTY: &str = "no running reassignments to cancel";
 }
 
 published!(CancelledMoveRow, "reassign cancel");
@@ -64,10 +64,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         under_way.retain(|name, _| chosen.contains_key(name));
     }
     if args.stalled {
-        // A reassignment is stalled if it waits for a replica on a broker that is down.
-        let profile = client.profile().await;
-        let live: BTreeSet<_> = client.view().brokers().map(|broker| broker.id).collect();
-        under_way.retain(|_, moving| moving.awaited(profile).iter().any(|id| !live.contains(id)));
+        keep_stalled(&mut under_way, &client, context).await;
     }
 
     let plan = chosen.unwrap_or_default();
@@ -119,10 +116,28 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     let exit = context.show(&report)?;
     if let Some(id) = earlier_runs.larger_run(&under_way) {
         context.note(&format!(
-            "other reassignments started by the same command are not reverted; to revert all of them, run `kr undo {id}`"
+            "other reassignments of the same command are not reverted; if some have started, revert all with `kr undo {id}`"
         ));
     }
     Ok(exit)
+}
+
+/// Keeps the reassignments that wait for a replica on a broker that is down, and counts the others in a note.
+async fn keep_stalled(
+    under_way: &mut BTreeMap<TopicPartition, Reassignment>,
+    client: &Client,
+    context: &mut Context,
+) {
+    let profile = client.profile().await;
+    let live: BTreeSet<_> = client.view().brokers().map(|broker| broker.id).collect();
+    let running = under_way.len();
+    under_way.retain(|_, moving| moving.awaited(profile).iter().any(|id| !live.contains(id)));
+    if running > under_way.len() {
+        let others = counted(running - under_way.len(), "reassignment");
+        context.note(&format!(
+            "leaving {others} whose new replicas are on live brokers; see `kr reassign status`"
+        ));
+    }
 }
 
 /// Returns the failure for a run that notices no cancellation, because none of its moves is cancelled.

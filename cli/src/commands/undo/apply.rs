@@ -205,7 +205,9 @@ async fn apply_to_cluster(
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
     if !args.anyway {
-        check_unchanged(entry, &report.items).map_err(|error| with_place(error, context, &[]))?;
+        check_unchanged(entry, &report.items)
+            .and_then(|()| parts::check_positions(&entry.id, &parts))
+            .map_err(|error| with_place(error, context, &[]))?;
     }
 
     let Leftovers { permanent: irreversible, replaced_topics } =
@@ -254,7 +256,7 @@ async fn refuse_waiting_run(
     let Some(planned) = change::reassignment::live_runs(client, context).remove(&entry.id) else {
         return Ok(());
     };
-    if !is_asked(args, context)
+    if (args.change.dry_run || !is_asked(args, context))
         && client.list_reassignments(None).await?.keys().any(|name| planned.contains(name))
     {
         return Ok(());

@@ -125,7 +125,10 @@ fn check_possible(moves: &[Move], state: &State, review: &mut Review) {
     if let Some(Move { partition: name, .. }) = moves().find(loses_isr) {
         review.refuse(
             format!("the reassignment of {name} must be cancelled first, but none of its original replicas is in sync"),
-            &["wait until one of them is; see `kr reassign status`"],
+            &[
+                "wait until one of them is; see `kr reassign status`",
+                "if the leader is lost for good, first reassign the partition without its broker, with --no-wait",
+            ],
         );
     }
 }

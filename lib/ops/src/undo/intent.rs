@@ -150,7 +150,7 @@ fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
         let now = plan.offsets.get(&key).cloned();
         let old = offset.before.map(|old| NewOffset { offset: Offset(old), leader_epoch, metadata });
         let edit = OffsetEdit::new(topic_partition(offset), now, old);
-        if plan.outside_log.contains_key(&key) {
+        if plan.outside_log.get(&key).is_some_and(|outside| outside.is_certain) {
             OffsetEdit { skipped: 0, out_of_range: offset.before, ..edit }
         } else {
             edit

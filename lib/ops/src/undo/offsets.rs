@@ -48,7 +48,8 @@ pub async fn compare(
                 object: Target::Offset(group.clone(), topic_partition(offset)),
                 now: show(now),
                 then: show(offset.before),
-                is_as_left: now == offset.after,
+                // An earlier undo may have restored it, and failed for other partitions.
+                is_as_left: now == offset.after || now == offset.before,
             });
         }
         current.extend(committed.into_iter().map(|(partition, offset)| ((group.clone(), partition), offset)));
@@ -56,16 +57,18 @@ pub async fn compare(
     Ok(steps)
 }
 
-/// Offset to restore that is outside its log, so that consumers would not start there.
+/// Offset to restore that may be outside its log, so that consumers would not start there.
 #[derive(Debug)]
 pub struct OutsideLog {
     /// True if the undo replaces an offset that is in the log.
     pub loses_position: bool,
+    /// False if the log cannot be read.
+    pub is_certain: bool,
     /// Text for the user.
     pub warning: String,
 }
 
-/// Returns the offsets that an undo would commit outside their logs. Logs that cannot be read are left out.
+/// Returns the offsets that an undo would commit outside their logs, or in logs that cannot be read.
 pub async fn outside_log(
     client: &Client,
     groups: &OffsetsByGroup<'_>,
@@ -79,25 +82,33 @@ pub async fn outside_log(
     for (group, offsets) in groups {
         for offset in *offsets {
             let partition = topic_partition(offset);
-            let (Some(old), Some(&Ok((start, end)))) = (offset.before, logs.get(&partition)) else {
-                continue;
-            };
             let key = ((*group).to_owned(), partition.clone());
             let now = current.get(&key).map(|committed| committed.offset.0);
-            if (start..=end).contains(&old) || now == Some(old) {
+            let Some(old) = offset.before.filter(|old| now != Some(*old)) else { continue };
+            let subject = format!("offset {old} of group \"{group}\"");
+            let Some(&Ok((start, end))) = logs.get(&partition) else {
+                let warning = format!("cannot check that {subject} is still in {partition}");
+                outside.insert(key, OutsideLog { loses_position: false, is_certain: false, warning });
+                continue;
+            };
+            if (start..=end).contains(&old) {
                 continue;
             }
 
-            let topic = shell::option("--topic", &format!("{}:{}", offset.topic, offset.partition));
-            let (bound, at, to) =
-                if old < start { ("starts", start, "earliest") } else { ("ends", end, "latest") };
-            let warning = format!(
-                "offset {old} of group \"{group}\" is outside {partition}, which {bound} at {at}, so auto.offset.reset \
-                 would decide where it resumes; for the nearest offset, run `kr group reset {topic} --to {to} {}`",
-                shell::operand(group)
-            );
+            let effect = "so auto.offset.reset would decide where it resumes";
+            // A log that ends earlier may have other records, which the group has not read.
+            let warning = if old > end {
+                format!("{subject} is outside {partition}, which ends at {end}, {effect}")
+            } else {
+                format!(
+                    "{subject} is outside {partition}, which starts at {start}, {effect}; after the undo, run \
+                     `kr group reset {} --to earliest {}`",
+                    shell::option("--topic", &format!("{}:{}", offset.topic, offset.partition)),
+                    shell::operand(group)
+                )
+            };
             let loses_position = now.is_some_and(|now| (start..=end).contains(&now));
-            outside.insert(key, OutsideLog { loses_position, warning });
+            outside.insert(key, OutsideLog { loses_position, is_certain: true, warning });
         }
     }
     outside

@@ -22,8 +22,8 @@ use crate::send::Target;
 use crate::send::undo::password;
 use crate::topic::lookup::existing_topics;
 
-/// Marks the values of replaced objects as changed since `entry`, and warns of these objects. The same holds for an offset
-/// whose log has changed, so that the undo would replace a valid position by an invalid one.
+/// Marks the values of replaced objects as changed since `entry`, and warns of these objects and of offsets outside
+/// their logs.
 pub async fn mark(
     client: &Client,
     entry: &JournalEntry,
@@ -51,14 +51,9 @@ pub async fn mark(
             };
             let warning = warning.or_else(|| edited_since_creation(part, &value.object, &later));
             value.is_as_left &= warning.is_none();
-            if let Target::Offset(group, partition) = &value.object
-                && let Some(outside) = plan.outside_log.get(&(group.clone(), partition.clone()))
-            {
-                value.is_as_left &= !outside.loses_position;
-                warnings.insert(outside.warning.clone());
-            }
             warnings.extend(warning);
         }
+        warnings.extend(plan.outside_log.values().map(|outside| outside.warning.clone()));
     }
     warn_each(observer, warnings);
     Ok(())

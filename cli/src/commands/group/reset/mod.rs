@@ -18,8 +18,8 @@ use kr_ops::group::changeable::{self, ChangeableGroup};
 use kr_ops::group::reset::changes;
 use kr_ops::group::reset::plan::RequestedPosition;
 use kr_ops::group::reset::positions::{
-    FileOffsets, GROUPS_NAMED, Source, Target, positions_in, requested_positions, restore_saved, source,
-    warn_of_new_groups,
+    FileOffsets, GROUPS_NAMED, Source, Target, offsets_of_other, positions_in, requested_positions,
+    restore_saved, source, warn_of_new_groups,
 };
 use kr_ops::group::reset::readers::TopicReaders;
 use kr_ops::group::reset::whole;
@@ -141,7 +141,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let client = context.client().await?;
-    let source = source(&client, target, file).await?;
+    let source = source(&client, target.clone(), file).await?;
     source.check_choices(&args.topics.topics)?;
     let common_topics = Vec::from_iter(source.common_topics(&args.topics.topics));
     let mut readers = None;
@@ -153,9 +153,14 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let (mut standing, mut failures) =
         changeable::find_changeable_groups(&client, &names, "reset the offsets of", args.wait_empty).await;
-    inherit_types(&mut standing, &source, &saved_types.unwrap_or_default());
+    // The other group may have committed during the wait.
+    let source = match (&target, args.wait_empty) {
+        (Target::Group(other), Some(_)) => &Source::Group(offsets_of_other(&client, other).await?),
+        _ => &source,
+    };
+    inherit_types(&mut standing, source, &saved_types.unwrap_or_default());
     let (mut wanted, more) =
-        requested_positions(&client, &source, &args.topics.topics, args.topics.all_topics, standing).await?;
+        requested_positions(&client, source, &args.topics.topics, args.topics.all_topics, standing).await?;
     failures.extend(more);
     if let Some(readers) = &readers {
         readers.limit(&mut wanted);
@@ -173,7 +178,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
 
     keep_shown_offsets(&mut wanted, context);
     let mut changes = whole::plan(&client, wanted, &mut failures, context).await;
-    if let Source::File(file) = &source {
+    if let Source::File(file) = source {
         restore_saved(&client, file, &mut changes).await;
     }
 

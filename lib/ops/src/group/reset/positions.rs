@@ -208,7 +208,8 @@ async fn all_partitions(
         offsets.iter().map(|(id, offsets)| (id.clone(), offsets.keys().cloned().collect())).collect_map();
     if !target.is_relative() {
         let is_share = |id: &String| groups.get(id).is_some_and(|group| group.group_type == GroupType::Share);
-        let sharing: Vec<String> = all.extract_if(.., |id, _| is_share(id)).map(|(id, _)| id).collect();
+        let sharing: Vec<String> = all.keys().filter(|id| is_share(id)).cloned().collect();
+        all.retain(|id, _| !is_share(id));
         for (id, partitions) in successes(client.share_partitions_of(&sharing).await, failures) {
             all.insert(id, partitions.into_keys().collect());
         }
