@@ -3559,7 +3559,7 @@ module completions {
   # Copy a group's offsets to another group
   export extern "kr group clone" [
     --topic(-t): string       # Only copy this topic, or some of its partitions; may be repeated
-    --wait-empty: string      # Wait up to this long for the members of the other group to leave
+    --wait-empty: string      # Wait up to this long for the members of TO to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr group clone output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
