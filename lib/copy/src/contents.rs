@@ -31,6 +31,9 @@ pub struct Contents {
     pub has_unread_groups: bool,
     /// Start of the run in milliseconds since 1970.
     pub started_ms: Option<i64>,
+    /// True if the run ends before the source does, by its options.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_stop: bool,
     /// Topic, partition and offsets of records that were deleted before they were copied.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<(String, i32, Range<i64>)>,
@@ -140,13 +143,33 @@ pub(crate) fn is_compacted(configs: &BTreeMap<String, String>) -> bool {
 /// Config for the time after which compaction removes a tombstone.
 pub(crate) const TOMBSTONE_RETENTION: &str = "delete.retention.ms";
 
+/// Run that has copied a compacted partition to its end, with all tombstones up to its start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CompleteRun {
+    started_ms: i64,
+    /// [`TOMBSTONE_RETENTION`] at that time. It may be raised after a tombstone is gone.
+    retention_ms: i64,
+}
+
+impl Contents {
+    /// Returns what this run proves once it has copied a partition of the topic.
+    pub(crate) fn complete_run(&self, name: &str) -> Option<CompleteRun> {
+        let configs = &self.topics.get(name)?.effective_configs;
+        let run =
+            CompleteRun { started_ms: self.started_ms?, retention_ms: limit(configs, TOMBSTONE_RETENTION)? };
+        (is_compacted(configs) && !self.has_stop).then_some(run)
+    }
+}
+
 impl SourceTopic {
-    /// Returns true if compaction may have removed tombstones since an earlier run, whose time may be unknown.
-    pub(crate) fn may_lack_tombstones(&self, earlier_ms: Option<i64>) -> bool {
+    /// Returns true if compaction may have removed tombstones since an earlier run, which may be unknown.
+    pub(crate) fn may_lack_tombstones(&self, earlier: Option<CompleteRun>) -> bool {
         let kept_ms = limit(&self.effective_configs, TOMBSTONE_RETENTION);
         let now_ms = jiff::Timestamp::now().as_millisecond();
         is_compacted(&self.effective_configs)
-            && earlier_ms.zip(kept_ms).is_none_or(|(ms, kept)| now_ms.saturating_sub(ms) > kept)
+            && earlier
+                .zip(kept_ms)
+                .is_none_or(|(run, kept)| now_ms.saturating_sub(run.started_ms) > kept.min(run.retention_ms))
     }
 
     /// Returns true if a later run describes another topic with the same name. Before Kafka 2.8, topics have no ids.

@@ -131,6 +131,7 @@ impl Source {
             selection: selection.text.clone(),
             has_all_groups: selection.groups == GroupChoice::All,
             started_ms: Some(jiff::Timestamp::now().as_millisecond()),
+            has_stop: selection.stop.is_some(),
             ..Contents::default()
         };
         let mut source = Self::new(

@@ -126,21 +126,33 @@ fn missed_tombstone_is_found_and_written() {
 }
 
 #[test]
-fn run_of_another_partition_hides_no_missed_tombstone() {
+fn partial_run_or_raised_retention_hides_no_missed_tombstone() {
     let clusters = Clusters::up(CLEANER);
     let compacted = COMPACTED.replace("-p 1", "-p 2");
     clusters.done(&format!("topic create users -c old {compacted} -C delete.retention.ms=3000"));
     // The partitioner puts these keys into partition 0.
     clusters.send("users -c old -K :", "left:1\nfiller:1");
-    let lines = ["copy users --from old --to new", "copy users -c old --to-archive a.kra"];
-    lines.iter().for_each(|line| clusters.says(line, 0, &[]));
+    let lines = |name: &str| {
+        [
+            format!("copy users --from old --to new --as {name}"),
+            format!("copy users -c old --to-archive {name}.kra"),
+        ]
+    };
+    ["partial", "stopped", "raised"]
+        .iter()
+        .flat_map(|name| lines(name))
+        .for_each(|line| clusters.says(&line, 0, &[]));
 
     clusters.erase("left");
     clusters.send("users -c old -K : -p 1", "other:1");
-    for line in lines {
-        clusters.done(&format!("{line} -p 1"));
-        clusters.says(line, 0, &["users gets 1 tombstone"]);
+    for (name, options) in [("partial", "-p 1"), ("stopped", "--until 2")] {
+        for line in lines(name) {
+            clusters.done(&format!("{line} {options}"));
+            clusters.says(&line, 0, &["gets 1 tombstone"]);
+        }
     }
+    clusters.done("topic config set users delete.retention.ms=1d -c old --yes");
+    lines("raised").iter().for_each(|line| clusters.says(line, 0, &["gets 1 tombstone"]));
 }
 
 #[test]

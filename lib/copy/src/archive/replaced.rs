@@ -176,7 +176,7 @@ impl Archive {
         let Some(mut topic) = self.contents.topics.remove(from) else { return };
 
         let history = &mut self.history;
-        renaming.apply_to_keys(&mut history.completed_ms);
+        renaming.apply_to_keys(&mut history.complete_runs);
         renaming.apply_to_keys(&mut history.planned_ends);
         renaming.apply_to_keys(&mut history.pieces);
         renaming.apply_to_keys(&mut history.gaps);

@@ -14,7 +14,7 @@ use super::frame::{EndMark, Frame};
 use super::read::{Archive, SALVAGE_HINT};
 use crate::affected::Affected;
 use crate::batch::{CopyBatch, Piece};
-use crate::contents::{Contents, Ranges, SourceTopic, TopicState, partition_of};
+use crate::contents::{CompleteRun, Contents, Ranges, SourceTopic, TopicState, partition_of};
 use crate::losses::{gap, is_purged, parse_gap, truncated};
 use crate::schemas::StoredSchema;
 
@@ -67,10 +67,10 @@ pub(crate) struct History {
     runs: usize,
     /// Position after the last end mark.
     pub complete_length: u64,
-    /// Start of the last run that has stored each partition to its planned end.
-    pub completed_ms: BTreeMap<TopicPartition, i64>,
-    /// Planned offsets of the current run.
-    planned: Ranges,
+    /// Last run that has stored each compacted partition to its end.
+    pub complete_runs: BTreeMap<TopicPartition, CompleteRun>,
+    /// Partitions for which the current run may become such a run, with the offset that it must reach.
+    completing: Vec<(TopicPartition, i64, CompleteRun)>,
     pub planned_ends: BTreeMap<TopicPartition, i64>,
     /// Failures of the last run, and the differences that the last comparison of each partition has found.
     pub end: EndMark,
@@ -127,9 +127,12 @@ impl History {
     /// Notes the topics, planned ends and subjects of a new run.
     fn start_run(&mut self, contents: &Contents) {
         self.runs += 1;
-        self.planned = contents.ranges();
-        self.planned_ends
-            .extend(self.planned.iter().map(|(partition, range)| (partition.clone(), range.end)));
+        self.completing.clear();
+        for (partition, range) in contents.ranges() {
+            let run = contents.complete_run(&partition.topic);
+            self.completing.extend(run.map(|run| (partition.clone(), range.end, run)));
+            self.planned_ends.insert(partition, range.end);
+        }
 
         let subjects_of = |topic: &String| RecordField::BOTH.map(|field| field.subject(topic));
         self.subjects = contents.topics.keys().flat_map(subjects_of).collect();
@@ -212,11 +215,10 @@ impl Archive {
             }
         }
 
-        let started_ms = self.contents.started_ms;
-        for (partition, planned) in std::mem::take(&mut history.planned) {
-            let is_complete =
-                self.contents.range_mut(&partition).is_some_and(|stored| stored.end >= planned.end);
-            history.completed_ms.extend(started_ms.filter(|_| is_complete).map(|ms| (partition, ms)));
+        for (partition, planned_end, run) in history.completing.drain(..) {
+            if self.contents.range_mut(&partition).is_some_and(|stored| stored.end >= planned_end) {
+                history.complete_runs.insert(partition, run);
+            }
         }
         self.retire_deleted_schemas();
     }

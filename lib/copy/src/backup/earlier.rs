@@ -75,8 +75,8 @@ impl ArchiveCopy {
             let name = &*partition.topic;
             let has_new_offsets = !self.ranges[partition].is_empty();
             let is_stored = earlier.contents.topics.contains_key(name);
-            let earlier_ms = earlier.history.completed_ms.get(partition).copied();
-            has_new_offsets && is_stored && self.source.may_lack_tombstones(name, earlier_ms)
+            let run = earlier.history.complete_runs.get(partition).copied();
+            has_new_offsets && is_stored && self.source.may_lack_tombstones(name, run)
         });
         if wanted.is_empty() {
             return Ok(());

@@ -15,7 +15,7 @@ use kr_wire::fetch::IsolationLevel;
 use super::Source;
 use crate::SCHEMAS_TOPIC;
 use crate::compare::{DigestLists, DigestStore, Rules, read_source};
-use crate::contents::{Ranges, TOMBSTONE_RETENTION, is_compacted};
+use crate::contents::{CompleteRun, Ranges, TOMBSTONE_RETENTION, is_compacted};
 use crate::convert::Purpose;
 use crate::losses::Difference;
 use crate::schemas::StrayIds;
@@ -44,12 +44,12 @@ impl Source {
         }
     }
 
-    /// Returns true if a run must look for missed tombstones in a topic, whose last run was at a time that may be unknown.
-    pub(crate) fn may_lack_tombstones(&self, name: &str, earlier_ms: Option<i64>) -> bool {
+    /// Returns true if a run must look for missed tombstones in a topic, whose last complete run may be unknown.
+    pub(crate) fn may_lack_tombstones(&self, name: &str, earlier: Option<CompleteRun>) -> bool {
         let topic = &self.contents.topics[name];
         // The config may have been lower for a while, which only a comparison can show.
         let is_checked_anyway = self.selection.verifies && is_compacted(&topic.effective_configs);
-        is_checked_anyway || topic.may_lack_tombstones(earlier_ms)
+        is_checked_anyway || topic.may_lack_tombstones(earlier)
     }
 
     /// Reads the digests for `--verify`. A compacted partition is read to its current end, because later records may

@@ -102,7 +102,7 @@ impl ClusterCopy {
             } else if self.discovered.contains(&partition) && self.logs[&partition].end == 0 {
                 self.record(
                     &partition,
-                    Entry::At { partition: partition.partition.0, source: 0, target: 0, complete_ms: None },
+                    Entry::At { partition: partition.partition.0, source: 0, target: 0, complete_run: None },
                 );
             }
         }

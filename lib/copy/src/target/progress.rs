@@ -16,6 +16,7 @@ use kr_wire::ids::ProducerId;
 use serde::{Deserialize, Serialize};
 
 use crate::batch::{Run, count_of, end_of};
+use crate::contents::CompleteRun;
 
 const FORMAT: &str = "kr.copy-progress/v2";
 
@@ -82,9 +83,9 @@ pub(super) enum Entry {
         partition: i32,
         source: i64,
         target: i64,
-        /// See [`PartitionProgress::complete_ms`].
+        /// See [`PartitionProgress::complete_run`].
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        complete_ms: Option<i64>,
+        complete_run: Option<CompleteRun>,
     },
     /// The source has this leader epoch at the start of a run.
     LeaderEpoch { partition: i32, epoch: i32 },
@@ -143,8 +144,8 @@ pub(super) struct PartitionProgress {
     pub in_doubt: VecDeque<Run>,
     /// Sequence of the next batch.
     pub sequence: Option<Sequence>,
-    /// Start of the last run that has copied a compacted partition to its end. Earlier tombstones have arrived.
-    pub complete_ms: Option<i64>,
+    /// Last run that has copied a compacted partition to its end.
+    pub complete_run: Option<CompleteRun>,
     /// True if the target has put a batch at offsets that it had given to earlier ones.
     pub has_lost_records: bool,
 }
@@ -208,7 +209,7 @@ impl TopicProgress {
                 self.is_format_1 = format == FORMAT_1;
                 self.target_topic_id = target_topic_id;
             }
-            Entry::At { partition, source, target, complete_ms } => {
+            Entry::At { partition, source, target, complete_run } => {
                 let new = || PartitionProgress {
                     first: source,
                     target_start: target,
@@ -216,7 +217,7 @@ impl TopicProgress {
                 };
                 let progress = self.partitions.entry(partition).or_insert_with(new);
                 progress.advance(source, target);
-                progress.complete_ms = complete_ms.or(progress.complete_ms);
+                progress.complete_run = complete_run.or(progress.complete_run);
             }
             Entry::LeaderEpoch { partition, epoch } => {
                 self.started(partition)?.leader_epoch = Some(epoch);
@@ -459,7 +460,7 @@ mod tests {
     fn started(directory: &Path) -> ProgressFile {
         let mut progress = open(directory).unwrap();
         progress.restart(None);
-        progress.record(Entry::At { partition: 0, source: 100, target: 7, complete_ms: None });
+        progress.record(Entry::At { partition: 0, source: 100, target: 7, complete_run: None });
         progress.record(send(&[Run(100, 2), Run(110, 3)]));
         progress.record(Entry::Ack { partition: 0, target: 7 });
         progress

@@ -153,7 +153,7 @@ impl ClusterCopy {
             self.record(partition, Entry::Reset { partition: index });
             self.record(
                 partition,
-                Entry::At { partition: index, source: wanted.start, target: log.end, complete_ms: None },
+                Entry::At { partition: index, source: wanted.start, target: log.end, complete_run: None },
             );
             return Some(format!(
                 "{target} has been emptied since the last restore, so it gets all records again"
@@ -290,7 +290,7 @@ impl ClusterCopy {
                 partition: partition.partition.0,
                 source,
                 target: self.logs[partition].end,
-                complete_ms: None,
+                complete_run: None,
             },
         );
     }
@@ -561,7 +561,7 @@ impl ClusterCopy {
                 self.progress(partition).map_or(self.logs[partition].start, |known| known.target_end);
             self.record(
                 partition,
-                Entry::At { partition: index, source: source_end, target: copies_end, complete_ms: None },
+                Entry::At { partition: index, source: source_end, target: copies_end, complete_run: None },
             );
         } else {
             self.continue_after_all(partition, next);
@@ -602,7 +602,7 @@ impl ClusterCopy {
         };
         self.record(
             partition,
-            Entry::At { partition: index, source: source_start, target: target_start, complete_ms: None },
+            Entry::At { partition: index, source: source_start, target: target_start, complete_run: None },
         );
 
         if pairing.has_unmarked_copies

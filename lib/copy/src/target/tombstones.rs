@@ -8,7 +8,7 @@ use kr_wire::fetch::IsolationLevel;
 
 use super::ClusterCopy;
 use super::progress::Entry;
-use crate::contents::{Ranges, is_compacted};
+use crate::contents::Ranges;
 use crate::reader::{Input, consumer_of};
 use crate::tombstones::{UndeletedValues, ranges_of, read_missed};
 
@@ -86,29 +86,31 @@ impl ClusterCopy {
             let topic = &self.topics[&*partition.topic];
             let has_new_offsets = !left[partition].is_empty();
             let progress = topic.progress.state.partitions.get(&partition.partition.0);
-            let complete_ms = progress.and_then(|progress| progress.complete_ms);
+            let complete_run = progress.and_then(|progress| progress.complete_run);
             topic.is_continued
                 && has_new_offsets
-                && self.source.may_lack_tombstones(&partition.topic, complete_ms)
+                && self.source.may_lack_tombstones(&partition.topic, complete_run)
         });
         partitions
     }
 
     /// Notes the compacted partitions that this run has copied to their end. The next run need not compare them for a while.
     pub(super) fn record_complete_partitions(&mut self, ranges: &Ranges) {
-        let contents = &self.source.contents;
-        let complete = ranges.iter().filter_map(|(partition, range)| {
+        for (partition, range) in ranges.iter().filter(|(_, range)| !range.is_empty()) {
             let index = partition.partition.0;
-            let progress = self.topics.get(&*partition.topic)?.progress.state.partitions.get(&index)?;
-            let is_complete =
-                !range.is_empty() && progress.next >= range.end && self.source.selection.stop.is_none();
-            let (source, target) = (progress.next, progress.target_end);
-            let entry = Entry::At { partition: index, source, target, complete_ms: contents.started_ms };
-            (is_complete && is_compacted(&contents.topics.get(&*partition.topic)?.effective_configs))
-                .then_some((partition, entry))
-        });
-        for (partition, entry) in complete.collect::<Vec<_>>() {
-            self.record(partition, entry);
+            let complete_run = match self.source.archive() {
+                _ if self.source.selection.stop.is_some() => None,
+                Some(archive) => archive.history.complete_runs.get(partition).copied(),
+                None => self.source.contents.complete_run(&partition.topic),
+            };
+            if complete_run.is_some()
+                && let Some(topic) = self.topics.get_mut(&*partition.topic)
+                && let Some(progress) = topic.progress.state.partitions.get(&index)
+                && progress.next >= range.end
+            {
+                let (source, target) = (progress.next, progress.target_end);
+                topic.progress.record(Entry::At { partition: index, source, target, complete_run });
+            }
         }
     }
 }

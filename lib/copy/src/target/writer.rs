@@ -68,7 +68,7 @@ impl PartitionWriter {
                 partition,
                 source: self.read_end,
                 target: known.target_end,
-                complete_ms: None,
+                complete_run: None,
             });
         }
     }
@@ -267,7 +267,7 @@ impl ClusterCopy {
             if self.progress(partition).is_none() {
                 self.record(
                     partition,
-                    Entry::At { partition: index, source: range.start, target: 0, complete_ms: None },
+                    Entry::At { partition: index, source: range.start, target: 0, complete_run: None },
                 );
             }
             if range.is_empty() {
