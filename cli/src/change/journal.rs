@@ -46,9 +46,9 @@ impl Attempt {
         let has_option = |id: &str| line.command.get_arguments().any(|option| option.get_id() == id);
         // The mistake may be in this very option.
         let mut names = words.iter().filter_map(|word| word.strip_prefix('-')?.split('=').next());
-        let is_dry_run = names.any(|name| name.contains("dry"));
+        let only_shows = names.any(|name| name.contains("dry") || ["h", "-help"].contains(&name));
         let path = line.path.join(" ");
-        if has_option("dry_run") && has_option("yes") && !is_dry_run && changes_cluster(&path) {
+        if has_option("dry_run") && has_option("yes") && !only_shows && changes_cluster(&path) {
             Self::end_with(Self::of(format!("kr {path}"), environment), Exit::USAGE);
         }
     }

@@ -326,3 +326,17 @@ fn scram_password_that_was_set_through_the_api_is_never_replaced() {
         user.done(&["topic", "list", "--command-config", &user.login("svc")]);
     }
 }
+
+#[test]
+fn export_to_redirected_standard_output_keeps_the_file() {
+    let user = User::new();
+    user.done(&["context", "add", "p", "-b", "p:1"]);
+    let log = user.file("log", "header\n");
+    let mut export =
+        user.command(&["context", "export", "p", "--as", "java", "--out", "/dev/stdout", "--replace"]);
+    let appended = std::fs::File::options().append(true).open(&log).unwrap();
+    assert!(export.stdout(appended).output().unwrap().status.success());
+
+    let written = std::fs::read_to_string(&log).unwrap();
+    assert!(written.starts_with("header\n") && written.contains("bootstrap.servers=p:1"), "{written}");
+}

@@ -130,3 +130,18 @@ fn undo_of_offsets_warns_of_a_missing_log_and_can_be_repeated() {
         );
     }
 }
+
+#[test]
+fn undo_keeps_the_metadata_of_a_later_commit_at_the_old_offset() {
+    let user = cluster();
+    user.done(&words("topic create t --assign 1"));
+    user.produce("t", 0..3);
+    let commit = |metadata: &str| {
+        let file = user.file("offsets.csv", &format!("topic,partition,offset,metadata\nt,0,2,{metadata}\n"));
+        user.done(&["group", "reset", "g", "--to", &format!("file:{file}"), "--yes"]);
+    };
+    commit("old");
+    let undo = undo_of(&user, &words("group reset g -t t --to 0 --yes"));
+    commit("new");
+    assert_eq!(user.fails(&words(&undo)).0, 6);
+}

@@ -7,9 +7,10 @@ use std::io::{self, Write};
 use std::path::Path;
 
 pub use crate::existing_file::ExistingFile;
-use crate::file::{create_dirs_for_owner, open_for_owner};
+use crate::file::{FileId, create_dirs_for_owner, open_for_owner};
 use crate::path::canonical;
 use crate::refusals::rename;
+use crate::terminal::unbuffered_stdout;
 
 /// Opens a file for writing. A new file can be read only by its owner.
 pub fn open_private(file: &Path, existing: ExistingFile) -> io::Result<File> {
@@ -44,6 +45,13 @@ pub fn replace_private(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<(
 /// Like [`replace_private`], for a path that a user names. A link stays, and its file is replaced. A pipe or a device
 /// gets the content.
 pub fn write_named(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
+    // A new file would lose what the shell has written to the redirected output, or still writes.
+    if let (Ok(id), Ok(mut stdout)) = (FileId::from_path(file), unbuffered_stdout())
+        && file.is_symlink()
+        && FileId::from_file(&stdout).is_ok_and(|own| own == id)
+    {
+        return fill(&mut stdout);
+    }
     let target = canonical(file).unwrap_or_else(|_| file.to_owned());
     if target.symlink_metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return fill(&mut open_private(file, ExistingFile::Overwrite)?);

@@ -167,6 +167,7 @@ fn undo_ignores_mistyped_reads_help_and_dry_runs() {
     for line in [
         "topic list --nonsense",
         "topic lsit",
+        "topic craete --help",
         "topic",
         "topic create --help",
         "topic create new -p many --dry-run",

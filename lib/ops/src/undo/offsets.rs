@@ -42,14 +42,18 @@ pub async fn compare(
     for (group, committed) in client.committed_offsets_of(&ids).await {
         let committed = committed?;
         for offset in groups.get(group.as_str()).copied().unwrap_or_default() {
-            let now = committed.get(&topic_partition(offset)).map(|committed| committed.offset.0);
+            let commit = committed.get(&topic_partition(offset));
+            let now = commit.map(|commit| commit.offset.0);
+            // An earlier undo may have restored it, and failed for other partitions.
+            let is_restored = now == offset.before
+                && commit
+                    .is_none_or(|commit| commit.metadata == offset.metadata.as_deref().unwrap_or_default());
             steps.push(RestoredValue {
                 target: name(groups, &group, topic_partition(offset)),
                 object: Target::Offset(group.clone(), topic_partition(offset)),
                 now: show(now),
                 then: show(offset.before),
-                // An earlier undo may have restored it, and failed for other partitions.
-                is_as_left: now == offset.after || now == offset.before,
+                is_as_left: now == offset.after || is_restored,
             });
         }
         current.extend(committed.into_iter().map(|(partition, offset)| ((group.clone(), partition), offset)));
