@@ -87,7 +87,7 @@ fn deleted_topic_does_not_keep_the_configs_and_replicas_of_others() {
 }
 
 #[test]
-fn undo_keeps_a_valid_offset_if_the_old_one_has_left_the_log() {
+fn undo_warns_if_the_old_offset_has_left_the_log() {
     let user = cluster();
     user.done(&words("topic create t --assign 1"));
     user.produce("t", 0..9);
@@ -98,17 +98,9 @@ fn undo_keeps_a_valid_offset_if_the_old_one_has_left_the_log() {
     assert!(said.contains("reads 5 records again") && !said.contains("warning"), "{said}");
 
     user.done(&words("topic trim t --to 4 --yes"));
-    let (code, said) = user.fails(&words(&undo));
-    assert!(code == 6 && said.contains("is outside t-0, which starts at 4"), "{said}");
-    assert!(said.contains("because old offsets are outside the log of t-0"), "{said}");
-    let said = text(&user.kr(&words(&format!("{undo} --unsafe"))).stderr);
-    assert!(said.contains("is outside t-0") && !said.contains("again"), "{said}");
+    let said = text(&user.kr(&words(&undo)).stderr);
+    assert!(said.contains("is outside t-0, which starts at 4") && !said.contains("again"), "{said}");
     assert!(user.done(&words("offset export g")).contains("t,0,2"));
-
-    // A deleted group has no position to lose.
-    let undo = undo_of(&user, &words("group delete g --yes"));
-    let ran = user.kr(&words(&undo));
-    assert!(ran.status.success() && text(&ran.stderr).contains("is outside t-0"), "{}", text(&ran.stderr));
 }
 
 #[test]

@@ -205,9 +205,7 @@ async fn apply_to_cluster(
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
     if !args.anyway {
-        check_unchanged(entry, &report.items)
-            .and_then(|()| parts::check_positions(&entry.id, &parts))
-            .map_err(|error| with_place(error, context, &[]))?;
+        check_unchanged(entry, &report.items).map_err(|error| with_place(error, context, &[]))?;
     }
 
     let Leftovers { permanent: irreversible, replaced_topics } =

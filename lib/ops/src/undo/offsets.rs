@@ -64,8 +64,6 @@ pub async fn compare(
 /// Offset to restore that may be outside its log, so that consumers would not start there.
 #[derive(Debug)]
 pub struct OutsideLog {
-    /// True if the undo replaces an offset that is in the log.
-    pub loses_position: bool,
     /// False if the log cannot be read.
     pub is_certain: bool,
     /// Text for the user.
@@ -92,7 +90,7 @@ pub async fn outside_log(
             let subject = format!("offset {old} of group \"{group}\"");
             let Some(&Ok((start, end))) = logs.get(&partition) else {
                 let warning = format!("cannot check that {subject} is still in {partition}");
-                outside.insert(key, OutsideLog { loses_position: false, is_certain: false, warning });
+                outside.insert(key, OutsideLog { is_certain: false, warning });
                 continue;
             };
             if (start..=end).contains(&old) {
@@ -111,8 +109,7 @@ pub async fn outside_log(
                     shell::operand(group)
                 )
             };
-            let loses_position = now.is_some_and(|now| (start..=end).contains(&now));
-            outside.insert(key, OutsideLog { loses_position, is_certain: true, warning });
+            outside.insert(key, OutsideLog { is_certain: true, warning });
         }
     }
     outside

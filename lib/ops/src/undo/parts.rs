@@ -15,7 +15,7 @@ use super::leftovers::not_restored;
 use super::undo_plan::{UndoPlan, offsets_of};
 use super::value::RestoredValue;
 use super::{credentials, offsets};
-use crate::error::{Kind, OpsError};
+use crate::error::OpsError;
 use crate::group::changeable::{find_changeable_groups, without_wait_hint};
 use crate::observer::{Event, Observer};
 use crate::report::Report;
@@ -74,19 +74,6 @@ async fn without_restored(client: &Client, mut part: UndoData) -> Result<UndoDat
 /// Returns the values that the parts restore.
 pub fn values(parts: &[(UndoData, UndoPlan)]) -> Vec<RestoredValue> {
     parts.iter().flat_map(|(_, undo_plan)| &undo_plan.steps).cloned().collect()
-}
-
-/// Returns an error if the undo would replace an offset in the log by one outside it.
-pub fn check_positions(entry_id: &str, parts: &[(UndoData, UndoPlan)]) -> Result<(), OpsError> {
-    let outside = parts.iter().flat_map(|(_, plan)| &plan.outside_log);
-    let lost = outside.filter(|(_, outside)| outside.loses_position);
-    let partitions: BTreeSet<String> = lost.map(|((_, partition), _)| partition.to_string()).collect();
-    if partitions.is_empty() {
-        return Ok(());
-    }
-    let named = first_few(partitions, NAMES_MAX);
-    let message = format!("did not undo {entry_id}, because old offsets are outside the log of {named}");
-    Err(OpsError::new(Kind::Refused, message).hint("to undo it anyway, add --unsafe"))
 }
 
 /// Returns the values that were restored, and names the failures like them. Adds a failure for each missing topic.
