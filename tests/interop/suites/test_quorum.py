@@ -44,7 +44,8 @@ class QuorumSuite(unittest.TestCase):
 
         self.assertEqual(list(before), list(ours))
         for field in ("ClusterId", "LeaderId", "LeaderEpoch", "CurrentVoters"):
-            self.assertEqual(before[field], ours[field], field)
+            # The script follows Kafka 4.4, which leaves out an unknown directory.
+            self.assertEqual(before[field].replace(' "directoryId": null,', ""), ours[field], field)
         if not self.dead:
             until("the lag is 0", lambda: self.status()["max_voter_lag"] == 0 and self.script()["MaxFollowerLag"] == "0")
             return

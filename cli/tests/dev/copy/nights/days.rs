@@ -103,12 +103,21 @@ impl Nights {
                     .clusters
                     .send("orders -c old -K = --encode", format!(r#"new-{day}={{"day{day}":"new"}}"#));
             }
-            9 | 13 => return self.clusters.erase(&format!("k{}", self.rng.random_range(0..12))),
+            9 | 13 => return self.erase_user(),
             10 => "topic config unset orders retention.ms compression.type --yes".to_owned(),
             12 => "schema delete orders-value@latest --yes".to_owned(),
             _ => return,
         };
         self.clusters.done(&format!("{line} -c old"));
+    }
+
+    /// Deletes a key whose last value is in the progress files, and lets compaction remove its tombstone.
+    fn erase_user(&mut self) {
+        let key = format!("k{}", self.rng.random_range(0..12));
+        self.clusters.send("users -c old -K :", format!("{key}:last"));
+        self.needs_progress = true;
+        assert_eq!(self.verify(&format!("{MIRROR} --yes")), 0);
+        self.clusters.erase(&key);
     }
 
     /// Lets consumers read the copy: one group that only the target has, and one that has moved there.

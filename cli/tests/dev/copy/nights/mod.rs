@@ -54,7 +54,7 @@ struct Nights {
     /// Partitions of `orders`, and its own retention in days.
     partitions: u32,
     retention_days: i64,
-    /// True if the next runs must use the lasting progress files, because only they show that a retention was raised.
+    /// True if the next runs must use the lasting progress files. Only they show a raised retention or a deleted key.
     needs_progress: bool,
 }
 
