@@ -2180,7 +2180,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    name?: string             # Name of the context [default: the current one]
+    name?: string             # Context to export as it is stored [default: the current one, with the variables of this shell]
   ]
 
   def "nu-complete kr context doctor output" [] {
@@ -2306,6 +2306,10 @@ module completions {
     name?: string             # Only show the topic with this name
   ]
 
+  def "nu-complete kr topic create unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic create output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2322,6 +2326,7 @@ module completions {
     --if-not-exists           # Succeed if the topic already exists, even with other settings
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic create unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2434,6 +2439,10 @@ module completions {
     topic: string             # Topic
   ]
 
+  def "nu-complete kr topic delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2448,6 +2457,7 @@ module completions {
     --include-internal        # Allow Kafka's internal topics
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2474,6 +2484,10 @@ module completions {
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr topic add-partitions unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic add-partitions output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2484,6 +2498,7 @@ module completions {
     --assign: string          # Brokers of each new partition, preferred leader first, such as 1:2:3,2:3:1
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic add-partitions unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic add-partitions output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2515,6 +2530,10 @@ module completions {
     [ "count" "bytes" ]
   }
 
+  def "nu-complete kr topic set-rf unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic set-rf output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2525,9 +2544,9 @@ module completions {
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr topic set-rf by" # Balance the number of replicas per broker, or their bytes
     --throttle: string        # Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
-    --unsafe                  # Change the replicas even if a disk has too little space, or if that endangers the records of an offline partition
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic set-rf unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic set-rf output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2615,6 +2634,10 @@ module completions {
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr topic config set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic config set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2627,6 +2650,7 @@ module completions {
     --prefix                  # Treat topics as name prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic config set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2653,6 +2677,10 @@ module completions {
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
 
+  def "nu-complete kr topic config unset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic config unset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2664,6 +2692,7 @@ module completions {
     --prefix                  # Treat topics as name prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic config unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2691,6 +2720,10 @@ module completions {
     ...keys: string           # Keys to remove
   ]
 
+  def "nu-complete kr topic config append unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic config append output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2703,6 +2736,7 @@ module completions {
     --prefix                  # Treat topics as name prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic config append unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2729,6 +2763,10 @@ module completions {
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
 
+  def "nu-complete kr topic config subtract unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic config subtract output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2741,6 +2779,7 @@ module completions {
     --prefix                  # Treat topics as name prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic config subtract unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -2839,6 +2878,10 @@ module completions {
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr topic trim unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic trim output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -2854,6 +2897,7 @@ module completions {
     --include-internal        # Allow Kafka's internal topics
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr topic trim unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr topic trim output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3119,7 +3163,7 @@ module completions {
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --tail: string            # Only print the last N records of all partitions together, by timestamp; with --until, the last N before it
     --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
     --limit(-n): string       # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
@@ -3429,6 +3473,10 @@ module completions {
     group: string             # Name of the group
   ]
 
+  def "nu-complete kr group reset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group reset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3444,6 +3492,7 @@ module completions {
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group reset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --all-topics              # All topics in which the group has committed offsets, or all of group:OTHER or file:FILE
     --output(-o): string@"nu-complete kr group reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -3514,6 +3563,10 @@ module completions {
     [ "classic" "share" ]
   }
 
+  def "nu-complete kr group create unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group create output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3526,6 +3579,7 @@ module completions {
     --if-not-exists           # Succeed if the group already exists, and leave its offsets unchanged
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group create unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3552,6 +3606,10 @@ module completions {
     name: string              # Name of the group
   ]
 
+  def "nu-complete kr group clone unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group clone output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3562,6 +3620,7 @@ module completions {
     --wait-empty: string      # Wait up to this long for the members of TO to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group clone unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group clone output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3589,6 +3648,10 @@ module completions {
     to: string                # Group to copy offsets to; created if it does not exist
   ]
 
+  def "nu-complete kr group delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3603,6 +3666,7 @@ module completions {
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3651,6 +3715,10 @@ module completions {
     --help(-h)                # Print help
   ]
 
+  def "nu-complete kr group offsets delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group offsets delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3661,6 +3729,7 @@ module completions {
     --all-topics              # All topics in which the group has committed offsets
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group offsets delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group offsets delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3709,6 +3778,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr group member remove unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group member remove output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3721,6 +3794,7 @@ module completions {
     --reason: string          # Reason for the log of the group coordinator
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group member remove unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group member remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3806,6 +3880,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr group internal-topics delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group internal-topics delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3816,6 +3894,7 @@ module completions {
     --topic(-t): string       # Only delete this topic; may be repeated
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group internal-topics delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group internal-topics delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3953,6 +4032,10 @@ module completions {
     ...keys: string           # Only show these configs
   ]
 
+  def "nu-complete kr group config set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group config set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3961,6 +4044,7 @@ module completions {
   export extern "kr group config set" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group config set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3988,6 +4072,10 @@ module completions {
     ...configs: string        # Configs to set
   ]
 
+  def "nu-complete kr group config unset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr group config unset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -3996,6 +4084,7 @@ module completions {
   export extern "kr group config unset" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr group config unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr group config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4180,6 +4269,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr partition leaders elect unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr partition leaders elect output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4194,6 +4287,7 @@ module completions {
     --file: string            # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr partition leaders elect unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr partition leaders elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4220,6 +4314,10 @@ module completions {
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
+  def "nu-complete kr partition elect unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr partition elect output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4234,6 +4332,7 @@ module completions {
     --file: string            # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr partition elect unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr partition elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4393,6 +4492,10 @@ module completions {
     ...names: string          # Topic names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr offset reset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr offset reset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4408,6 +4511,7 @@ module completions {
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr offset reset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --all-topics              # All topics in which the group has committed offsets, or all of group:OTHER or file:FILE
     --output(-o): string@"nu-complete kr offset reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -4474,6 +4578,10 @@ module completions {
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr offset import unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr offset import output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4485,6 +4593,7 @@ module completions {
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr offset import unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr offset import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4512,6 +4621,10 @@ module completions {
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr offset delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr offset delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4522,6 +4635,7 @@ module completions {
     --all-topics              # All topics in which the group has committed offsets
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr offset delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr offset delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4739,6 +4853,10 @@ module completions {
     [ "avro" "protobuf" "json" ]
   }
 
+  def "nu-complete kr schema register unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr schema register output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4751,6 +4869,7 @@ module completions {
     --normalize               # Let the registry sort the parts of the schema whose order has no meaning
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr schema register unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr schema register output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4778,6 +4897,10 @@ module completions {
     file: path                # Schema file: Avro, Protobuf or JSON Schema; - is standard input
   ]
 
+  def "nu-complete kr schema delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr schema delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4787,6 +4910,7 @@ module completions {
     --permanent               # Also remove the schemas, so that records with their ids can no longer be decoded
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr schema delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr schema delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4872,6 +4996,10 @@ module completions {
     [ "NONE" "BACKWARD" "BACKWARD_TRANSITIVE" "FORWARD" "FORWARD_TRANSITIVE" "FULL" "FULL_TRANSITIVE" ]
   }
 
+  def "nu-complete kr schema compatibility set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr schema compatibility set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4881,6 +5009,7 @@ module completions {
     --default                 # Set the level of all subjects that have none of their own
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr schema compatibility set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr schema compatibility set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4908,6 +5037,10 @@ module completions {
     level: string@"nu-complete kr schema compatibility set level" # Compatibility level
   ]
 
+  def "nu-complete kr schema compatibility unset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr schema compatibility unset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -4916,6 +5049,7 @@ module completions {
   export extern "kr schema compatibility unset" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr schema compatibility unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr schema compatibility unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5035,6 +5169,10 @@ module completions {
     ...names: string          # Connectors to show
   ]
 
+  def "nu-complete kr connect restart unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr connect restart output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5046,6 +5184,7 @@ module completions {
     --no-wait                 # Do not wait for the result
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr connect restart unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr connect restart output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5072,6 +5211,10 @@ module completions {
     ...names: string          # Connectors to change
   ]
 
+  def "nu-complete kr connect apply unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr connect apply output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5082,6 +5225,7 @@ module completions {
     --no-wait                 # Do not wait for the result
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr connect apply unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr connect apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5108,6 +5252,10 @@ module completions {
     ...files: string          # JSON or properties files of connectors; - is standard input
   ]
 
+  def "nu-complete kr connect pause unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr connect pause output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5118,6 +5266,7 @@ module completions {
     --no-wait                 # Do not wait for the result
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr connect pause unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr connect pause output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5144,6 +5293,10 @@ module completions {
     ...names: string          # Connectors to change
   ]
 
+  def "nu-complete kr connect resume unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr connect resume output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5154,6 +5307,7 @@ module completions {
     --no-wait                 # Do not wait for the result
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr connect resume unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr connect resume output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5180,6 +5334,10 @@ module completions {
     ...names: string          # Connectors to change
   ]
 
+  def "nu-complete kr connect stop unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr connect stop output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5190,6 +5348,7 @@ module completions {
     --no-wait                 # Do not wait for the result
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr connect stop unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr connect stop output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5216,6 +5375,10 @@ module completions {
     ...names: string          # Connectors to change
   ]
 
+  def "nu-complete kr connect delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr connect delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5224,6 +5387,7 @@ module completions {
   export extern "kr connect delete" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr connect delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr connect delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5305,6 +5469,10 @@ module completions {
     name: string              # Name of the connector
   ]
 
+  def "nu-complete kr connect offset reset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr connect offset reset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5313,6 +5481,7 @@ module completions {
   export extern "kr connect offset reset" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr connect offset reset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr connect offset reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5503,7 +5672,7 @@ module completions {
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --tail: string            # Only print the last N records of all partitions together, by timestamp; with --until, the last N before it
     --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
     --limit(-n): string       # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
@@ -5599,7 +5768,7 @@ module completions {
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --tail: string            # Only print the last N records of all partitions together, by timestamp; with --until, the last N before it
     --latest-per-key          # Only print the newest value of each key; deleted keys are left out, except with -Z
     --limit(-n): string       # Stop after N records
     --per-partition: string   # Stop reading each partition after N records
@@ -5664,6 +5833,10 @@ module completions {
     ...names: string          # Topics to read
   ]
 
+  def "nu-complete kr resend unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr resend output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5685,6 +5858,7 @@ module completions {
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr resend unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr resend output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5713,6 +5887,10 @@ module completions {
 
   def "nu-complete kr copy compression" [] {
     [ "none" "gzip" "snappy" "lz4" "zstd" ]
+  }
+
+  def "nu-complete kr copy unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr copy output" [] {
@@ -5754,6 +5932,7 @@ module completions {
     --progress-dir: path      # Directory of the cache with which a copy continues quickly [default: ~/.local/state/kr/copies]
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr copy unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr copy output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5912,6 +6091,10 @@ module completions {
     [ "all" "1" "0" ]
   }
 
+  def "nu-complete kr perf unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr perf output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5932,6 +6115,7 @@ module completions {
     --replication-factor(-r): string # Replicas of the temporary topic [default: 3, or as many as there are brokers]
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr perf unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr perf output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6498,6 +6682,10 @@ module completions {
     ...nodes: string          # Ids of the brokers or controllers that would be stopped together
   ]
 
+  def "nu-complete kr broker demote unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker demote output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6508,6 +6696,7 @@ module completions {
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker demote unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker demote output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6592,6 +6781,10 @@ module completions {
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4; keys may follow
   ]
 
+  def "nu-complete kr broker config set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker config set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6602,6 +6795,7 @@ module completions {
     --default                 # Use the cluster-wide defaults instead of one broker
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker config set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6628,6 +6822,10 @@ module completions {
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
 
+  def "nu-complete kr broker config unset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker config unset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6637,6 +6835,7 @@ module completions {
     --default                 # Use the cluster-wide defaults instead of one broker
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker config unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6663,6 +6862,10 @@ module completions {
     ...given: string          # Broker id (not with --default), then keys
   ]
 
+  def "nu-complete kr broker config append unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker config append output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6673,6 +6876,7 @@ module completions {
     --default                 # Use the cluster-wide defaults instead of one broker
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker config append unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6699,6 +6903,10 @@ module completions {
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
 
+  def "nu-complete kr broker config subtract unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker config subtract output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6709,6 +6917,7 @@ module completions {
     --default                 # Use the cluster-wide defaults instead of one broker
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker config subtract unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6825,6 +7034,10 @@ module completions {
     ...loggers: string        # Only show this logger; may be repeated
   ]
 
+  def "nu-complete kr broker logger set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker logger set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6833,6 +7046,7 @@ module completions {
   export extern "kr broker logger set" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker logger set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker logger set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6860,6 +7074,10 @@ module completions {
     ...levels: string         # Loggers with their new level: FATAL, ERROR, WARN, INFO, DEBUG or TRACE
   ]
 
+  def "nu-complete kr broker logger reset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker logger reset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6868,6 +7086,7 @@ module completions {
   export extern "kr broker logger reset" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker logger reset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker logger reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6895,15 +7114,19 @@ module completions {
     ...loggers: string        # Loggers
   ]
 
+  def "nu-complete kr broker unregister unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr broker unregister output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
   # Remove the registration of a broker that will not return
   export extern "kr broker unregister" [
-    --unsafe                  # Unregister a broker that is still running; it registers again at its next start
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr broker unregister unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr broker unregister output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -6984,6 +7207,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr controller unregister unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr controller unregister output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -6992,6 +7219,7 @@ module completions {
   export extern "kr controller unregister" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr controller unregister unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr controller unregister output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7104,6 +7332,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr quorum add unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr quorum add output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7114,6 +7346,7 @@ module completions {
     --endpoint: string        # Listener as NAME://HOST:PORT; may be repeated [default: as registered]
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr quorum add unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr quorum add output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7140,16 +7373,20 @@ module completions {
     controller: string        # Controller id; the controller must be running
   ]
 
+  def "nu-complete kr quorum remove unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr quorum remove output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
   # Remove a voter from the quorum
   export extern "kr quorum remove" [
-    --unsafe                  # Remove the voter even if the remaining voters have no majority right now
     --unregister              # Also remove its registration as a controller (Kafka 4.4)
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr quorum remove unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr quorum remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7233,6 +7470,10 @@ module completions {
     ...entities: string       # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME; keys may follow
   ]
 
+  def "nu-complete kr config set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr config set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7242,6 +7483,7 @@ module completions {
     --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr config set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7269,6 +7511,10 @@ module completions {
     ...pairs: string          # Keys with their new values
   ]
 
+  def "nu-complete kr config unset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr config unset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7277,6 +7523,7 @@ module completions {
   export extern "kr config unset" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr config unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7304,6 +7551,10 @@ module completions {
     ...keys: string           # Keys to remove
   ]
 
+  def "nu-complete kr config append unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr config append output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7313,6 +7564,7 @@ module completions {
     --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr config append unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7340,6 +7592,10 @@ module completions {
     ...pairs: string          # Keys with their new values
   ]
 
+  def "nu-complete kr config subtract unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr config subtract output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7349,6 +7605,7 @@ module completions {
     --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr config subtract unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7719,6 +7976,10 @@ module completions {
     file: string              # Plan file; `-` reads standard input
   ]
 
+  def "nu-complete kr reassign run unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr reassign run output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7731,9 +7992,9 @@ module completions {
     --pause-on-urp            # Pause between waves while other partitions are under-replicated
     --no-wait                 # Exit once the reassignment has started, and elect no leaders; not possible with throttles or --wave
     --interval: string        # Time between two checks
-    --unsafe                  # Run a plan that is out of date, that does not fit on a disk, or that endangers the records of an offline partition
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr reassign run unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr reassign run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7792,6 +8053,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr reassign cancel unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr reassign cancel output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7802,6 +8067,7 @@ module completions {
     --stalled                 # Cancel those that wait for a broker that is down
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr reassign cancel unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr reassign cancel output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -7883,6 +8149,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr throttle clear unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr throttle clear output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -7893,6 +8163,7 @@ module completions {
     --all                     # Remove all throttles, even those that a reassignment uses
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr throttle clear unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr throttle clear output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8017,6 +8288,10 @@ module completions {
     ...brokers: string        # Only show these brokers: 1, 1-3 or 0,2-4
   ]
 
+  def "nu-complete kr logdir move unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr logdir move output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8025,9 +8300,9 @@ module completions {
   export extern "kr logdir move" [
     --drain: string           # Move all replicas out of this directory, into the others of its broker
     --rebalance: string       # Balance the bytes in the directories of this broker
-    --unsafe                  # Move the replicas even if a disk has too little space
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr logdir move unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr logdir move output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8180,6 +8455,10 @@ module completions {
     ...partitions: string     # Partitions, as TOPIC-PARTITION
   ]
 
+  def "nu-complete kr txn hung unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr txn hung output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8192,6 +8471,7 @@ module completions {
     --abort                   # Abort the hanging transactions
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr txn hung unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr txn hung output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8217,6 +8497,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr txn abort unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr txn abort output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8224,9 +8508,9 @@ module completions {
   # Abort a hanging transaction in one partition, without its coordinator
   export extern "kr txn abort" [
     --start-offset: string    # First offset of the transaction, see `kr topic producers`
-    --unsafe                  # Abort the transaction even if its coordinator is going to end it, or may be
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr txn abort unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr txn abort output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8253,6 +8537,10 @@ module completions {
     partition: string         # Partition, as TOPIC-PARTITION
   ]
 
+  def "nu-complete kr txn terminate unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr txn terminate output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8261,6 +8549,7 @@ module completions {
   export extern "kr txn terminate" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr txn terminate unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr txn terminate output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8342,6 +8631,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr feature upgrade unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr feature upgrade output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8351,6 +8644,7 @@ module completions {
     --release: string         # Use the levels of this release, such as 4.1
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr feature upgrade unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr feature upgrade output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8377,6 +8671,10 @@ module completions {
     ...features: string       # Features with their new level; 0 disables a feature
   ]
 
+  def "nu-complete kr feature downgrade unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr feature downgrade output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8384,9 +8682,9 @@ module completions {
   # Lower feature levels
   export extern "kr feature downgrade" [
     --release: string         # Use the levels of this release, such as 4.1
-    --unsafe                  # Downgrade even if metadata is lost
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr feature downgrade unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr feature downgrade output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8599,6 +8897,10 @@ module completions {
     ...names: string          # Names of the subscriptions [default: all]
   ]
 
+  def "nu-complete kr client-metrics set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr client-metrics set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8610,6 +8912,7 @@ module completions {
     --match: string           # Only clients that match NAME=REGEX; may be repeated, and all must match
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr client-metrics set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr client-metrics set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8636,6 +8939,10 @@ module completions {
     name: string              # Name of the subscription
   ]
 
+  def "nu-complete kr client-metrics delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr client-metrics delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -8644,6 +8951,7 @@ module completions {
   export extern "kr client-metrics delete" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr client-metrics delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr client-metrics delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10244,6 +10552,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr acl add unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr acl add output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10265,9 +10577,9 @@ module completions {
     --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
     --file: string            # Add the ACLs of a cluster file, or in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
-    --unsafe                  # Make the change even if it locks out this user or the brokers
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr acl add unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr acl add output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -10297,6 +10609,10 @@ module completions {
     [ "literal" "prefixed" "any" "applies" ]
   }
 
+  def "nu-complete kr acl remove unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr acl remove output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10321,9 +10637,10 @@ module completions {
     --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
     --all                     # Remove all ACLs of the cluster
-    --unsafe                  # Make the change even if it locks out this user or the brokers
+    --if-exists               # Succeed if no ACL matches
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr acl remove unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr acl remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -10549,18 +10866,23 @@ module completions {
     [ "scram-sha-256" "scram-sha-512" ]
   }
 
+  def "nu-complete kr user set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr user set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
   # Set the password of a user
   export extern "kr user set" [
-    --mechanism: string@"nu-complete kr user set mechanisms" # SCRAM mechanism; may be repeated
-    --iterations: string      # Number of hash iterations
+    --mechanism: string@"nu-complete kr user set mechanisms" # SCRAM mechanism, besides those that the user has; may be repeated [default: scram-sha-512 for a new user]
+    --iterations: string      # Number of hash iterations [default: the current number, or 4096]
     --password-stdin          # Read the password from the first line of standard input
     --generate                # Generate a password and print it
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr user set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr user set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10591,6 +10913,10 @@ module completions {
     [ "scram-sha-256" "scram-sha-512" ]
   }
 
+  def "nu-complete kr user delete unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr user delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10598,9 +10924,9 @@ module completions {
   # Delete SCRAM credentials of users
   export extern "kr user delete" [
     --mechanism: string@"nu-complete kr user delete mechanisms" # Only delete credentials of this mechanism [default: all]
-    --unsafe                  # Make the change even if it locks out this user or the brokers
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr user delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr user delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10649,6 +10975,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr token create unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr token create output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10661,6 +10991,7 @@ module completions {
     --max-life-time-period: string # Same as --max-lifetime, in milliseconds, as in Kafka's own tool
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr token create unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr token create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10719,6 +11050,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr token renew unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr token renew output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10730,6 +11065,7 @@ module completions {
     --renew-time-period: string # Same as --period, in milliseconds, as in Kafka's own tool
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr token renew unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr token renew output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10756,6 +11092,10 @@ module completions {
     ...ids: string            # Token ids
   ]
 
+  def "nu-complete kr token expire unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr token expire output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10767,6 +11107,7 @@ module completions {
     --expiry-time-period: string # Same as --after, in milliseconds, as in Kafka's own tool
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr token expire unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr token expire output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10891,6 +11232,10 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr quota set unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr quota set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10905,6 +11250,7 @@ module completions {
     --ip-default              # Default for addresses without a quota of their own
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr quota set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr quota set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10931,6 +11277,10 @@ module completions {
     ...values: string         # Quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate, connection_creation_rate. Byte rates accept units such as 10MiB
   ]
 
+  def "nu-complete kr quota unset unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr quota unset output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -10946,6 +11296,7 @@ module completions {
     --ip-default              # Default for addresses without a quota of their own
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr quota unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr quota unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -11087,6 +11438,10 @@ module completions {
     [ "topics" "acls" "quotas" "users" ]
   }
 
+  def "nu-complete kr apply unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr apply output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -11095,13 +11450,12 @@ module completions {
   export extern "kr apply" [
     --prune                   # Also delete what the files do not list, but only inside the scope that they declare
     --section: string@"nu-complete kr apply sections" # Only these sections, separated by commas [default: all]
-    --reset-passwords         # Also set the passwords of users that exist; they cannot be compared
     --throttle: string        # Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
     --plan-out: path          # Save the reviewed plan in this file, and change nothing
     --plan: path              # Make the changes of a saved plan and no others; fails if what it touches has changed
-    --unsafe                  # Apply the files even if that fills a disk, or locks out this user or the brokers
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr apply unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -11162,18 +11516,22 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  def "nu-complete kr undo unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr undo output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
   # Undo the last change, or another one from the journal
   export extern "kr undo" [
-    --unsafe                  # Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     --throttle: string        # Move replicas back at this rate per broker, such as 50MiB/s [default: the throttle of the change]
     --no-throttle             # Move replicas back at full speed, and do not wait for them
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr undo unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr undo output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -11265,18 +11623,22 @@ module completions {
     id: string                # Id of the change or its first characters, or `last`
   ]
 
+  def "nu-complete kr undo apply unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr undo apply output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
   # Same as `kr undo`, but the id is required
   export extern "kr undo apply" [
-    --unsafe                  # Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
     --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     --throttle: string        # Move replicas back at this rate per broker, such as 50MiB/s [default: the throttle of the change]
     --no-throttle             # Move replicas back at full speed, and do not wait for them
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
+    --unsafe: string@"nu-complete kr undo apply unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --output(-o): string@"nu-complete kr undo apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order

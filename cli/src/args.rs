@@ -3,10 +3,12 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{ArgAction, ArgMatches, Args};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use clap_complete::{ArgValueCandidates, CompletionCandidate};
 use kr_client::options::service::Service;
 use kr_client::options::tunnel;
+use kr_ops::finding::{Mistake, Overrides};
 use kr_text::duration::parse_duration;
 
 use crate::declaration::Names;
@@ -168,17 +170,55 @@ pub struct ChangeArgs {
     pub dry_run: bool,
     #[command(flatten)]
     pub confirm: ConfirmArgs,
+    #[command(flatten)]
+    pub unsafe_option: UnsafeOption,
     /// True if even a routine change needs confirmation.
     #[arg(skip)]
     pub always_asks: bool,
 }
 
-/// Option of the commands that change ACLs and credentials.
-#[derive(Clone, Copy, Debug, Default, Args)]
-pub struct LockoutArgs {
-    /// Make the change even if it locks out this user or the brokers
-    #[arg(long = "unsafe")]
-    pub is_unsafe: bool,
+/// The option `--unsafe`. It has no field, because the review takes its value from [`overrides`], whatever the command.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct UnsafeOption;
+
+const UNSAFE: &str = "unsafe";
+
+impl Args for UnsafeOption {
+    fn augment_args(command: Command) -> Command {
+        let ids = PossibleValuesParser::new(Mistake::ALL.map(Mistake::id));
+        let option = Arg::new(UNSAFE)
+            .long(UNSAFE)
+            .help("Make the change despite this mistake, which its refusal names; without an id, despite all")
+            .value_name("ID")
+            .num_args(0..=1)
+            .require_equals(true)
+            .value_delimiter(',')
+            .action(ArgAction::Append)
+            .value_parser(ids.try_map(|id| id.parse::<Mistake>()))
+            .hide_possible_values(true);
+        command.arg(option)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for UnsafeOption {
+    fn from_arg_matches(_: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(Self)
+    }
+
+    fn update_from_arg_matches(&mut self, _: &ArgMatches) -> Result<(), clap::Error> {
+        Ok(())
+    }
+}
+
+/// Returns the mistakes that the arguments of a command override.
+pub(crate) fn overrides(matches: &ArgMatches) -> Overrides {
+    let Ok(Some(named)) = matches.try_get_many::<Mistake>(UNSAFE) else { return Overrides::None };
+    let named: Vec<Mistake> = named.copied().collect();
+    if named.is_empty() { Overrides::All } else { Overrides::Named(named) }
 }
 
 /// Option of every command that asks for confirmation.

@@ -52,7 +52,7 @@ use output::{ViewOptions, schemas, watch_option};
 use parse::guess::{self, Guess, Surroundings, has_foreign_value};
 use parse::piped_names::{self, ExpandedLine};
 use parse::tree::Parsed;
-use parse::{ineffective_options, mistyped_secret, output_schema, pasted_comment, repeated_options, tree};
+use parse::{mistyped_secret, output_schema, pasted_comment, repeated_options, stray_words, tree};
 use syntax::help;
 
 pub use error::{CliError, Exit};
@@ -60,7 +60,8 @@ pub use process::environment::Environment;
 pub use process::io::Io;
 
 /// Entry points of this program, for the commands that describe it or run other command lines.
-pub const PROGRAM: Program = Program { tree: tree::full, run_line, run_nested };
+pub const PROGRAM: Program =
+    Program { tree: tree::full, run_line, run_nested, runnable_line: guess::runnable_line };
 
 /// Runs one command until it ends. All its output has been written when this function returns.
 pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, mut io: Io) -> Exit {
@@ -83,7 +84,8 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     }
 
     let words = typed_words(&args);
-    let line = match pasted_comment::refuse(&words).and_then(|()| piped_names::expand(args, &mut io)) {
+    let checked = pasted_comment::refuse(&words).and_then(|()| stray_words::refuse(&args));
+    let line = match checked.and_then(|()| piped_names::expand(args, &mut io)) {
         Ok(expanded) => expanded,
         Err(error) => return rejected(error::report(error, &mut io), &words, &environment),
     };
@@ -121,7 +123,12 @@ fn run_parsed(
         Err(error) => return reject(finish_parse(&error, &args, surroundings, &mut io)),
     };
 
-    let (path, own_matches) = args::innermost(&matches);
+    let view = ViewOptions::of(&matches);
+    if let Err(error) = view.check() {
+        return reject(error::report(error, &mut io));
+    }
+
+    let (path, _) = args::innermost(&matches);
     let overridden = match repeated_options::check(&args, path.split(' ').count(), &cli.global) {
         Ok(warnings) => warnings,
         Err(error) => return reject(error::report(error, &mut io)),
@@ -144,24 +151,24 @@ fn run_parsed(
     };
 
     let mut context = Context::new(PROGRAM, cli.global, config, environment, io);
-    context.view = ViewOptions::of(&matches);
+    context.view = view;
+    context.typed_words = typed_words(&args);
     if selects_nothing {
         return show_nothing(&matches, &mut context).unwrap_or_else(|error| context.report_error(&error));
     }
-    for warning in overridden.into_iter().chain(ineffective_options::warnings(&path, own_matches)) {
-        context.warn(&format!("warning: {warning}"));
+    for warning in overridden {
+        context.warning(warning);
     }
-    warn_of_unknown_zone(&mut context);
+    note_unknown_zone(&mut context);
     carry_out(cli.command, &matches, context)
 }
 
-/// Warns if `TZ` is set to something that is no time zone here. Times would otherwise be read as UTC in silence.
-fn warn_of_unknown_zone(context: &mut Context) {
+/// Explains why times are printed in UTC if `TZ` is no time zone here. The parser of times refuses local ones.
+fn note_unknown_zone(context: &mut Context) {
     if let Some(name) = context.environment.var("TZ")
         && zone::current().is_unknown()
     {
-        let warning = format!("warning: TZ={name} is not a time zone on this machine, so times are in UTC");
-        context.warn(&warning);
+        context.note(format!("TZ={name} is not a time zone on this machine, so times are printed in UTC"));
     }
 }
 
@@ -207,7 +214,8 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
     let _rights = rights::declare(matches);
     context.declare_need_of_controller(matches);
-    let (path, _) = args::innermost(matches);
+    let (path, own_matches) = args::innermost(matches);
+    context.overrides = args::overrides(own_matches);
     if let Some(declaration) = Declaration::find(&path) {
         context.coverage = declaration.covers;
         // Early requests only help a command that runs once.
@@ -217,7 +225,7 @@ fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Ex
     }
 
     match run_in_new_runtime(command, matches, &mut context) {
-        Ok(exit) => exit,
+        Ok(exit) => context.final_exit(exit),
         Err(error) => {
             if !context.has_shown {
                 // A script that asked for JSON gets a document even if the command printed none.

@@ -79,7 +79,7 @@ pub(super) fn confirm_for(
     if context.preview.is_none() {
         context.io.print_stderr(&format!("about to {}{destination}:", escape(question.action)));
         for effect in question.effects {
-            context.warn(&format!("  {effect}"));
+            context.statement(format!("  {effect}"));
         }
     }
 

@@ -114,7 +114,7 @@ pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliE
 
     if entries.len() < all {
         let others = counted(all - entries.len(), "change");
-        context.note(&format!("not shown: {others} made with other contexts or broker addresses"));
+        context.status(format!("not shown: {others} made with other contexts or broker addresses"));
     }
     Ok(entries)
 }

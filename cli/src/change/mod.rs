@@ -26,14 +26,13 @@ use jiff::Timestamp;
 use kr_client::Client;
 use kr_client::journal::{ChangeEnd, Outcome};
 use kr_client::undo::UndoData;
-use kr_ops::change::{Change, Intent};
+use kr_ops::change::{Change, Intent, Source};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::error::{Kind, UNKNOWN_OUTCOME};
-use kr_ops::observer::warn_each;
+use kr_ops::finding::{Finding, FindingType, Overrides};
 use kr_ops::report::{Failure, Report};
 pub use kr_ops::review::Reviewed;
 use kr_ops::review::state::State;
-use kr_ops::review::verdict::Warning;
 use kr_ops::review::{Review, Risk, read};
 use kr_ops::send::{SendOptions, Sent, Target};
 use kr_text::causes::with_causes;
@@ -47,20 +46,40 @@ use crate::error::{CliError, Exit};
 use crate::inputs::cluster_files::passwords;
 use crate::output::Item;
 
-/// Reviews a change and prints its warnings. Fails with exit code 6 if it is refused.
+/// Reviews a change and prints its findings. Fails with exit code 6 if it is refused.
 pub async fn review(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
-    let reviewed = verdict(context, intent).await?;
-    let checked = reviewed.check();
-    // A dialog gets the warnings with the review, but a refused change has no review to show.
-    if context.dialog.is_none() || checked.is_err() {
-        reviewed.review().warnings.iter().for_each(|warnings| print_warnings(context, warnings));
-    }
-    if let Err(refusal) = checked {
+    let source = if context.is_script { Source::Script } else { intent.source };
+    let reviewed =
+        verdict(context, Intent { source, overrides: context.overrides.clone(), ..intent }).await?;
+    if let Err(refusal) = reviewed.check() {
         context.review = Some(document(reviewed.review()));
+        let refusal = with_corrected_line(refusal, reviewed.review(), context);
         return Err(confirm::with_place(refusal, context, &reviewed.review().operations));
     }
-    throttles::warn_if_ignored(context, reviewed.intent()).await?;
+
+    // A dialog gets the findings with the review.
+    if context.dialog.is_none() {
+        reviewed.review().findings.iter().for_each(|of_kind| context.print_findings(of_kind));
+    }
+    throttles::note_if_ignored(context, reviewed.intent()).await?;
     Ok(reviewed)
+}
+
+/// Replaces the advice for mistyped words by the corrected line, if the user has typed all of them.
+fn with_corrected_line(mut refusal: CliError, review: &Review, context: &Context) -> CliError {
+    let corrections: Vec<_> = review.refusals.iter().flat_map(|mistake| &mistake.corrections).collect();
+    let mut words = context.typed_words.clone();
+    if corrections.is_empty() || !corrections.iter().all(|correction| correction.apply(&mut words)) {
+        return refusal;
+    }
+
+    // The correction is a guess, so the line must still ask.
+    words.retain(|word| word != "--yes" && word != "-y");
+    let Some(line) = (context.program.runnable_line)(&words) else { return refusal };
+
+    refusal.hints.retain(|hint| corrections.iter().all(|correction| correction.advice() != *hint));
+    refusal.hints.insert(0, format!("did you mean `{line}`?"));
+    refusal
 }
 
 /// Prints the harmful consequences of a change that this command only plans.
@@ -69,7 +88,7 @@ pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliErr
         // The dialog shows the review of the command that runs the plan.
         return Ok(());
     }
-    let reviewed = verdict(context, Intent { is_unsafe: true, ..change.into() }).await?;
+    let reviewed = verdict(context, Intent { overrides: Overrides::All, ..change.into() }).await?;
     print_harm(context, reviewed.review());
     Ok(())
 }
@@ -86,21 +105,24 @@ async fn verdict(context: &mut Context, intent: Intent) -> Result<Reviewed, CliE
 }
 
 fn print_harm(context: &mut Context, review: &Review) {
-    for mut warnings in review.warnings.iter().cloned() {
-        warnings.retain(|warning| !warning.is_advice);
-        print_warnings(context, &warnings);
+    for mut of_kind in review.findings.iter().cloned() {
+        of_kind.retain(|finding| finding.kind != FindingType::Note);
+        context.print_findings(&of_kind);
     }
 }
 
 /// Returns the field `review` of a JSON document.
 fn document(review: &Review) -> serde_json::Value {
+    let finding = |finding: &Finding| serde_json::json!({ "type": finding.kind.name(), "id": finding.kind.id(), "message": finding.text });
+    let warnings = review.all_findings().filter(|finding| finding.kind != FindingType::Note);
     serde_json::json!({
         "action": review.action,
         "risk": review.risk,
         "needs_yes": review.risk == Risk::Lossy,
         "effects": review.effects,
-        "warnings": review.warnings.iter().flatten().map(|warning| &warning.text).collect::<Vec<_>>(),
-        "refusals": review.refusals.iter().map(|refusal| &refusal.reason).collect::<Vec<_>>(),
+        "warnings": warnings.map(|warning| &warning.text).collect::<Vec<_>>(),
+        "refusals": review.refusals.iter().map(|refusal| &refusal.text).collect::<Vec<_>>(),
+        "findings": review.refusals.iter().chain(review.all_findings()).map(finding).collect::<Vec<_>>(),
         "partitions": review.predicted,
     })
 }
@@ -110,16 +132,12 @@ fn print_verdict(context: &mut Context, review: &Review) {
     let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
     let place =
         confirm::place(context, &review.operations).map(|place| format!(" {place}")).unwrap_or_default();
-    context.note(&format!("would {}{place}{needs}:", review.action));
+    context.status(format!("would {}{place}{needs}:", review.action));
     for effect in &review.effects {
-        context.note(&format!("  {effect}"));
+        context.status(format!("  {effect}"));
     }
 
     context.review = Some(document(review));
-}
-
-fn print_warnings(context: &mut Context, warnings: &[Warning]) {
-    warn_each(context, warnings.iter().map(|warning| warning.text.clone()));
 }
 
 /// Makes a change, or validates it in a dry run. `fill` derives the items of the report from the answers. The failures
@@ -134,18 +152,17 @@ pub async fn send<T>(
     mut fill: impl FnMut(&mut Report<T>, &mut Sent),
 ) -> Result<Sent, CliError> {
     report.applied = Some(!change.dry_run);
-    let unmatched = std::mem::take(&mut context.unmatched_patterns);
-    report.failures.extend(reviewed.unmatched_patterns(&unmatched));
-    if let Some(name) = reviewed.stray_word(&report.failures) {
-        context.warn(&format!(
-            "warning: nothing is changed, because the command deletes records and \"{name}\" may be a stray word"
+    if let Some(name) = reviewed.missing_topic(&report.failures) {
+        context.statement(format!(
+            "nothing is changed, because the command deletes records and \"{name}\" may be a stray word"
         ));
         report.items.clear();
         return Ok(Sent::default());
     }
 
+    let unmatched = std::mem::take(&mut context.unmatched_patterns);
     if reviewed.review().risk == Risk::Lossy {
-        warn_each(context, unmatched.iter().map(|pattern| format!("no topic matches \"{pattern}\"")));
+        unmatched.iter().for_each(|pattern| context.note(format!("no topic matches \"{pattern}\"")));
     }
 
     let mut sent = start(context, reviewed, change, &report.failures).await?;
@@ -160,7 +177,7 @@ pub async fn send<T>(
         && report.failures.is_empty()
         && let Some(place) = confirm::place(context, &reviewed.review().operations)
     {
-        context.note(&format!("{place}: nothing to change"));
+        context.status(format!("{place}: nothing to change"));
     }
 
     if !change.dry_run && sent.steps > 0 {
@@ -242,7 +259,7 @@ async fn send_confirmed(
 }
 
 /// Makes the changes of `kr dev up --file` without a question. A cluster that was just created has nothing to lose, so only
-/// the others get warnings and a journal entry.
+/// the others get findings and a journal entry.
 pub async fn send_to_dev_cluster(
     context: &mut Context,
     client: &Client,
@@ -250,7 +267,7 @@ pub async fn send_to_dev_cluster(
     is_new: bool,
 ) -> Result<Sent, CliError> {
     let state = Box::pin(read::state(client, &intent.changes)).await?;
-    let reviewed = Reviewed::of(&state, Intent { is_unsafe: true, ..intent });
+    let reviewed = Reviewed::of(&state, Intent { overrides: Overrides::All, ..intent });
     if !is_new && !reviewed.review().targets.is_empty() {
         print_harm(context, reviewed.review());
         context.open_change =

@@ -14,15 +14,16 @@ use kr_registry::Registry;
 use kr_text::list::remainder;
 
 use super::confirm::{Question, confirm_for, destination, place, with_place};
-use super::print_verdict;
+use super::{document, print_verdict};
 use crate::args::ChangeArgs;
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
 use crate::context::review_dialog::ReviewDialog;
 use crate::error::CliError;
 
-/// Warning of a dry run on a server that might make a change instead of validating it.
-const NOT_VALIDATED: &str = "warning: the server has not validated this change, because only Apache Kafka is known to do so without making it";
+/// Note of a dry run on a server that might make a change instead of validating it.
+const NOT_VALIDATED: &str =
+    "the server has not validated this change, because only Apache Kafka is known to do so without making it";
 
 /// Maximum number of failed targets that the question lists.
 const FAILURES_MAX: usize = 15;
@@ -44,7 +45,9 @@ pub(super) async fn check_and_confirm(
 ) -> Result<Option<PermittedChange>, CliError> {
     let operations = &reviewed.review().operations;
     match context.config.check_project(operations) {
-        Err(refusal) if change.dry_run => context.warn(&format!("warning: {}", refusal.message)),
+        Err(refusal) if change.dry_run => {
+            context.statement(format!("a real run would be refused: {}", refusal.message))
+        }
         checked => checked?,
     }
     permit(context, reviewed, change, left_out).await.map_err(|error| with_place(error, context, operations))
@@ -78,8 +81,8 @@ async fn permit(
     if is_shown && shown.identities.get().is_none() {
         let identities = Box::pin(reviewed.identities().completed(&servers, changes)).await;
         if let Some(unread) = identities.unread(changes).first() {
-            context.note(&format!(
-                "note: cannot read {unread}, so kr cannot detect concurrent changes before you confirm"
+            context.note(format!(
+                "cannot read {unread}, so kr cannot detect concurrent changes before you confirm"
             ));
         }
         shown.identities.get_or_init(|| identities);
@@ -97,7 +100,7 @@ async fn permit(
         if let Some(client) = &servers.client {
             client.check_operations(&review.operations).await?;
             if changes.iter().any(Change::has_validation) && !client.can_validate().await? {
-                context.warn(NOT_VALIDATED);
+                context.note(NOT_VALIDATED);
             }
         }
         return Ok(None);
@@ -106,9 +109,10 @@ async fn permit(
     // The user should know what the preview could not see before answering.
     context.print_incomplete();
     if is_asked {
-        ask(context, review, left_out, &server_name(&servers, cluster_id.as_deref()))?;
+        let answer = ask(context, review, left_out, &server_name(&servers, cluster_id.as_deref()));
+        answer.inspect_err(|_| context.review = Some(document(review)))?;
     } else if let Some(place) = place(context, &review.operations) {
-        context.note(&format!("{place}: {}", review.action));
+        context.status(format!("{place}: {}", review.action));
     }
     if let Some(identities) = shown.identities.get() {
         Box::pin(identities.check(&servers, changes, &review.action)).await?;

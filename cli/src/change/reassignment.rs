@@ -22,6 +22,7 @@ use super::{journal, throttles};
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
 use crate::error::CliError;
+use kr_ops::reassign::plan::Caveat;
 
 /// `--by`
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -106,12 +107,8 @@ pub async fn add_elections(client: &Client, step: &mut ReplicaMoves, context: &m
         },
     };
     let message = not_elected(&step.elections, &reason);
-    // The user has chosen not to wait, so nothing is wrong.
-    if step.how.only_starts {
-        context.note(&message);
-    } else {
-        context.warn(&format!("warning: {message}"));
-    }
+    // The replicas are the result. The controller moves the leaders later if it balances them automatically.
+    context.note(message);
     step.elections.clear();
 }
 
@@ -157,19 +154,13 @@ fn plan_hint(error: &PlanError, request: &PlanRequest) -> String {
     format!("add {exclusion} to move the other topics; otherwise {more_brokers}")
 }
 
-/// Makes a plan, and prints its warnings. The caveats that remain only say how even it is.
-pub fn make_plan(
-    cluster: &PlanCluster,
-    request: &PlanRequest,
-    context: &mut Context,
-) -> Result<Plan, CliError> {
+/// Makes a plan, and returns it with its warnings. The caveats that remain in the plan only say how even it is.
+pub fn make_plan(cluster: &PlanCluster, request: &PlanRequest) -> Result<(Plan, Vec<Caveat>), CliError> {
     let mut plan = plan::plan(cluster, request).map_err(|error| {
         let kind = if error.is_contradiction() { Kind::Usage } else { Kind::Failed };
         let hint = plan_hint(&error, request);
         CliError::new(kind, "cannot create the plan").caused_by(error).hint(hint)
     })?;
-    for warning in plan.caveats.extract_if(.., |caveat| caveat.is_warning()) {
-        context.warn(&format!("warning: {warning}"));
-    }
-    Ok(plan)
+    let warnings = plan.caveats.extract_if(.., |caveat| caveat.is_warning()).collect();
+    Ok((plan, warnings))
 }

@@ -41,7 +41,7 @@ pub fn intended(context: &mut Context, client: &Client) -> StandingThrottles {
 /// Reads the saved throttles. A damaged file only causes a warning.
 fn open_or_warn(context: &mut Context, client: &Client) -> ThrottleStore {
     let store = ThrottleStore::open(store_file(context, client).as_deref());
-    store.inspect_err(|error| context.warn(&format!("warning: {}", with_causes(error)))).unwrap_or_default()
+    store.inspect_err(|error| context.note(with_causes(error))).unwrap_or_default()
 }
 
 /// Returns true if the context lets a command restore the throttles of earlier runs in passing.
@@ -52,12 +52,12 @@ pub(super) fn may_restore(context: &Context, client: &Client) -> bool {
 }
 
 /// Warns if a dev cluster will ignore the throttle of a move.
-pub(super) async fn warn_if_ignored(context: &mut Context, intent: &Intent) -> Result<(), CliError> {
+pub(super) async fn note_if_ignored(context: &mut Context, intent: &Intent) -> Result<(), CliError> {
     let is_throttled = |change: &Change| matches!(change, Change::MoveReplicas(step) if step.how.throttle.is_some() && !step.moves.is_empty());
     if intent.changes.iter().any(is_throttled)
         && dev_cluster_enforces(&context.client().await?).await == Some(false)
     {
-        context.warn("warning: this cluster stores throttles but does not enforce them: start it with `kr dev up --enforce-quotas`");
+        context.note("this cluster stores throttles but does not enforce them: start it with `kr dev up --enforce-quotas`");
     }
     Ok(())
 }

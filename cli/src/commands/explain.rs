@@ -71,8 +71,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     wanted.data.extend([Data::Groups, Data::GroupProgress]);
     let mut reading = Reading::of(&client, &wanted).await?;
     if let Some(id) = &reading.facts.connect.other_cluster {
-        context.warn(&format!(
-            "warning: the Connect workers belong to Kafka cluster {id}, which is not the selected one"
+        context.warning(format!(
+            "the Connect workers belong to Kafka cluster {id}, which is not the selected one"
         ));
     }
     if let Some(name) = &args.name {
@@ -100,7 +100,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 
     let entries = entries(&causes, &warnings);
     let others = entries.iter().filter_map(DiagnosisEntry::as_other_problem);
-    let others = Vec::from_iter(others.map(|other| format!("warning: {}; see `kr doctor`", other.title)));
+    let others = Vec::from_iter(others.map(|other| format!("{}; see `kr doctor`", other.title)));
     let result = DiagnosisAnswer {
         object: scope.describe(),
         examined,
@@ -130,8 +130,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         return Ok(exit.code());
     }
     // The items are only the causes.
-    others.iter().for_each(|warning| context.warn(warning));
-    excused.describe().iter().chain(&ignored).for_each(|sentence| context.note(sentence));
+    others.iter().for_each(|warning| context.warning(warning));
+    excused.describe().iter().chain(&ignored).for_each(|sentence| context.status(sentence));
     Ok(exit.finish(context))
 }
 
@@ -163,7 +163,7 @@ async fn report_unknown_name(
             CliError::new(Kind::Denied, format!("{message} among those that this user can see")).hint(lists)
         );
     }
-    context.warn(&format!("warning: {message}, but the lists may be incomplete"));
+    context.warning(format!("{message}, but the lists may be incomplete"));
     Ok(())
 }
 

@@ -215,7 +215,7 @@ pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliEr
     let report = Report { failures, ..Report::of(rows(&resend, &outdated, &plan.tally)) };
     if !plan.tally.records.is_empty() && !args.change.dry_run && !args.change.confirm.yes {
         // The user should know before answering which records are left out.
-        report.failures.iter().for_each(|failure| context.warn(&format!("warning: {}", failure.message)));
+        report.failures.iter().for_each(|failure| context.warning(&failure.message));
     }
     let is_stopped = std::cell::Cell::new(false);
     let exit = change::make(context, &reviewed, &args.change, report, async |context, report| {
@@ -236,7 +236,7 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
     let now = Timestamp::now();
     let mut request = args.request(now)?;
     if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
-        context.warn(&warning);
+        context.warning(warning);
     }
     let filter = filter::parse(args.condition.as_deref(), now)?;
     // The registry is needed only if the filter looks into keys or values.
@@ -260,7 +260,8 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
         let partitioner = |topic: &str| context.config.topic_formats.of(topic).partitioner;
         add_outdated(&mut outdated, &plan::check_keys(&client, &request, &mut matches, partitioner).await?);
         request.excluded = outdated.values().flatten().copied().collect();
-        context.note(&format!("--exclude-outdated leaves out {}", counted(request.excluded.len(), "record")));
+        context
+            .status(format!("--exclude-outdated leaves out {}", counted(request.excluded.len(), "record")));
     }
     let mut plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
 
@@ -268,13 +269,11 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
     report_omissions(&plan.tally, context);
     let is_idle = plan.tally.records.is_empty() && plan.tally.done_before == 0;
     if is_idle && request.history == History::Unsent && args.record.is_none() && plan.has_earlier_progress() {
-        context.note("earlier runs have resent or skipped records; --again includes them");
+        context.status("earlier runs have resent or skipped records; --again includes them");
     }
-    missing_paths.notes().for_each(|note| context.note(&note));
+    missing_paths.notes().for_each(|note| context.status(&note));
     if decoder.has_skipped_frames() {
-        context.warn(
-            "warning: values start with a schema id, but --where has no schema registry to decode them",
-        );
+        context.warning("values start with a schema id, but --where has no schema registry to decode them");
     }
 
     if context.io.stdout_is_terminal {
@@ -287,7 +286,7 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
     add_outdated(&mut outdated, &resend.keys);
     if !args.exclude_outdated && !outdated.is_empty() {
         let records = counted(outdated.values().map(BTreeSet::len).sum::<usize>(), "outdated record");
-        context.note(&format!("selected {records}; --exclude-outdated leaves out such records"));
+        context.status(format!("selected {records}; --exclude-outdated leaves out such records"));
     }
 
     let reviewed = change::review(context, Change::ResendRecords(resend.clone()).into()).await?;
@@ -316,15 +315,15 @@ async fn decode_examples(records: &mut [ConsumedRecord], topic: &str, context: &
 fn report_omissions(tally: &Tally, context: &mut Context) {
     if tally.done_before > 0 {
         let records = counted(tally.done_before, "record");
-        context.note(&format!("left out {records}, already resent or skipped; --again includes them"));
+        context.status(format!("left out {records}, already resent or skipped; --again includes them"));
     }
     if tally.unmatched > 0 {
-        context.note(&format!("--where leaves out {}", counted(tally.unmatched, "record")));
+        context.status(format!("--where leaves out {}", counted(tally.unmatched, "record")));
     }
     if tally.copies > 0 {
         let letters = counted(tally.copies, "dead letter");
-        context.warn(&format!(
-            "warning: cannot read the original records of {letters}, so only key and value are sent"
+        context.warning(format!(
+            "cannot read the original records of {letters}, so only key and value are sent"
         ));
     }
 }
@@ -385,7 +384,7 @@ fn way_to_resume(is_again: bool, limit: Option<u64>) -> &'static str {
 
 fn warn_of_notices(tally: &Tally, context: &mut Context) {
     for (partition, found) in &tally.notices {
-        context.warn(&format!("warning: {}", notice::describe(partition, found)));
+        context.warning(notice::describe(partition, found));
     }
 }
 

@@ -270,7 +270,7 @@ impl Watch<'_> {
 
         for gap in self.gaps_in(&update) {
             if self.gaps.len() < GAPS_MAX && self.gaps.insert(gap.clone()) {
-                context.warn(&format!("warning: {gap}"));
+                context.warning(gap);
             }
         }
 
@@ -291,13 +291,13 @@ impl Watch<'_> {
             {
                 let problem =
                     if self.advice.is_login { "cannot authenticate" } else { "no answer from the cluster" };
-                context.note(&format!("{problem}: {}", escape(&failure.error)));
-                self.advice.hints.iter().for_each(|hint| context.note(&format!("hint: {hint}")));
+                context.status(format!("{problem}: {}", escape(&failure.error)));
+                self.advice.hints.iter().for_each(|hint| context.tip(hint));
                 self.last_problem = Some(self.advice.clone());
             }
             // Only this observation proves that the cluster answers. Others may consist of failures.
             ClusterUpdate::Observed(Observation::Cluster(_)) if self.last_problem.take().is_some() => {
-                context.note("the cluster answers again")
+                context.status("the cluster answers again")
             }
             _ => {}
         }

@@ -97,7 +97,7 @@ impl AlarmExit {
     pub(crate) fn finish(self, context: &mut Context) -> Exit {
         let exit = self.code();
         if exit != Exit::DONE && context.watched.is_none() {
-            context.note(&format!("exit code {}: {}", exit.0, self.failure_reason()));
+            context.status(format!("exit code {}: {}", exit.0, self.failure_reason()));
         }
         exit
     }

@@ -72,7 +72,7 @@ pub async fn remove_leftovers(context: &mut Context) -> Result<(), CliError> {
     let own_run = context.environment.var(RUN_VARIABLE);
     let removed = kr_devcluster::remove_leftovers(&root(context)?, own_run).await;
     for DeletedCluster { name, .. } in removed {
-        context.note(&format!("deleted the ephemeral cluster \"{name}\", whose process had ended"));
+        context.status(format!("deleted the ephemeral cluster \"{name}\", whose process had ended"));
         // This fails only if the configuration is invalid, and then no context was created either.
         let _ = forget_dev_context(&context.environment, context.global.config.as_deref(), &name);
     }

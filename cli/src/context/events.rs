@@ -1,4 +1,4 @@
-//! Handles the events of operations: prints warnings and progress, and writes undo data to the journal.
+//! Handles the events of operations: prints findings and progress, and writes undo data to the journal.
 
 use kr_ops::observer::{Event, Observer, StepProgress};
 
@@ -8,9 +8,10 @@ use super::open_change::{record_completed_part, record_intent, record_plan};
 impl Observer for Context {
     fn notify(&mut self, event: Event) {
         match event {
-            Event::Warning(text) => self.warn(&format!("warning: {text}")),
-            Event::Hint(text) => self.warn(&format!("hint: {text}")),
-            Event::Note(text) => self.note(&text),
+            Event::Warning(text) => self.warning(text),
+            Event::Hint(text) => self.hint(text),
+            Event::Status(text) => self.status(text),
+            Event::Findings(findings) => self.print_findings(&findings),
             Event::Progress(StepProgress { label, done, total, state }) => {
                 let mut progress =
                     self.step_progress.take().unwrap_or_else(|| self.start_progress(total, label));

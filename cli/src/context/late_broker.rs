@@ -65,7 +65,7 @@ impl Context {
 
         let left = self.deadline.limit(limit.saturating_sub(began.elapsed()));
         if left >= NOTICEABLE_WAIT {
-            self.note(&format!("waiting up to {}: {}", show_duration(limit), failure.with_causes()));
+            self.status(format!("waiting up to {}: {}", show_duration(limit), failure.with_causes()));
         }
         Client::reconnect(options, failure, left).await
     }

@@ -1,14 +1,101 @@
-//! Last step before a message is shown: suggested commands get their target.
+//! Messages on standard error, with one method for each level. `--quiet` hides only status lines, notes and tips.
+//!
+//! Suggested commands get their target before they are shown.
+
+use std::fmt::Display;
 
 use kr_ops::error::{Kind, UNKNOWN_OUTCOME};
+use kr_ops::finding::{self, Finding, FindingType};
 use kr_ops::report::Failure;
 use kr_text::causes::with_causes;
+use kr_text::escape::escape;
+use kr_text::message::{Level, Message};
 
 use super::Context;
+use super::warnings::Notice;
 use crate::error::{self, CliError, Exit};
+use crate::output::Incomplete;
 use crate::output::hint::Target;
 
 impl Context {
+    /// Prints progress or a summary, without a prefix.
+    pub fn status(&mut self, text: impl Display) {
+        self.print(&Level::Status.message(text));
+    }
+
+    /// Prints a fact that is true and harmless.
+    pub fn note(&mut self, text: impl Display) {
+        self.print(&Level::Note.message(text));
+    }
+
+    /// Prints a suggestion that the user can do without.
+    pub fn tip(&mut self, text: impl Display) {
+        self.print(&Level::Tip.message(text));
+    }
+
+    /// Prints a line that the user must see, without a prefix.
+    pub fn statement(&mut self, text: impl Display) {
+        self.print(&Level::Statement.message(text));
+    }
+
+    /// Prints a problem of the cluster, the configuration or a read. A problem of a change is a [`Finding`] instead.
+    pub fn warning(&mut self, text: impl Display) {
+        self.print(&Level::Warning.message(text));
+    }
+
+    /// Prints a failure. The caller sets the exit code.
+    pub fn error(&mut self, text: impl Display) {
+        self.print(&Level::Error.message(text));
+    }
+
+    /// Prints advice about the preceding warning or error.
+    pub fn hint(&mut self, text: impl Display) {
+        self.print(&Level::Hint.message(text));
+    }
+
+    /// Prints a missing part of the result, so that the exit code is not 0.
+    pub fn incomplete(&mut self, text: impl Display) {
+        self.print_findings(&[Finding::incomplete(text.to_string())]);
+    }
+
+    /// Prints findings of one kind. Only the review can ask for a confirmation or refuse a change.
+    pub(crate) fn print_findings(&mut self, findings: &[Finding]) {
+        finding::messages(findings).iter().for_each(|message| self.print(message));
+
+        for missing in findings.iter().filter(|finding| finding.kind == FindingType::Incomplete) {
+            self.is_result_incomplete = true;
+            let gap = Incomplete { subject: "result".to_owned(), needs: None, message: missing.text.clone() };
+            self.incomplete.push((gap, Notice::Silent));
+        }
+    }
+
+    /// Returns the exit code of a command that has ended with `exit`.
+    pub(crate) fn final_exit(&self, exit: Exit) -> Exit {
+        if exit == Exit::DONE && self.is_result_incomplete { Exit::FAILED } else { exit }
+    }
+
+    /// Prints a message, unless `--quiet` hides it or the previous poll has printed it.
+    pub fn print(&mut self, message: &Message) {
+        if self.global.quiet && message.level.is_optional() {
+            return;
+        }
+
+        let line = message.to_string();
+        if !self.previous_messages.contains(&line) {
+            let shown = self.shown_message(&line);
+            self.io.print_stderr(&escape(&shown));
+        }
+        if let Some(messages) = &mut self.current_messages {
+            messages.insert(line);
+        }
+    }
+
+    /// Like [`Context::print`], for code that a command runs several times.
+    pub fn print_once(&mut self, message: &Message) {
+        self.print(message);
+        self.previous_messages.insert(message.to_string());
+    }
+
     /// Returns the cluster that suggested commands must act on.
     pub(crate) fn hint_target(&self) -> Target {
         match self.dev_cluster.get() {
@@ -33,7 +120,7 @@ impl Context {
     pub fn print_failures(&mut self, failures: &[Failure]) {
         let mut hints = Vec::new();
         for failure in failures {
-            self.warn(&format!("error: {}", failure.message));
+            self.error(&failure.message);
             self.unknown.extend(failure.unknown.as_deref().cloned());
             for hint in self.hints_of(failure) {
                 if !hints.contains(&hint) {
@@ -43,7 +130,7 @@ impl Context {
         }
 
         for hint in hints {
-            self.warn(&format!("hint: {hint}"));
+            self.hint(hint);
         }
     }
 

@@ -36,9 +36,11 @@ use kr_connect::Connect;
 use kr_kafka::properties::Properties;
 use kr_ops::cluster::lost_quorum::QuorumWatch;
 use kr_ops::error::Kind;
+use kr_ops::finding::Overrides;
 use kr_ops::reassign::throttle_alarm::ThrottleAlarm;
 use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
+use kr_text::message::Level;
 use kr_text::settings_file::SettingsFile;
 
 use self::open_change::JournalEntry;
@@ -51,7 +53,6 @@ use crate::context::warnings::Notice;
 use crate::declaration::Coverage;
 use crate::error::{CliError, Exit};
 use crate::output::answer::Answer;
-use crate::output::escape::escape;
 use crate::output::hint::Target;
 use crate::output::items::{AnyReport, TargetedItems};
 use crate::output::metrics::Metrics;
@@ -75,6 +76,14 @@ pub struct Context {
     pub io: Io,
     /// Output options.
     pub view: ViewOptions,
+    /// Words that the user has typed after `kr`; empty if another command has built the line.
+    pub(crate) typed_words: Vec<String>,
+    /// Mistakes that `--unsafe` overrides.
+    pub(crate) overrides: Overrides,
+    /// True if the command emulates one of Kafka's scripts.
+    pub(crate) is_script: bool,
+    /// True if a part of the result is known to be missing, so that the exit code must not be 0.
+    is_result_incomplete: bool,
     /// Items by name, collected for the events of `--watch`; `None` if the command is not watched.
     pub(crate) watched: Option<Vec<(String, serde_json::Value)>>,
     /// Connection options from an earlier call, so that secrets are requested only once.
@@ -166,6 +175,10 @@ impl Context {
             environment,
             io,
             view: ViewOptions::default(),
+            typed_words: Vec::new(),
+            overrides: Overrides::None,
+            is_script: false,
+            is_result_incomplete: false,
             watched: None,
             known_options: None,
             has_shown: false,
@@ -295,11 +308,10 @@ impl Context {
     /// Warns once that the current context is used for controllers that may belong to another cluster.
     fn warn_of_assumed_context(&mut self, effect: &str) {
         let Some(name) = self.config.assumed_context() else { return };
-        let line = format!(
-            "warning: --bootstrap-controller {effect} of the current context \"{name}\"; select the context of these controllers with -c"
+        let text = format!(
+            "--bootstrap-controller {effect} of the current context \"{name}\"; select the context of these controllers with -c"
         );
-        self.warn(&line);
-        self.previous_messages.insert(line);
+        self.print_once(&Level::Warning.message(text));
     }
 
     /// Returns the client of the schema registry, or `None` if none is configured. It does not connect. Cheap to clone.
@@ -328,7 +340,7 @@ impl Context {
     pub fn add_service(&mut self, service: Service, options: &mut Options) -> Result<(), CliError> {
         let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
         for warning in self.config.add_service(service, options, &mut lookup)? {
-            self.warn(&format!("warning: {warning}"));
+            self.warning(warning);
         }
         Ok(())
     }
@@ -375,7 +387,7 @@ impl Context {
         let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
         let (options, warnings) = config.client_options(&mut lookup)?;
         for warning in warnings {
-            self.warn(&format!("warning: {warning}"));
+            self.warning(warning);
         }
         Ok(Options { logins: self.logins.clone(), unanswered: self.unanswered.clone(), ..options })
     }
@@ -403,7 +415,7 @@ impl Context {
     pub fn warn_of_unused_cluster(&mut self) {
         let GlobalArgs { bootstrap, bootstrap_controllers, context, .. } = &self.global;
         if !bootstrap.is_empty() || !bootstrap_controllers.is_empty() || context.is_some() {
-            self.warn("warning: the selected cluster is not used: this command needs no connection");
+            self.warning("the selected cluster is not used: this command needs no connection");
         }
     }
 
@@ -529,7 +541,7 @@ impl Context {
         }
 
         if let Some(warning) = crate::output::sort::warning(report.items, &self.view) {
-            self.warn(&warning);
+            self.warning(warning);
         }
         self.print_incomplete();
         self.print_failures(report.failures);
@@ -539,7 +551,7 @@ impl Context {
 
     fn print_undo_hints(&mut self) {
         for hint in std::mem::take(&mut self.undo_hints) {
-            self.note(&hint);
+            self.tip(hint);
         }
     }
 
@@ -550,13 +562,13 @@ impl Context {
         let mut subjects = Vec::new();
         for (gap, notice) in &mut incomplete {
             match std::mem::replace(notice, Notice::Silent) {
-                Notice::Warning => self.warn(&format!("warning: {}", gap.message)),
+                Notice::Warning => self.warning(&gap.message),
                 Notice::Note if !subjects.contains(&gap.subject) => subjects.push(gap.subject.clone()),
                 Notice::Note | Notice::Silent => {}
             }
         }
         if !subjects.is_empty() {
-            self.note(&format!("note: limited to what this user can see: {}", subjects.join(", ")));
+            self.note(format!("limited to what this user can see: {}", subjects.join(", ")));
         }
         self.incomplete = incomplete;
     }
@@ -573,7 +585,7 @@ impl Context {
         if error.is_none_or(|error| !is_silent(error) && error.kind != Kind::Unreachable)
             && let Some(Err(other_cluster)) = self.client.as_ref().map(Client::check_broker_addresses)
         {
-            self.warn(&format!("warning: {other_cluster}"));
+            self.warning(other_cluster);
         }
         self.print_undo_hints();
         self.last_incomplete = self.incomplete.drain(..).map(|(gap, _)| gap).collect();
@@ -616,17 +628,6 @@ impl Context {
         self.io.stdout_is_terminal && !self.global.no_color && self.environment.var("NO_COLOR").is_none()
     }
 
-    /// Prints a line to standard error, even with `--quiet`.
-    pub fn warn(&mut self, line: &str) {
-        if let Some(messages) = &mut self.current_messages {
-            messages.insert(line.to_owned());
-        }
-        if !self.previous_messages.contains(line) {
-            let line = self.shown_message(line);
-            self.io.print_stderr(&escape(&line));
-        }
-    }
-
     /// Starts to show the progress of an operation on `total` bytes. The label is short, such as `moving replicas`.
     pub fn start_progress(&self, total: u64, label: &str) -> Progress {
         Progress::bytes(&self.io, self.global.quiet, total, label)
@@ -649,18 +650,5 @@ impl Context {
     /// Starts the next poll of a command that waits. Warnings and notes of the previous poll are not printed again.
     pub fn start_poll(&mut self) {
         self.previous_messages = self.current_messages.replace(BTreeSet::new()).unwrap_or_default();
-    }
-
-    /// Prints a line to standard error unless `--quiet` is set.
-    pub fn note(&mut self, line: &str) {
-        if !self.global.quiet {
-            self.warn(line);
-        }
-    }
-
-    /// Like [`Context::note`], for code that a command runs several times.
-    pub fn note_once(&mut self, line: &str) {
-        self.note(line);
-        self.previous_messages.insert(line.to_owned());
     }
 }

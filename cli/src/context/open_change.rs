@@ -47,7 +47,7 @@ impl JournalEntry {
         match (noted, restores) {
             (Err(error), _) => cannot_write(context, &journal, &error),
             (Ok(()), Some(restores)) if needs_hint && context.io.can_ask() => {
-                context.undo_hints.push(format!("hint: {restores} with `kr undo {id}`"));
+                context.undo_hints.push(format!("{restores} with `kr undo {id}`"));
             }
             (Ok(()), _) => {}
         }
@@ -138,6 +138,6 @@ pub fn record_interruption(context: &mut Context, why: &CliError) {
 
 fn cannot_write(context: &mut Context, journal: &Journal, error: &std::io::Error) {
     let file = journal.file().display();
-    context.warn(&format!("warning: cannot write the journal {file}: {error}"));
-    context.note("hint: this change will be missing from `kr journal` and cannot be undone with `kr undo`; set XDG_STATE_HOME to a writable directory");
+    context.warning(format!("cannot write the journal {file}: {error}"));
+    context.tip("this change will be missing from `kr journal` and cannot be undone with `kr undo`; set XDG_STATE_HOME to a writable directory");
 }

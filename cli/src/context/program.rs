@@ -20,4 +20,6 @@ pub struct Program {
     pub run_line: fn(Vec<OsString>, Context) -> Exit,
     /// Runs a command line in the current runtime, and returns its error.
     pub run_nested: for<'a> fn(Vec<OsString>, &'a mut Context) -> NestedRun<'a>,
+    /// Returns the words after `kr` as a command line, unless they contain a secret.
+    pub runnable_line: fn(&[String]) -> Option<String>,
 }

@@ -3,10 +3,11 @@
 
 use std::sync::OnceLock;
 
+use kr_ops::finding;
 use kr_ops::identity::Identities;
-use kr_ops::observer::{Event, warn_each};
 use kr_ops::review::Review;
 use kr_ops::review::shown::ShownReview;
+use kr_text::message::Level;
 use kr_tui::change::{ChangeReview, Command};
 
 use crate::config::place::Place;
@@ -35,17 +36,16 @@ pub(crate) struct ReviewDialog {
 impl ReviewDialog {
     /// Stores a review, with the name that the user must type to confirm it.
     pub(crate) fn show(&self, context: &Context, review: &Review, required_name: Option<String>) {
-        let mut events: Vec<Event> = Vec::new();
-        for of_kind in &review.warnings {
-            warn_each(&mut events, of_kind.iter().map(|warning| warning.text.clone()));
-        }
-        let warnings = events.iter().filter_map(|event| match event {
-            Event::Warning(text) => Some(context.shown_message(text)),
-            _ => None,
-        });
+        let messages = review.findings.iter().flat_map(|of_kind| finding::messages(of_kind));
+        let (warnings, notes): (Vec<_>, Vec<_>) =
+            messages.partition(|message| matches!(message.level, Level::Warning | Level::Error));
 
-        let effects =
-            review.effects.iter().enumerate().filter(|(index, _)| !review.row_effects.contains(index));
+        let effects = review
+            .effects
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| !review.row_effects.contains(index))
+            .map(|(_, effect)| effect.clone());
         let place = match context.config.place(&review.operations) {
             Place { context: Some(name), servers } if servers.is_empty() => format!("in context {name}"),
             place => place.to_string(),
@@ -54,8 +54,11 @@ impl ReviewDialog {
             action: review.action.clone(),
             place,
             risk: review.risk,
-            warnings: warnings.collect(),
-            effects: effects.map(|(_, effect)| context.shown_message(effect)).collect(),
+            warnings: warnings.iter().map(|warning| context.shown_message(&warning.text)).collect(),
+            effects: effects
+                .chain(notes.iter().map(ToString::to_string))
+                .map(|line| context.shown_message(&line))
+                .collect(),
             required_name,
             ..ChangeReview::default()
         });

@@ -43,7 +43,7 @@ pub(crate) async fn names(outcome: Result<Exit, CliError>, context: &mut Context
         Err(error) => Err(proposals.into_iter().fold(error, CliError::hint)),
         Ok(exit) => {
             for proposal in proposals {
-                context.warn(&format!("hint: {proposal}"));
+                context.hint(proposal);
             }
             Ok(exit)
         }

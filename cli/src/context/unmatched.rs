@@ -46,6 +46,6 @@ impl Context {
             }
         };
         let visible = if self.incomplete.is_empty() { "" } else { "visible " };
-        self.note(&format!("hint: no {visible}{noun} {verb} \"{name}\"; {advice}"));
+        self.tip(format!("no {visible}{noun} {verb} \"{name}\"; {advice}"));
     }
 }

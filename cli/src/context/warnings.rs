@@ -54,7 +54,7 @@ pub fn leave_denials_to_diagnosis(context: &mut Context) {
 /// Prints the reasons to doubt as warnings.
 pub fn warn_of(doubts: &[Failure], context: &mut Context) {
     for doubt in doubts {
-        context.warn(&format!("warning: {}", doubt.message));
+        context.warning(&doubt.message);
     }
 }
 
@@ -72,7 +72,7 @@ pub async fn warn_without_controller(client: &Client, context: &mut Context) -> 
 /// Prints a note if the registrations of controllers could not be read.
 pub fn note_unknown_registrations(nodes: &Nodes, context: &mut Context) {
     if nodes.quorum.is_some() && !nodes.knows_controllers {
-        context.note("note: cannot reach the controllers, so lost controllers are not shown");
+        context.note("cannot reach the controllers, so lost controllers are not shown");
     }
 }
 
@@ -92,10 +92,17 @@ pub fn has_incomplete_data(context: &mut Context) -> bool {
     !context.incomplete.is_empty()
 }
 
+/// Returns the subjects of the data that the command has asked for, and for which this user lacks a permission.
+pub fn hidden_subjects(context: &mut Context) -> Vec<String> {
+    context.collect_incomplete();
+    let denied = context.incomplete.iter().filter(|(gap, _)| gap.needs.is_some());
+    denied.map(|(gap, _)| gap.subject.clone()).collect()
+}
+
 /// Names all rights that are missing to read this data, so that one request to an administrator is enough.
 pub fn hint_at_missing_rights(denied: &BTreeSet<Data>, context: &mut Context) {
     if let Some(rights) = describe_missing_rights(denied) {
-        context.note(&format!("hint: to read all of this data, this user needs {rights}"));
+        context.tip(format!("to read all of this data, this user needs {rights}"));
     }
 }
 
@@ -112,7 +119,6 @@ pub fn hint_at_denials(denied: &BTreeSet<Data>, context: &mut Context) {
         Some(name) => format!("kr context edit {}", operand(name)),
         None => "kr context add NAME -b ADDRESS".to_owned(),
     };
-    context.note(&format!(
-        "hint: if this user is not meant to read that data, run `{command} --expect-denied {names}`"
-    ));
+    context
+        .tip(format!("if this user is not meant to read that data, run `{command} --expect-denied {names}`"));
 }

@@ -10,7 +10,7 @@ use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= authorizer-properties= add list remove \
     force topic= group= cluster? transactional-id= delegation-token= user-principal= resource-pattern-type= principal= \
-    allow-principal= deny-principal= allow-host= deny-host= operation= producer consumer idempotent yes y unsafe dry-run";
+    allow-principal= deny-principal= allow-host= deny-host= operation= producer consumer idempotent yes y unsafe? dry-run";
 
 #[derive(Deserialize)]
 struct ListedAcl {
@@ -59,7 +59,6 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
 
     call.require_brokers(action)?;
     let options = &mut call.options;
-    line.extend(call.consent.is_unsafe.then(|| "--unsafe".to_owned()));
     // Kafka's script asks before a removal too.
     if action == "remove" {
         call.consent.is_confirmed = call.consent.is_explicit;

@@ -149,7 +149,7 @@ async fn print_endpoints(call: &mut Call, includes_fenced: bool) -> Result<(), S
 /// Runs `cub kafka-ready BROKERS SECONDS`, which waits for that many brokers.
 pub(super) async fn ready(call: &mut Call) -> Result<(), ScriptError> {
     if call.options.subcommand(READY_COMMANDS)? == "zk-ready" {
-        call.context.note("the cluster needs no ZooKeeper, so it is not checked");
+        call.context.status("the cluster needs no ZooKeeper, so it is not checked");
         return Ok(());
     }
 

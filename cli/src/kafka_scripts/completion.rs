@@ -166,7 +166,7 @@ fn fixed_values(option: &str) -> Option<Names> {
         path-to-json-file reassignment-json-file topics-to-move-json-file";
     const FREE_TEXTS: &str = "bootstrap-server bootstrap-controller broker-list b C ip allow-host deny-host cluster partition \
         partitions replication-factor replica-assignment max-messages timeout timeout-ms to-offset to-datetime by-duration \
-        shift-by throttle replica-alter-log-dirs-throttle formatter key-deserializer value-deserializer topic-id";
+        shift-by throttle replica-alter-log-dirs-throttle formatter key-deserializer value-deserializer topic-id unsafe";
     let is_among = |names: &str| names.split(' ').any(|name| name == option);
 
     Some(match option {

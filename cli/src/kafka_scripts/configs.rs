@@ -12,7 +12,7 @@ use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= zookeeper= alter describe all \
     add-config= delete-config= ip= ip-defaults client-metrics= broker-logger= entity-type= entity-name= entity-default \
-    topic= broker= group= user= client= broker-defaults user-defaults client-defaults yes y unsafe dry-run";
+    topic= broker= group= user= client= broker-defaults user-defaults client-defaults yes y unsafe? dry-run";
 
 /// Kinds of entities. Each is also an option, and `--entity-type` takes its plural.
 pub(super) const KINDS: [&str; 8] =

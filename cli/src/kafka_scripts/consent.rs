@@ -1,6 +1,9 @@
 //! Options of `kr` that permit the changes of a script: `--yes`, `--unsafe` and `--dry-run`.
 
+use kr_ops::finding::{Mistake, Overrides};
+
 use super::options::ScriptOptions;
+use crate::error::CliError;
 
 /// Permissions of one call. The rules of a context apply regardless of them.
 pub(super) struct Consent {
@@ -8,26 +11,31 @@ pub(super) struct Consent {
     pub(super) is_explicit: bool,
     /// True if changes need no confirmation.
     pub(super) is_confirmed: bool,
-    /// True if a change may lock out the user or the brokers.
-    pub(super) is_unsafe: bool,
-    /// True if `--unsafe` was given. Even a link needs it for a move that the review refuses.
-    pub(super) overrides_refusals: bool,
     /// True if changes are only shown.
     pub(super) is_dry_run: bool,
 }
 
+/// Takes `--unsafe`. Like Kafka's scripts, a link does not check for a lockout.
+pub(super) fn take_overrides(options: &mut ScriptOptions, is_link: bool) -> Result<Overrides, CliError> {
+    let mut mistakes = if is_link { vec![Mistake::Lockout, Mistake::BrokerLockout] } else { Vec::new() };
+    let values = options.values("unsafe");
+    if values.iter().any(String::is_empty) {
+        return Ok(Overrides::All);
+    }
+
+    for id in values.iter().flat_map(|ids| ids.split(',')) {
+        let mistake =
+            id.parse().map_err(|why| CliError::usage(format!("--unsafe={id} is unknown: {why}")))?;
+        mistakes.push(mistake);
+    }
+    Ok(Overrides::Named(mistakes))
+}
+
 impl Consent {
-    /// Takes the options. Like Kafka's scripts, a link neither asks nor checks for a lockout.
+    /// Takes the options. Like Kafka's scripts, a link does not ask.
     pub(super) fn take(options: &mut ScriptOptions, is_link: bool) -> Self {
         let is_explicit = options.flag("yes y force");
-        let overrides_refusals = options.flag("unsafe");
-        Self {
-            is_explicit,
-            is_confirmed: is_explicit || is_link,
-            is_unsafe: overrides_refusals || is_link,
-            overrides_refusals,
-            is_dry_run: options.flag("dry-run"),
-        }
+        Self { is_explicit, is_confirmed: is_explicit || is_link, is_dry_run: options.flag("dry-run") }
     }
 
     /// Returns `--dry-run` or `--yes`, if a command of `kr` needs one.

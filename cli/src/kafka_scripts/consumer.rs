@@ -285,7 +285,7 @@ impl Reading {
                 match event {
                     GroupEvent::Assigned(_) => self.positions.clear(),
                     GroupEvent::Read(event) => self.print(call, event)?,
-                    GroupEvent::Delayed(error) => call.context.warn(&format!("warning: {error}; retrying")),
+                    GroupEvent::Delayed(error) => call.context.warning(format!("{error}; retrying")),
                     GroupEvent::Revoking | GroupEvent::Idle => {}
                 }
                 // A commit that fails is repeated after the next event.
@@ -314,7 +314,7 @@ impl Reading {
             ReadEvent::Records(chunk) => chunk,
             ReadEvent::Lost { error, .. } => return Err(error.into()),
             ReadEvent::Delayed { topic_partition, reason } => {
-                call.context.warn(&format!("warning: {topic_partition}: {reason}; retrying"));
+                call.context.warning(format!("{topic_partition}: {reason}; retrying"));
                 return Ok(());
             }
             _ => return Ok(()),

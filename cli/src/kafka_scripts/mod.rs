@@ -140,6 +140,11 @@ impl Invocation<'_> {
 
         let mut context = Context::new(program, self.global.clone(), config, environment, io);
         context.attempted_command = self.attempted_command();
+        context.is_script = true;
+        context.overrides = match consent::take_overrides(&mut options, self.is_link) {
+            Ok(overrides) => overrides,
+            Err(error) => return exit_code(context.report_error(&error)),
+        };
         let consent = Consent::take(&mut options, self.is_link);
         let mut call = Call { options, context, consent, is_link: self.is_link };
         let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
@@ -153,7 +158,7 @@ impl Invocation<'_> {
         };
 
         match outcome.and(call.context.io.flush().map_err(ScriptError::from)) {
-            Ok(()) => Exit::DONE,
+            Ok(()) => call.context.final_exit(Exit::DONE),
             Err(ScriptError::Reported(_)) => Exit::FAILED,
             Err(ScriptError::Unreported(error)) => {
                 exit_code(call.context.report_error(&self.with_translation(error)))

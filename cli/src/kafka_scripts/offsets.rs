@@ -117,7 +117,7 @@ fn print_offsets(
                 call.print_escaped(&format!("{}:{}:{offset}", partition.topic, partition.partition))?
             }
             Ok(None) => {}
-            Err(error) => call.context.warn(&format!(
+            Err(error) => call.context.statement(format!(
                 "Skip getting offsets for topic-partition {partition} due to error: {}",
                 with_causes(&error)
             )),

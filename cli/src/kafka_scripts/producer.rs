@@ -70,10 +70,10 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     );
     create_if_missing(call, &topic).await?;
     if call.context.config.topic_formats.of(&topic).describes_data() {
-        call.context.warn(&format!(
-            "warning: unlike Kafka's script, this encodes the records in the format that the context stores for \"{topic}\""
+        call.context.warning(format!(
+            "unlike Kafka's script, this encodes the records in the format that the context stores for \"{topic}\""
         ));
-        call.context.warn("hint: `kr produce --binary` writes the text unchanged");
+        call.context.hint("`kr produce --binary` writes the text unchanged");
     }
     line.extend(["--".to_owned(), topic]);
     if let Some(input) = call.context.io.stdin.take() {

@@ -112,7 +112,7 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
     let only_creates = edits.deleted.is_empty() && !call.consent.is_dry_run;
     if call.is_link && is_unstarted_broker_container(call) && only_creates && call.options.flag("zookeeper") {
         call.options.finish()?;
-        call.context.note("the user is created when this container starts a new cluster");
+        call.context.status("the user is created when this container starts a new cluster");
         edit_format(&call.context, |format| {
             for fields in &credentials {
                 format.add(fields.credential(fields.hash));
@@ -131,10 +131,7 @@ async fn alter_credentials(call: &mut Call, name: &str, edits: &ConfigEdits) -> 
     }
     for mechanism in &edits.deleted {
         let mechanism = mechanism.to_lowercase();
-        let mut line = vec!["user", "delete", "--mechanism", &mechanism];
-        line.extend(call.consent.is_unsafe.then_some("--unsafe"));
-        line.extend(["--", name]);
-        call.change(&line).await?;
+        call.change(&["user", "delete", "--mechanism", &mechanism, "--", name]).await?;
     }
     Ok(())
 }

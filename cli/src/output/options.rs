@@ -10,6 +10,7 @@ use kr_text::nesting;
 use super::metrics;
 use crate::args::innermost;
 use crate::declaration::Names;
+use crate::error::CliError;
 
 /// Maximum length of a JSONPath expression or a template. Long chains of operators are compiled recursively.
 const EXPRESSION_MAX_BYTES: usize = 4096;
@@ -222,6 +223,20 @@ impl ViewOptions {
 }
 
 impl ViewOptions {
+    /// Returns a usage error if the options cancel each other.
+    pub(crate) fn check(&self) -> Result<(), CliError> {
+        if self.format == Format::Name && !self.columns.is_empty() {
+            return Err(CliError::usage("--columns does not work with -o name, which prints only names")
+                .hint("for columns without a header, use -o tsv --no-headers"));
+        }
+        Ok(())
+    }
+
+    /// Returns true if `--columns` or `--sort-by` is given.
+    pub(crate) fn arranges_table(&self) -> bool {
+        !self.columns.is_empty() || self.sort.is_some()
+    }
+
     /// Returns true if `--sort-by` or `--columns` has one of these names. A command then reads the data of that field,
     /// which otherwise needs an option.
     pub fn asks_for(&self, names: &[&str]) -> bool {

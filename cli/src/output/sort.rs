@@ -40,7 +40,7 @@ pub(crate) fn warning(items: &dyn AnyItems, view: &ViewOptions) -> Option<String
     let fields = ItemFields::of(items).ok()?;
     let field = fields.find(&sort.column)?;
     let is_empty = (0..items.count()).all(|index| fields.sort_key(index, &field).is_null());
-    is_empty.then(|| format!("warning: --sort-by has no effect: no item has a value for \"{field}\""))
+    is_empty.then(|| format!("--sort-by has no effect: no item has a value for \"{field}\""))
 }
 
 /// Compares the texts of cells by their amounts, then as text. `-` comes last in both directions.

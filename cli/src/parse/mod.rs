@@ -2,10 +2,10 @@
 
 pub(crate) mod config_pair;
 pub(crate) mod guess;
-pub(crate) mod ineffective_options;
 pub(crate) mod mistyped_secret;
 pub(crate) mod output_schema;
 pub(crate) mod pasted_comment;
 pub(crate) mod piped_names;
 pub(crate) mod repeated_options;
+pub(crate) mod stray_words;
 pub mod tree;

@@ -1,8 +1,7 @@
 //! One word for each thing on the command line.
 //!
 //! Help, completion and the manual show only that word. Its other spellings are accepted wherever the word is, unless a
-//! command uses one of them for something else. The older names of `--unsafe` are not listed here: each overrides only
-//! the guard of its own command, and is an alias there.
+//! command uses one of them for something else.
 
 use clap::{Arg, Command};
 

@@ -70,10 +70,9 @@ fn mistakes_with_users_and_their_quotas_are_caught() {
     assert_eq!(user.fails(&words("user set u --generate --columns pasword")).0, 2);
     assert_eq!(user.done(&words("user list -o name")), "");
     assert!(said("user set u --generate --columns name").contains("the password of user \"u\" is"));
-    assert!(!said("user set u --generate --yes").contains("old password"));
-    assert!(said("user set u --generate --mechanism sha256").contains("old password for SCRAM-SHA-512"));
-    assert!(!said("user set u --generate --mechanism sha256,sha512 --yes").contains("old password"));
-    assert!(said("quota unset --user u producer_byterate").contains("not a known quota"));
+    assert_eq!(user.fails(&words("user set u --generate --mechanism sha256")).0, 6);
+    assert_eq!(user.fails(&words("quota unset --user u producer_byterate --yes")).0, 6);
+    user.done(&words("quota unset --user u another_limit"));
     assert!(!said("quota unset --user u producer_byte_rate").contains("warning"));
     assert!(said("user set User:v --generate").contains("literal name"));
     assert!(said("quota set --user * producer_byte_rate=1MB").contains("literal name"));

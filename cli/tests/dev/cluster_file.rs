@@ -74,7 +74,7 @@ fn apply_removes_the_drift_and_undo_restores_everything() {
 
     user.done(&["apply", &changed, "--prune", "--yes"]);
     assert_eq!(user.done(&["diff", &changed]), "no differences\n");
-    assert_eq!(user.done(&["apply", &changed, "--prune"]), "no changes\n");
+    assert_eq!(user.done(&["apply", &changed, "--prune", "--section", "topics,acls,quotas"]), "no changes\n");
     user.done(&["undo", "apply", "last", "--yes"]);
     assert_eq!(user.done(&["export"]), before);
 
@@ -269,11 +269,11 @@ fn incomplete_files_and_broken_exceptions_delete_nothing() {
     user.file("prod/old.yaml", "scope: {except: {topics: '^old$'}}");
     let (_, message) = user.fails(&["apply", &folder, "--prune", "--yes"]);
     assert!(message.contains("\"^old$\"") && message.contains("regular expression"), "{message}");
-    assert!(text(&user.kr(&["diff", &folder]).stderr).contains("warning: the exception \"^old$\""));
+    assert!(text(&user.kr(&["diff", &folder]).stderr).contains("note: the exception \"^old$\""));
     assert_eq!(user.done(&["export"]), before);
     user.file("prod/old.yaml", "scope: {except: {topics: absent}}");
     let pruned = user.kr(&["apply", &folder, "--prune", "--yes"]);
-    assert!(text(&pruned.stderr).contains("warning: the exception \"absent\""), "{pruned:?}");
+    assert!(text(&pruned.stderr).contains("note: the exception \"absent\""), "{pruned:?}");
     assert_eq!(user.done(&["topic", "list", "-o", "name"]), "orders\n");
 }
 
@@ -365,7 +365,7 @@ fn random_file(prefix: &str, partitions: u64, random: &mut StdRng) -> String {
             ),
             format!(
                 "principal: {name}, {}, {}",
-                pick(&["allow: [read, write]", "deny: read"]),
+                pick(&["allow: [read, delete]", "deny: read"]),
                 pick(&["topic: t", "group: '*'"])
             ),
             format!(

@@ -113,15 +113,19 @@ fn stopped_cluster_is_not_blamed_on_a_firewall() {
 }
 
 #[test]
-fn only_an_unknown_time_zone_gets_a_warning() {
+fn unknown_time_zone_refuses_only_local_times() {
     let user = User::new();
-    let warns = |zone, line| {
-        let output = user.command(&words(line)).env("TZ", zone).output().unwrap();
-        text(&output.stderr).contains("is not a time zone")
+    user.done(&words("dev up -d -n 1 --port 0 --topic orders:1"));
+    let code = |zone, options| {
+        let line = format!("offset list orders --at {options}");
+        user.command(&words(&line)).env("TZ", zone).output().unwrap().status.code()
     };
-    assert!(warns("Europe/Berln", "context list"));
-    assert!(!warns("Europe/Berln", "context list --utc"));
-    for zone in ["EST5", "UTC", ""] {
-        assert!(!warns(zone, "context list"), "{zone}");
+
+    assert_eq!(code("Europe/Berln", "2026-01-31"), Some(2));
+    for options in ["2026-01-31 --utc", "2026-01-31T12:00Z", "-1h"] {
+        assert_eq!(code("Europe/Berln", options), Some(0), "{options}");
+    }
+    for zone in ["EST5", "UTC", "Etc/UTC", ""] {
+        assert_eq!(code(zone, "2026-01-31"), Some(0), "{zone}");
     }
 }

@@ -212,7 +212,7 @@ fn api_versions_names_a_dead_node_and_succeeds() {
 fn reading_options_select_by_id_type_and_entity() {
     let scripts = Scripts::start("--topic t:1 --topic other:1");
     let done = |line: &str| scripts.done(&format!("{line} --bootstrap-server BROKER"));
-    done("kr group reset g --topic t --to earliest --yes");
+    done("kr group create g --topic t --to earliest");
     done("kr quota set --ip-default connection_creation_rate=500 --yes");
     done("kr config set client-metrics/m interval.ms=5000 --yes");
 

@@ -15,6 +15,7 @@ mod elections;
 mod exporter;
 mod fault_rules;
 mod faults;
+mod findings;
 mod fixture;
 mod guesses;
 mod hints;
@@ -43,6 +44,7 @@ mod regex;
 mod rehearse;
 mod rejected_retries;
 mod resend;
+mod reset_positions;
 mod restarts;
 mod review;
 // Other systems deliver loopback data with a delay, so that a step could end too early.
@@ -559,11 +561,10 @@ fn copy_of_a_share_group_is_a_share_group() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("offsets").display().to_string();
 
-    for (group, cloned, reset) in [("packers", "a", "b"), ("billing", "c", "d")] {
+    for (group, cloned) in [("packers", "a"), ("billing", "c")] {
         let original = type_of(group);
         user.done(&["group", "clone", group, cloned]);
-        user.done(&["group", "reset", reset, "--to", &format!("group:{group}"), "--yes"]);
-        assert_eq!([&type_of(cloned), &type_of(reset)], [&original; 2]);
+        assert_eq!(type_of(cloned), original);
 
         for format in ["json", "csv"] {
             std::fs::write(&file, user.done(&["offset", "export", group, "-o", format])).unwrap();

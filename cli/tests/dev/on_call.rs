@@ -16,7 +16,7 @@ fn forgotten_group_is_a_note_and_its_advice_moves_only_the_lost_offset() {
     user.done(&words("dev up -d --port 0 -n 1 --topic events:1 --topic invoices:1"));
     user.produce("events", 0..10);
     user.produce("invoices", 0..10);
-    user.done(&words("group reset ingest --topic events --topic invoices --to latest --yes"));
+    user.done(&words("group create ingest --topic events --topic invoices --to latest --yes"));
     user.produce("events", 10..20);
     user.done(&words("topic trim events --to 15 --yes"));
 

@@ -83,7 +83,7 @@ fn changes_name_a_lost_quorum() {
         "topic create more",
         "topic delete orders --yes",
         "topic config set orders retention.ms=1h --yes",
-        "acl add --allow User:a --topic orders --operation read",
+        "acl add --allow User:a --topic orders --operation read --yes",
         "produce orders",
     ];
 

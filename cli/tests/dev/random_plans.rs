@@ -16,15 +16,6 @@ use super::{User, words};
 
 const PLANS_PER_SEED: usize = 14;
 
-/// Warnings about the order of keys, a wait, or a later failure. They do not predict an interruption.
-const OTHER_WARNINGS: [&str; 5] = [
-    "existing keys may move",
-    "waits until",
-    "would have a single replica",
-    "would have only as many",
-    "brokers require only",
-];
-
 const START: &str = "\
 topics: [{name: t, assign: [[1]], configs: {min.insync.replicas: 1}}]
 acls:
@@ -89,7 +80,9 @@ fn apply_harmless_plans(user: &User, seed: u64) -> (usize, usize) {
         };
         let (code, said) = apply(&["--dry-run"]);
         let is_harmful = |line: &str| {
-            line.starts_with("warning") && !OTHER_WARNINGS.iter().any(|text| line.contains(text))
+            // The user asks for the loss of access with a deny ACL or a removal, so that is an effect.
+            let takes_access = line.contains(" loses ") || line.contains("add: deny ");
+            takes_access || line.starts_with("warning") || line.contains("will be rejected")
         };
         if code != 0 || said.lines().any(is_harmful) {
             continue;

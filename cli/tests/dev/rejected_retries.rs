@@ -44,7 +44,7 @@ fn stray_word_among_patterns_stops_only_a_config_that_deletes_records() {
     user.produce("orders", 0..3);
 
     let (code, message) = user.fails(&words("topic config set orders --prefix retention.ms=7 days --yes"));
-    assert!(code == 1 && message.contains("no topic matches \"days\""), "{message}");
+    assert!(code == 2 && message.contains("'retention.ms=7 days'"), "{message}");
     assert!(!user.done(&words("export")).contains("retention.ms"));
 
     user.done(&words("topic config set orders other --prefix retention.ms=30d --yes"));

@@ -8,7 +8,7 @@ const START: &str =
 const WANTED: &str = "\
 scope: {topics: '*', acls: '*', quotas: '*'}
 topics: [{name: new, partitions: 2}, {name: orders, partitions: 2, configs: {segment.ms: 2d}}]
-acls: [{principal: 'CN=a, O=b', allow: read, topic: or, pattern: prefixed}]
+acls: [{principal: 'CN=a b,O=c', allow: read, topic: or, pattern: prefixed}]
 quotas: [{user_default: true, producer_byte_rate: 1MiB}]
 users: [{name: app, password: 'file:secret'}]
 ";

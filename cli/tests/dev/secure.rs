@@ -299,6 +299,44 @@ fn diagnosis_succeeds_and_says_if_it_skips_the_metadata_log() {
 }
 
 #[test]
+fn only_the_newest_password_authenticates() {
+    let user = User::new();
+    up(&user, &["-n", "1", "--secure", "scram"]);
+    let template = std::fs::read_to_string(user.login("alice")).unwrap();
+    let generated = client_file(&user, "alice", "KAFKA_SASL_PASSWORD");
+    let is_valid = |password: &str, mechanism: &str| {
+        let login = template.replace(&generated, password).replace("\"alice\"", "\"bob\"");
+        let file = user.file("bob.properties", &login.replace("SCRAM-SHA-512", mechanism));
+        user.kr(&["topic", "list", "--command-config", &file]).status.success()
+    };
+    let users = |mechanism: &str| {
+        user.file(
+            "users.yaml",
+            &format!("users: [{{name: bob, password: 'file:secret', mechanisms: {mechanism}}}]"),
+        )
+    };
+
+    user.file("secret", "first");
+    user.done(&["apply", &users("SCRAM-SHA-256")]);
+    user.file("secret", "second");
+    let file = users("SCRAM-SHA-512");
+    for _ in 0..2 {
+        user.done(&["apply", &file]);
+    }
+    assert!(!is_valid("first", "SCRAM-SHA-256"));
+    assert!(is_valid("second", "SCRAM-SHA-256") && is_valid("second", "SCRAM-SHA-512"));
+
+    // Only the real run needs the secret.
+    std::fs::remove_file(user.file("secret", "")).unwrap();
+    user.done(&["diff", &file]);
+    user.done(&["apply", &file, "--dry-run"]);
+    user.fails(&["apply", &file]);
+
+    user.done(&["user", "set", "bob", "--generate", "--mechanism", "sha512", "--yes"]);
+    assert!(!is_valid("second", "SCRAM-SHA-256"));
+}
+
+#[test]
 fn scram_password_that_was_set_through_the_api_is_never_replaced() {
     let user = User::new();
     up(&user, &["-n", "1", "--secure", "scram"]);
@@ -306,7 +344,7 @@ fn scram_password_that_was_set_through_the_api_is_never_replaced() {
     let users = |entries: &str| user.file("users.yaml", &format!("users: [{entries}]"));
     let own =
         "{name: svc, password: 'file:secret', iterations: 8192}, {name: alice, password: 'file:secret'}";
-    user.done(&["apply", &users(own), "--reset-passwords", "--yes"]);
+    user.done(&["apply", &users(own), "--yes"]);
     let generated = std::fs::read_to_string(user.login("alice")).unwrap();
     let password = client_file(&user, "alice", "KAFKA_SASL_PASSWORD");
 

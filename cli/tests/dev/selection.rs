@@ -92,7 +92,7 @@ fn up_names_the_command_that_switches_if_other_commands_go_elsewhere() {
     assert_eq!(warning("first", &[]), "");
     assert_eq!(
         warning("second", &[]),
-        "warning: other commands do not use cluster \"second\": the current context is \"first\"\n\
+        "note: other commands do not use cluster \"second\": the current context is \"first\"\n\
          hint: switch to it with `kr context use second`\n"
     );
     assert_eq!(warning("second", &[("KR_CONTEXT", "second")]), "");

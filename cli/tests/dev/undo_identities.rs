@@ -105,7 +105,7 @@ fn undo_spares_a_recreated_user_but_ignores_another_mechanism() {
     let first = change(&user, &format!("{set} --mechanism scram-sha-512"));
     change(&user, "user delete bob");
     let second = change(&user, &format!("{set} --mechanism scram-sha-512"));
-    let third = change(&user, &format!("{set} --mechanism scram-sha-256"));
+    let third = change(&user, "kafka-configs --alter --user bob --add-config SCRAM-SHA-256=[password=other]");
 
     assert_refused(&user, &first, "credentials of user \"bob\" were set or deleted after the change");
     user.done(&["undo", &third, "--yes"]);

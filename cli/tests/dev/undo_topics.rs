@@ -87,7 +87,7 @@ fn deleted_topic_does_not_keep_the_configs_and_replicas_of_others() {
 }
 
 #[test]
-fn undo_warns_if_the_old_offset_has_left_the_log() {
+fn undo_commits_the_log_start_if_the_old_offset_has_left_the_log() {
     let user = cluster();
     user.done(&words("topic create t --assign 1"));
     user.produce("t", 0..9);
@@ -99,8 +99,8 @@ fn undo_warns_if_the_old_offset_has_left_the_log() {
 
     user.done(&words("topic trim t --to 4 --yes"));
     let said = text(&user.kr(&words(&undo)).stderr);
-    assert!(said.contains("is outside t-0, which starts at 4") && !said.contains("again"), "{said}");
-    assert!(user.done(&words("offset export g")).contains("t,0,2"));
+    assert!(said.contains("warning: offset 2 is no longer in t-0"), "{said}");
+    assert!(user.done(&words("offset export g")).contains("t,0,4"));
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn undo_keeps_the_metadata_of_a_later_commit_at_the_old_offset() {
     user.produce("t", 0..3);
     let commit = |metadata: &str| {
         let file = user.file("offsets.csv", &format!("topic,partition,offset,metadata\nt,0,2,{metadata}\n"));
-        user.done(&["group", "reset", "g", "--to", &format!("file:{file}"), "--yes"]);
+        user.done(&["offset", "import", &file, "g", "--yes"]);
     };
     commit("old");
     let undo = undo_of(&user, &words("group reset g -t t --to 0 --yes"));

@@ -159,7 +159,6 @@ fn dry_run_sends_no_write() {
     PRINCIPAL  PERMISSION  OPERATION  RESOURCE  NAME  PATTERN  HOST  OUTCOME
     User:b     deny        all        topic     t     literal  *     would be added
     [stderr]
-    warning: the ACL 'deny User:b all on topic "t"' takes this access away, even if another ACL allows it
     would add 1 ACL:
       add: deny User:b all on topic "t"
     "#);
@@ -174,8 +173,6 @@ fn only_listed_acls_are_removed_after_confirmation() {
     insta::assert_snapshot!(kr_on(&cluster, &["acl", "remove", "--principal", "a"]).page(), @r#"
     [exit 6]
     [stderr]
-    warning: User:a loses read on topic "t"
-    warning: User:a loses read on topic "u"
     error: did not remove 2 ACLs: confirmation required, but there is no terminal
     hint: check it with --dry-run, then repeat with --yes
     "#);
@@ -185,10 +182,38 @@ fn only_listed_acls_are_removed_after_confirmation() {
     [exit 0]
     allow/User:a/read/topic/literal/t/*
     allow/User:a/read/topic/literal/u/*
-    [stderr]
-    warning: User:a loses read on topic "t"
-    warning: User:a loses read on topic "u"
     "#);
+    assert_eq!(acls.lock().unwrap().len(), 1);
+}
+
+#[test]
+fn removal_that_matches_no_acl_fails_unless_that_is_expected() {
+    let (cluster, _) = cluster(&[("t", "User:a", READ, ALLOW)]);
+    let remove =
+        |more: &[&str]| kr_on(&cluster, &[&["acl", "remove", "--principal", "b", "-y"], more].concat()).code;
+    assert_eq!([remove(&[]), remove(&["--dry-run"]), remove(&["--if-exists"])], [1, 1, 0]);
+}
+
+#[test]
+fn removal_fails_for_each_name_without_a_match() {
+    for (misspelled, named) in [(["--principal", "b"], "User:b"), (["--topic", "u"], "topic \"u\"")] {
+        let (cluster, acls) = cluster(&[("t", "User:a", READ, ALLOW)]);
+
+        let ran = kr_on(
+            &cluster,
+            &[&["acl", "remove", "--principal", "a", "--topic", "t", "-y"], &misspelled[..]].concat(),
+        );
+
+        assert!(ran.code == 1 && ran.stderr.contains(&format!("no ACL of {named}")), "{}", ran.page());
+        assert!(acls.lock().unwrap().is_empty());
+    }
+}
+
+#[test]
+fn removal_that_leaves_an_acl_which_it_means_fails() {
+    let (cluster, acls) = cluster(&[("*", "User:a", READ, ALLOW)]);
+    let ran = kr_on(&cluster, &["acl", "remove", "-t", "*", "--prefix", "--if-exists", "-y"]);
+    assert!(ran.code == 1 && ran.stderr.contains("without --prefix"), "{}", ran.page());
     assert_eq!(acls.lock().unwrap().len(), 1);
 }
 

@@ -185,7 +185,7 @@ fn undo_is_rejected_after_a_later_change() {
     desk.cluster.state().add_topic("orders", 1);
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
     assert_eq!(ran.code, 6);
-    assert!(ran.stderr.contains("because of later changes to topic \"orders\""), "{}", ran.stderr);
+    assert!(ran.stderr.contains("overwrites later changes to topic \"orders\""), "{}", ran.stderr);
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn undo_does_not_delete_a_topic_with_new_records() {
     assert_eq!(ran.code, 6, "{}", ran.page());
     assert!(desk.has("new"));
     assert!(desk.kr(&["undo", "show", "last"]).stdout.contains("2 records written"));
-    assert_eq!(desk.kr(&["undo", "apply", "last", "--yes", "--anyway"]).code, 0);
+    assert_eq!(desk.kr(&["undo", "apply", "last", "--yes", "--unsafe=changed-since"]).code, 0);
 }
 
 #[test]

@@ -245,7 +245,11 @@ fn export_spares_the_files_of_contexts_and_names_variables() {
     assert_eq!(shell.run(&format!("{export} client.properties")).0, 6);
     assert_eq!(shell.run(&format!("{export} -")).0, 2);
     assert!(!shell.done(&format!("{export} client")).contains("warning"));
-    assert!(shell.done(&format!("KR_SASL_USERNAME=v {export} client")).contains("of $KR_SASL_USERNAME"));
+    assert!(!shell.done(&format!("KR_SASL_USERNAME=v {export} client")).contains("warning"));
+    assert_eq!(
+        shell.done("KR_CLIENT_ID=shell context export p --as java"),
+        shell.done("context export p --as java")
+    );
     assert_eq!(shell.run(&format!("{export} .config/kr/config.toml")).0, 6);
 
     shell.write(
@@ -253,7 +257,7 @@ fn export_spares_the_files_of_contexts_and_names_variables() {
         "org.apache.kafka.common.security.plain.PlainLoginModule required username=u password=pw;",
     );
     shell.done("context add q -b q:1 -X sasl.jaas.config=file:jaas");
-    let export = "context export q --as java";
+    let export = "KR_CONTEXT=q context export --as java";
     assert!(!shell.done(export).contains("warning"));
     assert!(shell.done(&format!("KR_SASL_USERNAME=v {export}")).contains("of $KR_SASL_USERNAME"));
 }
@@ -263,7 +267,7 @@ fn selections_that_will_not_work_are_warned_of_even_with_quiet() {
     let shell = Shell::new();
     shell.done("context add prod -b p:1");
     shell.write("k.yml", "contexts:\n  test:\n    brokers: [t:1]\n");
-    assert!(shell.done("context import kafkactl k.yml --use -q").contains("--use has no effect"));
+    assert_eq!(shell.run("context import kafkactl k.yml --use -q").0, 2);
 
     shell.write(".kr.toml", "contexts.team.bootstrap_servers = 't:1'");
     assert!(shell.done("context export --as java -q").contains(".kr.toml"));
@@ -322,20 +326,21 @@ fn login_goes_with_its_registry() {
     shell.write("pw", "pw");
     let login = "-X schema.registry.username=own -X schema.registry.password=file:pw";
     shell.done(&format!("context add p -b p:1 --schema-registry-url http://p:2 {login}"));
-    shell.done("context add bare -b p:1 --schema-registry-url http://p:2");
+    shell.done("context add bare -b p:1 --schema-registry-url http://CLOSED");
     let export = |url: &str, options: &str| {
         let said = shell.done(&format!("KR_SCHEMA_REGISTRY_URL={url} {options} --as java --out f --replace"));
         (std::fs::read_to_string(shell.home.path().join("f")).unwrap(), said)
     };
-    let of_shell = |context: &str| format!("KR_BASIC_AUTH_USER_INFO=shell:pw context export {context}");
+    let of_shell = |command: &str| format!("KR_BASIC_AUTH_USER_INFO=shell:pw {command}");
 
     assert!(export("http://p:2/", "context export").0.contains("user.info=own:pw"));
     assert!(!export("http://q:2", "context export").0.contains("own:pw"));
-    assert!(export("http://q:2", &of_shell("p")).0.contains("own:pw"));
-    assert!(export("http://q:2", &of_shell("bare")).1.contains("goes to the schema registry"));
+    assert!(export("http://p:2", &of_shell("context export p")).0.contains("own:pw"));
+    let of_other_registry = of_shell("KR_SCHEMA_REGISTRY_URL=http://q:2 schema list -c bare --timeout 1s");
+    assert!(shell.run(&of_other_registry).1.contains("goes to the schema registry"));
     for url in ["", "http://p:2"] {
-        let (text, said) = export(url, &of_shell("p"));
-        assert!(text.contains("shell:pw") && !said.contains("goes to") && !said.contains("empty"), "{said}");
+        let (text, said) = export(url, &of_shell("context export"));
+        assert!(text.contains("shell:pw") && !said.contains("goes to"), "{said}");
     }
     assert!(export("", "context export").1.contains("is set but empty"));
     assert!(!export("", "KR_BOOTSTRAP_SERVERS=d:1 context export").1.contains("is set but empty"));
@@ -345,11 +350,14 @@ fn login_goes_with_its_registry() {
 fn password_of_other_brokers_is_warned_of() {
     let shell = Shell::new();
     shell.done(
-        "context add p -b p:1 -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN -X sasl.username=u",
+        "context add p -b CLOSED -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN -X sasl.username=u",
     );
-    for (brokers, warns) in [("q:1", true), ("p:1", false), ("", false)] {
-        let said = shell
-            .done(&format!("KR_BOOTSTRAP_SERVERS={brokers} KR_SASL_PASSWORD=x context export p --as java"));
+    for (brokers, warns) in [("q:1", true), ("CLOSED", false), ("", false)] {
+        let (_, said) = shell
+            .run(&format!("KR_BOOTSTRAP_SERVERS={brokers} KR_SASL_PASSWORD=x topic list -c p --timeout 1s"));
         assert_eq!(said.contains("goes to the brokers"), warns, "{said}");
     }
+
+    let (code, said) = shell.run("KR_SASL_PASSWORD=x context export p --as java");
+    assert!(code == 2 && said.contains("KR_CONTEXT=p"), "{said}");
 }

@@ -97,18 +97,13 @@ fn contexts_are_added_changed_renamed_and_removed() {
 }
 
 #[test]
-fn protecting_an_operation_without_confirmation_causes_a_warning() {
+fn protecting_an_operation_without_confirmation_is_refused() {
     let home = Home::new();
-    let ran =
-        home.run(&["context", "add", "a", "-b", "x:1", "--protect", "record.produce,topic.delete,group"]);
-    assert_eq!(ran.code, 0, "{}", ran.page());
-    let warnings: Vec<&str> = ran.stderr.lines().filter(|line| line.starts_with("warning")).collect();
-    assert_eq!(
-        warnings,
-        [
-            "warning: record.produce cannot be protected, because it never asks for confirmation; use --read-only instead"
-        ]
-    );
+    let add = |rules| home.run(&["context", "add", "a", "-b", "x:1", "--protect", rules]);
+
+    let refused = add("record.produce,topic.delete");
+    assert!(refused.code == 2 && refused.stderr.contains("--read-only"), "{}", refused.page());
+    assert_eq!(add("topic.delete,group").code, 0);
 }
 
 #[test]

@@ -59,9 +59,9 @@ fn move_to_a_full_disk_needs_unsafe() {
     let spacious = cluster(50);
     for line in ["reassign run -", "topic set-rf t 2", "logdir move t-0@1:/b", "logdir move --drain 1:/a"] {
         let ran = dry_run(&full, line);
-        assert!(ran.code == 6 && ran.stderr.contains("--unsafe"), "{line}: {}", ran.page());
+        assert!(ran.code == 6 && ran.stderr.contains("--unsafe=disk-space"), "{line}: {}", ran.page());
 
-        let ran = dry_run(&full, &format!("{line} --unsafe"));
+        let ran = dry_run(&full, &format!("{line} --unsafe=disk-space"));
         assert!(ran.code == 0 && ran.stderr.contains("out of disk space"), "{line}: {}", ran.page());
 
         let ran = dry_run(&spacious, line);

@@ -40,6 +40,10 @@ fn committed(cluster: &FakeCluster, group: &str, partition: i32) -> Option<i64> 
     state.groups.get(group)?.committed.get(&("orders".to_owned(), partition)).copied()
 }
 
+fn run(cluster: &FakeCluster, line: &str) -> Ran {
+    kr_on(cluster, &line.split(' ').collect::<Vec<_>>())
+}
+
 #[test]
 fn mistyped_group_gets_a_suggestion_even_with_quotes_in_its_name() {
     let cluster = cluster();
@@ -89,17 +93,17 @@ fn reset_asks_with_the_number_of_repeated_and_skipped_records() {
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 6]
     [stderr]
+    group "billing" skips up to 2 unread records
     about to reset the offsets of group "billing" in 1 partition at broker-1,broker-2 (cluster fake-cluster):
-      billing orders-0: 1 -> 3, skips 2 records
+      billing orders-0: 1 -> 3, skips up to 2 records
       group billing is Empty
-      in total, reads 0 records again and skips 2
+      in total, reads 0 records again and skips up to 2
     error: did not reset the offsets of group "billing" in 1 partition: not confirmed
     "#);
     assert_eq!(writes(&cluster), 0);
 }
 
 /// A reset checks the state of the group first, names active members, and verifies the committed offsets afterwards.
-/// The group may be empty or missing.
 #[test]
 fn reset_refuses_a_group_with_active_members() {
     let cluster = cluster();
@@ -111,16 +115,36 @@ fn reset_refuses_a_group_with_active_members() {
     hint: stop its members first, or wait for them to leave with --wait-empty 5m
     "#);
     assert_eq!(writes(&cluster), 0);
-    let reset = |group: &str| {
-        let args = ["group", "reset", group, "--topic", "orders", "--to", "2", "--yes", "-o", "json"];
-        let ran = kr_on(&cluster, &args);
-        assert_eq!(ran.code, 0, "{}", ran.page());
-        json(&ran)
-    };
-    for group in ["billing", "absent"] {
-        assert_eq!(reset(group)["items"][1]["verified"], true);
-        assert_eq!(committed(&cluster, group, 1), Some(2));
+
+    let ran = run(&cluster, "group reset billing --topic orders --to 2 --yes -o json");
+    assert_eq!((ran.code, &json(&ran)["items"][0]["verified"]), (0, &Value::Bool(true)), "{}", ran.page());
+    assert_eq!(committed(&cluster, "billing", 0), Some(2));
+}
+
+#[test]
+fn unknown_group_stops_the_whole_reset() {
+    for (words, hint) in [
+        ("biling -t orders:0,1 --to earliest", "`kr group create biling --topic orders:0,1 --to earliest"),
+        ("biling -t orders --to earliest", "did you mean `kr group reset billing -t orders --to earliest`?"),
+        ("billing biling --all-topics --to earliest", "--unsafe=unknown-group"),
+        ("biling --all-topics --to +1", "`kr group create biling --topic TOPIC --to POSITION"),
+        ("biling --to group:billing", "`kr group clone billing biling"),
+    ] {
+        let cluster = cluster();
+        let ran = run(&cluster, &format!("group reset {words} --yes"));
+
+        assert_eq!((ran.code, writes(&cluster)), (6, 0), "{words}: {}", ran.page());
+        assert!(ran.stderr.contains("group \"biling\" does not exist"), "{words}: {}", ran.page());
+        assert!(ran.stderr.contains(hint), "{words}: {}", ran.page());
     }
+}
+
+#[test]
+fn import_creates_a_group_silently() {
+    let cluster = cluster();
+    let setting = Setting { stdin: b"orders,0,3\n".to_vec(), ..Setting::clean() };
+    let ran = kr_with(&cluster, setting, &["offset", "import", "-", "new", "--yes", "-q"]);
+    assert_eq!((ran.code, ran.stderr.as_str(), committed(&cluster, "new", 0)), (0, "", Some(3)));
 }
 
 /// If an accepted commit is missing when the offsets are read back, the reset has failed.
@@ -158,18 +182,74 @@ fn reset_reports_each_partition_separately() {
     GROUP    TOPIC   PARTITION  BEFORE  AFTER  READ AGAIN  SKIPPED  OUTCOME
     billing  orders          0       1      3           0        2  set
     [stderr]
+    group "billing" skips up to 3 unread records
     error: cannot set the offset of group "billing" in orders-1: this user needs Read on the topic (TOPIC_AUTHORIZATION_FAILED)
     "#);
     // The committed value is an actual offset, never -1.
     assert_eq!((committed(&cluster, "billing", 0), committed(&cluster, "billing", 1)), (Some(3), Some(2)));
 }
 
-/// An offset out of range is replaced by the nearest valid one, which is reported.
 #[test]
-fn reset_replaces_an_offset_out_of_range_by_the_nearest() {
+fn offset_beyond_the_log_end_is_refused() {
+    for line in [
+        "group reset billing -t orders:0 --to 4",
+        "group reset billing -t orders --to +3",
+        "group reset billing -t orders -t long --to 4",
+        "group create new -t orders --to 4",
+        "group clone ahead new",
+        "offset import - billing",
+    ] {
+        let cluster = cluster_with_a_long_topic();
+        cluster
+            .state()
+            .groups
+            .entry("ahead".to_owned())
+            .or_default()
+            .committed
+            .insert(("orders".to_owned(), 0), 4);
+        let setting = Setting { stdin: b"orders,0,4\norders,1,0\n".to_vec(), ..Setting::clean() };
+        let ran = kr_with(&cluster, setting, &line.split(' ').chain(["--yes"]).collect::<Vec<_>>());
+
+        assert_eq!((ran.code, writes(&cluster)), (6, 0), "{line}: {}", ran.page());
+        assert!(
+            ran.stderr.contains("offset 4 is beyond the end of orders-0, which is 3"),
+            "{line}: {}",
+            ran.page()
+        );
+    }
+}
+
+#[test]
+fn position_that_fits_the_unread_records_gets_no_warning() {
+    let cluster = cluster_with_a_long_topic();
+    cluster.state().add_topic("empty", 1);
+    for line in [
+        "group reset billing -t orders --to +2",
+        "group reset billing -t orders --to 3",
+        "group reset billing -t orders -t long --to 4",
+        "group reset billing -t orders -t long --to +1",
+        "group reset billing -t orders --to -9",
+        "group create new -t orders -t empty --to 2",
+    ] {
+        let ran = run(&cluster, &format!("{line} --yes"));
+        assert!(ran.code == 0 && !ran.stderr.contains("warning"), "{line}: {}", ran.page());
+    }
+}
+
+/// Adds the topic `long`, which ends at 6.
+fn cluster_with_a_long_topic() -> FakeCluster {
     let cluster = cluster();
-    let args = ["group", "reset", "billing", "-t", "orders:0", "--to", "77", "--execute", "-o", "json"];
-    let item = json(&kr_on(&cluster, &args))["items"][0].clone();
+    cluster.state().add_topic("long", 1);
+    cluster.state().partition("long", 0).append(&batch(&["a"; 6], Codec::None)).unwrap();
+    cluster
+}
+
+#[test]
+fn overridden_offset_beyond_the_log_end_becomes_the_end() {
+    let cluster = cluster();
+    let ran =
+        run(&cluster, "group reset billing -t orders:0 --to 77 --execute --unsafe=beyond-log-end -o json");
+    let item = json(&ran)["items"][0].clone();
     assert_eq!((&item["new"], &item["out_of_range"]), (&3.into(), &77.into()));
     assert_eq!(committed(&cluster, "billing", 0), Some(3));
 }
@@ -190,7 +270,6 @@ fn offsets_that_belong_together_are_set_whole_or_not_at_all() {
     for line in [
         "group reset billing -t orders -t audit --to +1",
         "group reset billing busy -t orders --to +1",
-        "group reset billing nope --all-topics --to -1",
         "group reset billing -t orders -t nope --to -1h",
         "group create new -t orders -t nope --to earliest --if-not-exists",
         "group create new -t orders:0,7 --to earliest",
@@ -204,7 +283,7 @@ fn offsets_that_belong_together_are_set_whole_or_not_at_all() {
 
             let code = if line.contains("busy") { 6 } else { 1 };
             assert_eq!((ran.code, writes(&cluster)), (code, 0), "{line}: {}", ran.page());
-            assert!(ran.stderr.contains("warning: no offsets"), "{line}: {}", ran.page());
+            assert!(ran.stderr.contains("error: no offsets"), "{line}: {}", ran.page());
             assert!(!ran.stdout.contains("orders"), "{line}: {}", ran.page());
         }
     }

@@ -69,6 +69,7 @@ mod usage;
 mod vocabulary;
 mod waiting;
 mod watch;
+mod whole_lines;
 
 use std::collections::VecDeque;
 use std::io::{Cursor, Write};

@@ -147,7 +147,7 @@ fn check_names_the_field_and_the_readers() {
     project.expect(
         "schema check order-value ~/new.avsc",
         0,
-        "warning: there is no subject \"order-value\"; did you mean",
+        "note: there is no subject \"order-value\"; did you mean",
     );
     project.expect("schema check ~/new.avsc orders-value", 2, "the new schema must come last");
     project.expect("schema register orders-value ~/new.avsc --dry-run", 1, "Order.note:");
@@ -340,8 +340,8 @@ fn level_is_restored_only_on_its_registry_and_only_if_it_is_unchanged() {
         "was made on the schema registry URL",
     );
     project.registry.call("PUT", "/config", &json!({ "compatibility": "FULL" }));
-    project.expect("undo apply last", 6, "because of later changes to compatibility level of the registry");
-    project.items("undo apply last --anyway");
+    project.expect("undo apply last", 6, "overwrites later changes to compatibility level of the registry");
+    project.items("undo apply last --unsafe=changed-since");
     let wanted = json!([{ "subject": "orders-value", "level": "BACKWARD", "is_default": true }]);
     assert_eq!(project.items("schema compatibility get orders-value"), wanted);
 }

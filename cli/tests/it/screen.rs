@@ -327,6 +327,7 @@ async fn confirmed_reset_and_drain_do_what_their_dialogs_have_shown() {
     assert!(moved.code == 0 && moved.output.contains("early") && !moved.output.contains("late"), "{moved:?}");
 
     elsewhere(&cluster, "produce late -p 0", "1\n2\n").await;
+    elsewhere(&cluster, "group create g --topic late:0 --to earliest", "").await;
     let topic = Some("late:0".to_owned());
     let reset = ChangeRequest::ResetOffsets { group: "g".into(), topic, to: "latest".to_owned() };
     assert_eq!(screen.run(&reset, true).await.code, 0);
@@ -372,9 +373,9 @@ async fn topic_is_created_grown_and_configured_through_forms() {
         screen.press("enter");
         // Only a change that loses something needs the name.
         if text.contains("retention") {
-            screen.shows("older records will be deleted").await;
+            screen.shows("can delete records").await;
             screen.shows("type events to confirm").await;
-            assert_eq!(screen.text().matches("older records will be deleted").count(), 1);
+            assert_eq!(screen.text().matches("can delete records").count(), 1);
             screen.write("events");
             screen.press("enter");
         } else {

@@ -196,15 +196,15 @@ fn set_rf_drops_dead_replicas_first() {
         partition.leader = 1;
     }
     drop(state);
-    insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2"]).page(), @r#"
+    insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2", "--yes"]).page(), @r#"
     [exit 0]
     TOPIC   PARTITION  FROM   TO   TO COPY  OUTCOME
     orders          0  9,1,2  2,1        -  started
     orders          1  9,1,2  1,2        -  started
     [stderr]
-    warning: broker 9 is down, so the plan takes partitions from it; if it will return, plan again then
-    warning: broker 2 only follows now, and becomes a leader; if it was demoted, use --exclude-broker 2
-    the planned leader is not elected for 1 partition: this command does not wait for the moves; later, run `kr partition leaders elect --preferred --topic orders`
+    note: the planned leader is not elected for 1 partition: this command does not wait for the moves; later, run `kr partition leaders elect --preferred --topic orders`
+    note: broker 9 is down, so the plan takes partitions from it; if it will return, plan again then
+    note: broker 2 only follows now, and becomes a leader; if it was demoted, use --exclude-broker 2
     warning: afterwards, topic orders: replication factor equals min.insync.replicas (replication factor 2, min.insync.replicas 2; check P07)
     "#);
     let ran = kr_on(&cluster, &["topic", "set-rf", "orders", "1", "--dry-run"]);
@@ -255,7 +255,7 @@ fn describe_orders(cluster: &FakeCluster) -> [String; 2] {
 fn missing_topic_stops_only_a_trim_or_a_config_that_deletes_records() {
     for (line, is_stopped) in [
         ("topic trim orders 1 --to end", true),
-        ("topic config set orders retention.ms=7 days", true),
+        ("topic config set orders nope retention.ms=7", true),
         ("topic config set orders nope retention.ms=7d", false),
         ("topic delete orders nope", false),
     ] {

@@ -229,6 +229,7 @@ fn create_dry_run_is_validated_by_the_cluster() {
         ],
         "warnings": [],
         "refusals": [],
+        "findings": [],
         "partitions": []
       },
       "errors": []

@@ -13,18 +13,6 @@ const OTHER_MEANINGS: [(&str, &str); 5] = [
     ("topic list", "count"),
 ];
 
-/// Commands with a guard, each with the released name of `--unsafe`.
-const GUARDS: [(&str, &str); 8] = [
-    ("apply", "allow-lockout"),
-    ("broker unregister", "even-active"),
-    ("dev import", "force"),
-    ("dev node replace-disk", "allow-data-loss"),
-    ("feature downgrade", "unsafe"),
-    ("quorum remove", "unsafe-majority"),
-    ("txn abort", "even-alive"),
-    ("undo apply", "anyway"),
-];
-
 /// Released commands that repeat another one, each with the command that help shows.
 const NEAR_DUPLICATES: [(&str, &str); 8] = [
     ("cluster nodes", "broker list"),
@@ -59,8 +47,7 @@ fn all_commands(command: &Command) -> Vec<&Command> {
 fn help_shows_one_word_for_each_thing() {
     let root = tree::full();
     let others = OPTIONS.iter().flat_map(|(_, others)| others.iter().copied());
-    let guards = GUARDS.iter().map(|(_, name)| *name).filter(|name| *name != "unsafe");
-    let others: Vec<&str> = others.chain(guards).chain(["fail", "check"]).collect();
+    let others: Vec<&str> = others.chain(["fail", "check"]).collect();
     for leaf in shown_leaves(&root) {
         for (name, arg) in shown_options(leaf.command) {
             let has_other_meaning = OTHER_MEANINGS.contains(&(leaf.path.as_str(), name));
@@ -101,16 +88,6 @@ fn other_spellings_are_accepted_wherever_their_word_is() {
         ("kr dev fault remove 1", "kr dev fault delete 1"),
     ] {
         assert_eq!(parsed(line), parsed(other));
-    }
-}
-
-#[test]
-fn released_names_override_only_the_guard_of_their_command() {
-    let root = tree::full();
-    for (path, released) in GUARDS {
-        let (_, arg) = shown_options(find(&root, path)).find(|(name, _)| *name == "unsafe").expect(path);
-        let others: Vec<&str> = long_names(arg).filter(|name| *name != "unsafe").collect();
-        assert_eq!(others, Vec::from_iter((released != "unsafe").then_some(released)), "{path}");
     }
 }
 

@@ -15,10 +15,13 @@ pub const YAML_REFUSAL: &str = "it is YAML; use JSON, such as that of `kr connec
 /// Maximum number of commas and opening brackets in JSON. Each can start an object, which needs about 500 bytes.
 const SEPARATORS_MAX: usize = 500_000;
 
+/// Key with the state in which a connector is created (KIP-980).
+const INITIAL_STATE: &str = "initial_state";
+
 /// Keys that a worker or `kr connect describe` puts beside `config`, apart from the list of topics.
 const ENVELOPE_KEYS: [&str; 11] = [
     "name",
-    "initial_state",
+    INITIAL_STATE,
     "type",
     "tasks",
     "state",
@@ -39,8 +42,6 @@ pub struct Definition {
     pub config: Config,
     /// State in which it is created.
     pub initial_state: TargetState,
-    /// Unknown keys beside `config`, which may be misplaced settings.
-    pub ignored_keys: Vec<String>,
 }
 
 /// Returns true if a text starts like JSON.
@@ -60,7 +61,7 @@ pub fn parse(text: &str, name: Option<&str>) -> Result<Vec<Definition>, String> 
             return Err(YAML_REFUSAL.to_owned());
         }
         let values = kr_text::properties::parse(text).into_iter().collect_map();
-        return Ok(vec![definition(values, name, TargetState::Running)?]);
+        return Ok(vec![definition(values, name, None)?]);
     }
 
     if text.matches([',', '[', '{']).nth(SEPARATORS_MAX).is_some() {
@@ -123,7 +124,7 @@ fn of_json(object: Value, name: Option<&str>) -> Result<Definition, String> {
         return Err("a connector must be a JSON object".to_owned());
     };
     let Some(config) = object.remove("config") else {
-        return definition(values_of(object)?, name, TargetState::Running);
+        return definition(values_of(object)?, name, None);
     };
     let Value::Object(config) = config else { return Err("\"config\" must be a JSON object".to_owned()) };
 
@@ -135,27 +136,35 @@ fn of_json(object: Value, name: Option<&str>) -> Result<Definition, String> {
         }
     }
 
-    let state = initial_state(&object)?;
-    object.retain(|key, value| !is_of_envelope(key, value));
-    Ok(Definition { ignored_keys: object.keys().cloned().collect(), ..definition(values, name, state)? })
+    if let Some((key, _)) = object.iter().find(|(key, value)| !is_of_envelope(key, value)) {
+        return Err(format!(
+            "\"{key}\" is outside \"config\", where it has no effect; move it there, or remove it"
+        ));
+    }
+    definition(values, name, state_of_envelope(&object)?)
 }
 
 /// Returns the state in `initial_state`, or else the one that `kr connect describe` has reported.
-fn initial_state(envelope: &Map<String, Value>) -> Result<TargetState, &'static str> {
-    let parse =
-        |name: &str| TargetState::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name));
-    if let Some(name) = envelope.get("initial_state").and_then(Value::as_str) {
-        return parse(name).ok_or("\"initial_state\" must be RUNNING, PAUSED or STOPPED");
+fn state_of_envelope(envelope: &Map<String, Value>) -> Result<Option<TargetState>, &'static str> {
+    if let Some(name) = envelope.get(INITIAL_STATE).and_then(Value::as_str) {
+        return parse_state(name).map(Some);
     }
 
     // If `state` is `failed` or `changing`, the first instance still has the state of the connector itself.
     let own_state = envelope.get("instances").and_then(|instances| instances.pointer("/0/state"));
     let mut reported = envelope.get("state").into_iter().chain(own_state).filter_map(Value::as_str);
-    Ok(reported.find_map(parse).unwrap_or(TargetState::Running))
+    Ok(reported.find_map(|name| parse_state(name).ok()))
+}
+
+fn parse_state(name: &str) -> Result<TargetState, &'static str> {
+    let found = TargetState::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name.trim()));
+    found.ok_or("\"initial_state\" must be RUNNING, PAUSED or STOPPED")
 }
 
 fn is_of_envelope(key: &str, value: &Value) -> bool {
-    ENVELOPE_KEYS.contains(&key) || (key == "topics" && !value.is_string())
+    // JSON has no comments, so people write keys such as `_comment` and `//`. Editors read `$schema`.
+    let is_comment = key.starts_with(['_', '/', '#', '$']);
+    ENVELOPE_KEYS.contains(&key) || is_comment || (key == "topics" && !value.is_string())
 }
 
 /// Converts numbers and booleans to text, as a worker does.
@@ -177,10 +186,11 @@ fn values_of(object: Map<String, Value>) -> Result<BTreeMap<String, String>, Str
     Ok(values)
 }
 
+/// Returns the definition of a config. Unless the envelope has a `state`, the config may have one.
 fn definition(
     mut values: BTreeMap<String, String>,
     name: Option<&str>,
-    initial_state: TargetState,
+    state: Option<TargetState>,
 ) -> Result<Definition, String> {
     check_key_count(values.len())?;
     if values.get("connector.class").is_none_or(|class| class.trim().is_empty()) {
@@ -196,7 +206,13 @@ fn definition(
         return Err("it has no name; add one, or use --name".to_owned());
     }
     values.insert("name".to_owned(), name.clone());
-    Ok(Definition { name, config: Config::new(values), initial_state, ignored_keys: Vec::new() })
+
+    let initial_state = match (state, values.get(INITIAL_STATE)) {
+        (Some(state), _) => state,
+        (None, Some(name)) => parse_state(name)?,
+        (None, None) => TargetState::Running,
+    };
+    Ok(Definition { name, config: Config::new(values), initial_state })
 }
 
 #[cfg(test)]
@@ -212,6 +228,10 @@ mod tests {
             (
                 r#"{"items": [{"name": "b", "state": "failed", "config": {"name": "b", "connector.class": "C", "tasks.max": "1"}}]}"#,
                 Some("a"),
+            ),
+            (
+                r#"{"name": "a", "_comment": "x", "config": {"connector.class": "C", "tasks.max": 1}, "tasks": [], "type": "sink"}"#,
+                None,
             ),
             ("# a sink\r\nname=a\r\nconnector.class = C \r\ntasks.max:1", None),
             ("name: a\n  connector.class: C\ntasks.max: 1", None),
@@ -236,6 +256,13 @@ mod tests {
             let text = format!(r#"{{{envelope}, "config": {{"connector.class": "C"}}}}"#);
             assert_eq!(parse(&text, Some("a")).unwrap()[0].initial_state, state, "{envelope}");
         }
+    }
+
+    #[test]
+    fn initial_state_in_properties_applies() {
+        let state = |name| parse(&format!("connector.class=C\ninitial_state={name}"), Some("a"));
+        assert_eq!(state("STOPPED").unwrap()[0].initial_state, TargetState::Stopped);
+        assert!(state("off").unwrap_err().contains("must be RUNNING"));
     }
 
     #[test]

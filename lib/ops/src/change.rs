@@ -1,5 +1,5 @@
 //! Changes to a cluster as data. Single commands, `kr apply`, `kr undo` and `kr tui` differ only in how they arrive at an
-//! [`Intent`]. Its risk, warnings and refusals come from [`crate::review`], and [`crate::send`] sends it.
+//! [`Intent`]. Its risk and findings come from [`crate::review`], and [`crate::send`] sends it.
 //!
 //! A [`Change`] is one step, with all the objects that are sent together.
 
@@ -19,6 +19,7 @@ use kr_wire::ids::{DirectoryId, NodeId, Offset, PartitionId, TopicId};
 
 use crate::acl::right::Right;
 use crate::config::key_change::{KeyChange, TargetName};
+use crate::finding::{Finding, Overrides};
 use crate::keys::Placement;
 use crate::passwords::PasswordSource;
 use crate::reassign::earlier_runs::EarlierPart;
@@ -41,16 +42,16 @@ pub struct Intent {
     pub kept_rights: Vec<Right>,
     /// Consequences that an earlier review has found ([`crate::review::Review::consequences`]). Any other is refused.
     pub accepted: Option<BTreeSet<String>>,
-    /// True if the user overrides the refusals with `--unsafe`.
-    pub is_unsafe: bool,
+    /// Mistakes that the user overrides with `--unsafe`.
+    pub overrides: Overrides,
     /// True if the user asks for a state, so that it is no failure if someone else creates or deletes an object first.
     pub wants_state: bool,
     /// True if moves and cancellations leave the throttles that are no longer needed.
     pub keeps_throttles: bool,
     /// True if the configs are throttles, which may only change while no running move needs them.
     pub clears_stale_throttles: bool,
-    /// Warnings of effects that the command line does not ask for. They need a confirmation, even in a script.
-    pub side_effects: Vec<String>,
+    /// Findings of the planner, which the review cannot derive from the steps.
+    pub findings: Vec<Finding>,
     /// Id of the journal entry that the changes undo.
     pub undoes: Option<String>,
 }
@@ -69,6 +70,8 @@ pub enum Source {
     Command,
     /// They were computed from cluster files or from the journal, so the user has not seen them yet.
     Computed,
+    /// The user has named them in a line for one of Kafka's scripts.
+    Script,
 }
 
 /// One step of a change.
@@ -190,7 +193,7 @@ pub struct ReplicaMoves {
     /// Topics that an earlier step grows, each with its old number of partitions and its new replication factor. The
     /// controller places their new, empty partitions, so those moves are planned only when the step is sent.
     pub grown: BTreeMap<String, (i32, usize)>,
-    /// Partitions whose preferred leaders are elected after the moves. A failed election is only a warning.
+    /// Partitions whose preferred leaders are elected after the moves. A failed election leaves the moves in place.
     pub elections: BTreeSet<TopicPartition>,
     /// Part of the plan that earlier runs have begun.
     pub earlier: EarlierPart,
@@ -250,6 +253,8 @@ pub struct NewCredential {
     pub mechanism: ScramMechanism,
     /// True if the user has a credential for this mechanism already.
     pub replaces: bool,
+    /// True if the credential may have this password already, and is set only because Kafka cannot compare passwords.
+    pub may_be_unchanged: bool,
     /// Number of iterations of the hash.
     pub iterations: u32,
     /// Password.

@@ -25,6 +25,7 @@ pub mod diff;
 pub mod error;
 pub mod export;
 pub mod facts;
+pub mod finding;
 pub mod group;
 pub mod identity;
 pub mod keys;

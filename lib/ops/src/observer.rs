@@ -1,4 +1,4 @@
-//! Events that an operation reports while it runs: warnings, progress, and undo data.
+//! Events that an operation reports while it runs: findings, progress, and undo data.
 //!
 //! Results are return values. An event is something that must reach the user or the journal even if the operation fails
 //! or is interrupted afterwards.
@@ -6,18 +6,22 @@
 use kr_client::undo::UndoData;
 use kr_text::list::remainder;
 
+use crate::finding::Finding;
+
 /// Maximum number of warnings of one kind.
 const WARNINGS_MAX: usize = 10;
 
 /// Event of a running operation. Texts are lower-case, without a full stop.
 #[derive(Debug)]
 pub enum Event {
-    /// Risk or problem that the user must see.
+    /// Notes or missing parts of one kind. Consequences and mistakes must be known before the change, in its review.
+    Findings(Vec<Finding>),
+    /// Problem of the cluster or of a read. A problem of a change is a finding.
     Warning(String),
     /// Advice about the preceding warning.
     Hint(String),
-    /// Information that the user may turn off.
-    Note(String),
+    /// Progress that the user may turn off.
+    Status(String),
     /// Progress of a step that copies data.
     Progress(StepProgress),
     /// End of that step, successful or not.
@@ -59,19 +63,33 @@ impl Observer for Vec<Event> {
 }
 
 impl dyn Observer + '_ {
-    /// Reports a warning.
+    /// Reports a problem of the cluster or of a read.
     pub fn warn(&mut self, text: String) {
         self.notify(Event::Warning(text));
     }
 
-    /// Reports a note.
+    /// Reports progress.
+    pub fn status(&mut self, text: String) {
+        self.notify(Event::Status(text));
+    }
+
+    /// Reports a fact that is true and harmless.
     pub fn note(&mut self, text: String) {
-        self.notify(Event::Note(text));
+        self.report([Finding::note(text)]);
+    }
+
+    /// Reports a missing part of the result, so that the exit code is not 0.
+    pub fn incomplete(&mut self, text: String) {
+        self.report([Finding::incomplete(text)]);
+    }
+
+    /// Reports notes or missing parts of one kind.
+    pub fn report(&mut self, findings: impl IntoIterator<Item = Finding>) {
+        self.notify(Event::Findings(findings.into_iter().collect()));
     }
 }
 
-/// Reports the first warnings of one kind about a planned change, and the number of the others. Unlike the effects of a
-/// plan, they also appear in dry runs and with `--yes`.
+/// Reports the first warnings of one kind, and the number of the others.
 pub fn warn_each(observer: &mut dyn Observer, warnings: impl IntoIterator<Item = String>) {
     let mut warnings = warnings.into_iter();
     warnings.by_ref().take(WARNINGS_MAX).for_each(|warning| observer.warn(warning));

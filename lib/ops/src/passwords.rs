@@ -13,8 +13,8 @@ use crate::manifest::{Loaded, Object};
 pub type Passwords = BTreeMap<String, Secret>;
 
 /// Returns the users that need a password for these changes.
-pub fn users_of(changes: &[Change]) -> BTreeSet<&str> {
-    let users = changes.iter().filter_map(|change| match change {
+pub fn users_of<'a>(changes: impl IntoIterator<Item = &'a Change>) -> BTreeSet<&'a str> {
+    let users = changes.into_iter().filter_map(|change| match change {
         Change::SetCredential { user, .. } => Some(user.as_str()),
         _ => None,
     });

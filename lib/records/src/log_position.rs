@@ -42,7 +42,7 @@ pub enum LogPosition {
 pub enum PositionError {
     /// The text has none of the supported forms.
     Unknown(String),
-    /// The text can be an offset or a time. The message explains how to write each.
+    /// The text can be an offset or a time, or its time zone is unclear. The message explains how to write it.
     Ambiguous(String),
 }
 
@@ -72,8 +72,8 @@ impl LogPosition {
         }
         let time = || match time::parse_time(text, now, &zone::current()) {
             Ok(ms) => Ok(Self::Time(ms)),
-            Err(error @ TimeError::Ambiguous { .. }) => Err(PositionError::Ambiguous(error.to_string())),
             Err(TimeError::Unknown { .. }) => Err(unknown()),
+            Err(error) => Err(PositionError::Ambiguous(error.to_string())),
         };
         // A text that is not a number, or is too large for an offset, can still be a time.
         let Ok(number) = text.parse::<i64>() else { return time() };

@@ -41,7 +41,7 @@ struct Search<T> {
 pub struct Newest<T> {
     /// The newest records, oldest first.
     pub records: Vec<T>,
-    /// Log end offsets of the partitions.
+    /// Offsets at which the search of each partition began: the stop position, or else the log end.
     pub ends: BTreeMap<TopicPartition, Offset>,
     /// Partitions that could not be read.
     pub lost: Vec<(TopicPartition, Error)>,
@@ -49,7 +49,7 @@ pub struct Newest<T> {
     pub notices: Vec<(TopicPartition, ReadNotice)>,
 }
 
-/// Returns the newest records of partitions, ignoring the start and end positions of the plans.
+/// Returns the newest records before the stop position of each plan. The start positions are ignored.
 ///
 /// Each partition is read backwards in growing windows, until `count` of its records are selected or none is left.
 /// `select` returns what to keep of a record, or `None` if the record does not count.
@@ -122,15 +122,14 @@ pub async fn find<T>(
     Ok(found)
 }
 
-/// Returns the full offset range of each partition, and adds the ends, notices and errors to `found`.
+/// Returns the offset range of each partition up to its stop position, and adds the ends, notices and errors to `found`.
 async fn look_up_ranges<T>(
     client: &Client,
     plans: &[ReadPlan],
     options: &ConsumerOptions,
     found: &mut Newest<T>,
 ) -> Vec<OffsetRange> {
-    let whole =
-        |plan: &ReadPlan| ReadPlan { start: StartAt::Earliest, to_the_end: true, stop: None, ..plan.clone() };
+    let whole = |plan: &ReadPlan| ReadPlan { start: StartAt::Earliest, to_the_end: true, ..plan.clone() };
     let whole: Vec<ReadPlan> = plans.iter().map(whole).collect();
 
     let mut ranges = Vec::new();

@@ -14,6 +14,8 @@ use kr_schema::limits::MAX_SCHEMA_BYTES;
 use kr_schema::{Format, Import, Schema, SchemaError};
 use serde_json::Value;
 
+use crate::envelope::{self, InnerSchema};
+
 /// Endings of files with a `FileDescriptorSet`.
 const DESCRIPTOR_EXTENSIONS: [&str; 6] = ["desc", "dsc", "pb", "binpb", "protoset", "fds"];
 
@@ -49,6 +51,14 @@ pub enum FileError {
         path: PathBuf,
         /// Cause.
         error: SchemaError,
+    },
+    /// The file is JSON, but not just one schema.
+    #[error("cannot use {}: {reason}", path.display())]
+    Envelope {
+        /// Path of the file.
+        path: PathBuf,
+        /// Cause, as a clause.
+        reason: String,
     },
     /// An import is not in a directory that the user has offered.
     #[error("cannot use the import {name}: {} is not below the directory of the schema, of -I, or the working directory", path.display())]
@@ -119,7 +129,18 @@ impl Loader<'_> {
         }
 
         let text = kr_text::file::decode(bytes).map_err(|error| unreadable(path)(error.into()))?;
-        let format = self.format.unwrap_or_else(|| format_of(path, &text));
+        let inner = envelope::unwrap(&text)
+            .map_err(|reason| FileError::Envelope { path: path.to_owned(), reason })?;
+        let InnerSchema { text, format } =
+            inner.unwrap_or_else(|| InnerSchema { format: format_of(path, &text), text });
+        if self.format.is_none() && format == Format::Json && envelope::is_other_object(&text) {
+            let reason =
+                "it has no \"type\" or other keyword, so as a JSON Schema it would accept everything"
+                    .to_owned();
+            return Err(FileError::Envelope { path: path.to_owned(), reason });
+        }
+        let format = self.format.unwrap_or(format);
+
         let mut imports = self.known.to_vec();
         let mut files = vec![path.to_owned()];
 

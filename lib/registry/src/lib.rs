@@ -10,6 +10,7 @@ mod apicurio;
 mod cache;
 mod check;
 mod context;
+mod envelope;
 pub mod files;
 mod import;
 mod levels;

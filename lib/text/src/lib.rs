@@ -8,7 +8,8 @@
 //! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
 //! [`wildcard`] matches names with patterns, [`spelling`] suggests a name for a mistyped one, and [`shorten`] cuts long
 //! text. [`local_time`] shows times in that zone, and [`list`] joins and shortens lists.
-//! [`causes`] joins the messages of an error. [`settings_file`] reads the settings of a server from a properties file,
+//! [`causes`] joins the messages of an error, and [`message`] has the levels of those on standard error.
+//! [`settings_file`] reads the settings of a server from a properties file,
 //! an [`env_file`] or a Compose file. Nothing here is specific to Kafka.
 
 pub mod causes;
@@ -24,6 +25,7 @@ pub mod java_number;
 pub mod json;
 pub mod list;
 pub mod local_time;
+pub mod message;
 mod named_enum;
 pub mod names;
 pub mod nesting;

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `now` | this moment |
 //! | `2026-01-31T12:00:00Z`, `2026-01-31 12:00`, `2026-01-31` | a date and time; without an offset it is local |
+//! | `2026-01-31T12:00[Asia/Tokyo]` | a date and time in that zone |
 //! | `@1700000000`, `@1700000000000` | seconds, milliseconds, micro- or nanoseconds since 1970 |
 //! | `@09:15`, `@09:15:30` | that local time of today |
 //! | `1700000000` | the same, unless the digits can also be read as a date |
@@ -12,7 +13,7 @@
 use std::fmt;
 
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, civil};
+use jiff::{Timestamp, Zoned, civil};
 
 use crate::duration::parse_span;
 
@@ -34,6 +35,16 @@ pub enum TimeError {
         /// The date with separators.
         date: String,
     },
+    /// The time has no offset, and `TZ` names no time zone of this machine.
+    UnknownLocalZone {
+        /// Input text.
+        text: String,
+    },
+    /// The zone in brackets does not exist on this machine, or has another offset at that time.
+    WrongZone {
+        /// Input text.
+        text: String,
+    },
 }
 
 impl fmt::Display for TimeError {
@@ -43,6 +54,14 @@ impl fmt::Display for TimeError {
             Self::Ambiguous { text, date } => {
                 write!(f, "`{text}` is ambiguous: use {date} for the date, or @{text} for a time since 1970")
             }
+            Self::UnknownLocalZone { text } => write!(
+                f,
+                "`{text}` is a local time, but TZ is not a time zone on this machine: correct TZ, or use --utc"
+            ),
+            Self::WrongZone { text } => write!(
+                f,
+                "`{text}` has a time zone that is unknown or contradicts its offset: use only an offset, such as +09:00"
+            ),
         }
     }
 }
@@ -52,7 +71,7 @@ impl std::error::Error for TimeError {}
 /// Reads a point in time as milliseconds since 1970. Times without an offset are those of `zone`.
 ///
 /// # Errors
-/// It is not a time, or can be read in two ways; the message says how to write it.
+/// It is not a time, can be read in two ways, or needs a zone that is unknown; the message says how to write it.
 pub fn parse_time(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, TimeError> {
     let text = text.trim();
     let unknown = || TimeError::Unknown { text: text.to_owned() };
@@ -73,14 +92,27 @@ pub fn parse_time(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, Ti
         return at.map(|at| at.as_millisecond().max(0)).ok_or_else(unknown);
     }
 
+    if let Some((local, name)) = plain.strip_suffix(']').and_then(|rest| rest.split_once('['))
+        && local.parse::<civil::DateTime>().is_ok()
+    {
+        // An offset is enough on a machine that lacks the zone.
+        let by_offset = || plain.parse::<Timestamp>().ok().filter(|_| TimeZone::get(name).is_err());
+        let timestamp = plain.parse::<Zoned>().ok().map(|zoned| zoned.timestamp()).or_else(by_offset);
+        return timestamp
+            .map(Timestamp::as_millisecond)
+            .ok_or_else(|| TimeError::WrongZone { text: text.to_owned() });
+    }
     if let Ok(timestamp) = plain.parse::<Timestamp>() {
         return Ok(timestamp.as_millisecond());
     }
     let of_today = time_of_day(plain)
         .filter(|_| is_marked)
         .map(|time| now.to_zoned(zone.clone()).date().to_datetime(time));
-    let local = of_today.or_else(|| plain.parse().ok()).and_then(|local| local.to_zoned(zone.clone()).ok());
-    local.map(|local| local.timestamp().as_millisecond()).ok_or_else(unknown)
+    let local = of_today.or_else(|| plain.parse().ok()).ok_or_else(unknown)?;
+    if zone.is_unknown() {
+        return Err(TimeError::UnknownLocalZone { text: text.to_owned() });
+    }
+    local.to_zoned(zone.clone()).map(|local| local.timestamp().as_millisecond()).map_err(|_| unknown())
 }
 
 /// Parses `9:15`, `09:15:30` or `09:15:30.123`.
@@ -209,6 +241,30 @@ mod tests {
     fn other_texts_are_refused_with_the_accepted_forms() {
         for text in ["", "soon", "-", "@", "1h", "-1700000000x", "2023-13-01", "01/02/2026", "31.12.2026"] {
             assert!(at(text).unwrap_err().contains("use a date or time such as 2026-01-31"), "{text}");
+        }
+    }
+
+    #[test]
+    fn zone_in_brackets_is_used_or_refused() {
+        for text in ["2023-11-15T07:13:20[+09:00]", "2023-11-15T07:13:20+09:00[Asia/Tokyo]"] {
+            assert_eq!(at(text), Ok(1_700_000_000_000), "{text}");
+        }
+        let has_zone = TimeZone::get("Asia/Tokyo").is_ok();
+        assert_eq!(at("2023-11-15T07:13:20[Asia/Tokyo]").ok(), has_zone.then_some(1_700_000_000_000));
+
+        for text in ["2023-11-15T07:13[Asia/Tokio]", "2023-11-15[Tokyo]", "2023-11-15T07:13+01:00[UTC]"] {
+            assert!(at(text).unwrap_err().contains("use only an offset"), "{text}");
+        }
+    }
+
+    #[test]
+    fn unknown_zone_refuses_only_local_times() {
+        let read = |text| parse_time(text, Timestamp::UNIX_EPOCH, &TimeZone::unknown());
+        for text in ["2026-01-31", "2026-01-31 12:00", "@09:15"] {
+            assert_eq!(read(text), Err(TimeError::UnknownLocalZone { text: text.to_owned() }));
+        }
+        for text in ["now", "-1h", "@1700000000", "2026-01-31T12:00Z", "2026-01-31T12:00[UTC]"] {
+            assert!(read(text).is_ok(), "{text}");
         }
     }
 

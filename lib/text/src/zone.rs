@@ -11,9 +11,20 @@ thread_local! {
     static IS_UTC: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Returns the time zone of the running command.
+/// Values of `TZ` that mean UTC, also on a machine without a database of time zones.
+const NAMES_OF_UTC: [&str; 3] = ["UTC", "Etc/UTC", "GMT"];
+
+/// Returns the time zone of the running command. It is unknown only if `TZ` names a zone that this machine lacks.
 pub fn current() -> TimeZone {
-    if IS_UTC.get() { TimeZone::UTC } else { TimeZone::system() }
+    if IS_UTC.get() {
+        return TimeZone::UTC;
+    }
+
+    let zone = TimeZone::system();
+    // Most containers have no time zone, and their clock is in UTC.
+    let is_utc = zone.is_unknown()
+        && std::env::var("TZ").ok().is_none_or(|name| NAMES_OF_UTC.contains(&name.as_str()));
+    if is_utc { TimeZone::UTC } else { zone }
 }
 
 /// Selects the time zone until the returned value is dropped.

@@ -125,7 +125,7 @@ class GroupTests:
             until("the member has read all", lambda: member.running() and out.read_bytes().count(b"\n") == 30)
             stable = self.kr("wait", "--for", "group=members:stable", "--for", "lag=members<1")
             self.assertEqual(0, stable.returncode)
-            ours = self.item("group", "describe", "members", "--section", "members")["members"]
+            ours = self.item("group", "describe", "members")["members"]
             theirs = tool_output.rows(self.tool("kafka-consumer-groups", "--describe --members --group members"), "GROUP")
             self.assertEqual([row["consumer-id"] for row in theirs], [row["member_id"] for row in ours])
             self.assertEqual(["one"], [row["instance_id"] for row in ours])

@@ -143,7 +143,7 @@ class RecordTests:
             self.assertEqual(active[0]["transaction_start_offset"], stable)
             self.assertEqual([], self.items("txn", "hung"))
             self.refused(6, "(?i)coordinator|alive|--yes", "txn", "abort", "booked-0", "--start-offset", stable)
-            self.kr("txn", "abort", "booked-0", "--start-offset", stable, "--even-alive", "--yes")
+            self.kr("txn", "abort", "booked-0", "--start-offset", stable, "--unsafe=live-transaction", "--yes")
             until(
                 "nothing is open",
                 lambda: self.item("topic", "offsets", "booked", "--at", "stable")["offset"] > stable,

@@ -93,7 +93,7 @@ class SecurityTests:
             return
         before = self.users()
         self.kr(*set_dora, stdin=b"secret\n")
-        self.kr("user", "set", "dora", "--generate", "--yes")
+        self.kr("user", "set", "dora", "--mechanism", "scram-sha-512", "--generate", "--yes")
         self.tool(
             "kafka-configs",
             "--alter --entity-type users --entity-name emil --add-config",

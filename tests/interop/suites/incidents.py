@@ -380,7 +380,7 @@ def rare_commits(stage):
     stage.topic("jobs")
     stage.kr("produce", "jobs", "-T", "-5m", stdin=b"record\n" * 50)
     stage.member("sink").commit(0)
-    stage.kr("group", "reset", "checkpoints", "--topic", "jobs", "--to", "earliest", "--yes")
+    stage.kr("group", "create", "checkpoints", "--topic", "jobs", "--to", "earliest", "--yes")
     stage.write("jobs")
 
 

@@ -150,7 +150,7 @@ broker config subtract 1 log.cleanup.policy=delete
 broker logger reset 1 kafka.server
 broker logger set 1 kafka.server=DEBUG
 broker demote 1
-broker unregister 1 --even-active
+broker unregister 1 --unsafe=live-broker
 client-metrics delete latency
 client-metrics set latency --interval 5s
 config append topic/orders cleanup.policy=compact
@@ -195,7 +195,7 @@ topic delete orders
 topic delete --regex .*s
 topic set-rf orders 1
 topic trim orders --to end
-txn abort orders-1 --start-offset 0 --even-alive
+txn abort orders-1 --start-offset 0 --unsafe=live-transaction
 txn terminate hr-import
 undo apply {change}
 user delete consumer

@@ -51,7 +51,7 @@ class SecureSuite(AllTests, unittest.TestCase):
         self.assertEqual(
             ["guests"], [row["group"] for row in self.items("group", "list", "--topic", "guarded", **guest)]
         )
-        self.kr("acl", "remove", "--principal", GUEST[0], "--yes")
+        self.kr("acl", "remove", "--principal", GUEST[0], "--if-exists", "--yes")
         denied = lambda: self.guest("consume", "guarded", check=False).returncode == 5
         until("the guest may not read any more", denied, 10)
 

@@ -79,7 +79,7 @@ class AgreementTests(AdminSuite):
         in_force = "log.cleanup.policy=compact"
         self.kr("config", "set", "broker/default", in_force, "--yes")
         steps = (
-            (("append", "cleanup.policy=delete"), "delete"),
+            (("set", "cleanup.policy=delete"), "delete"),
             (("append", "cleanup.policy=compact"), "delete,compact"),
             (("subtract", "cleanup.policy=delete"), "compact"),
             (("set", "retention.ms=1000"), "1000"),

@@ -79,9 +79,10 @@ class ClusterFile(unittest.TestCase):
             with self.subTest(options=options), Cluster("file", "-n", "1", "--file", path, *options) as copy:
                 self.assertEqual(export, copy.kr("export", "-c", copy.name).stdout.decode())
 
-    def test_second_apply_changes_nothing(self):
+    def test_second_apply_sets_only_the_password(self):
         began, before = time.monotonic(), os.times()
-        self.assertEqual(b"no changes\n", self.cluster.admin("apply", self.first, "--prune").stdout)
+        again = self.cluster.admin("apply", self.first, "--prune", "-o", "name")
+        self.assertEqual(b"users/app1/SCRAM-SHA-256\n", again.stdout)
         used = sum(os.times()[2:4]) - sum(before[2:4])
         print(f"{time.monotonic() - began:.2f} s, of which {used:.2f} s CPU in kr", end=" ... ", file=sys.stderr)
 

@@ -153,7 +153,7 @@ class Workers:
             self.assertEqual(before, self.item("connect", "offset", "list", name))
 
         self.kr("connect", "offset", "reset", "archive", "--yes")
-        self.kr("connect", "resume", "--all")
+        self.kr("connect", "resume", "archive", "lines in")
         self.wait_for_lines(self.output, ["a", "b", "a", "b"])
 
     def lose_a_worker(self):

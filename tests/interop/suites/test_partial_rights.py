@@ -197,7 +197,7 @@ class PartialRights(unittest.TestCase):
             complete, *answers = pool.map(lambda user: self.answer(line, user), ("newcomer", *users))
         after = self.answer(line, ADMIN[0])
         if granted:
-            self.kr("acl remove --principal newcomer --yes")
+            self.kr("acl remove --principal newcomer --if-exists --yes")
         with self.subTest(line=line, user=ADMIN[0]):
             self.assertNotIn(before.code, (2, 4, 5), before.text)
             self.assertEqual(set(), before.rights, before.text)
@@ -231,7 +231,7 @@ class PartialRights(unittest.TestCase):
     def test_records_are_written_and_read_with_the_rights_of_a_role(self):
         self.kr("topic create events -p 1 -r 1")
         self.addCleanup(self.kr, "topic delete events --yes")
-        self.addCleanup(self.kr, "acl remove -t events --yes")
+        self.addCleanup(self.kr, "acl remove -t events --if-exists --yes")
         denied = lambda line, user: set(_RIGHT.findall(self.kr(line, user, stdin=b"a\n", check=False).stderr.decode()))
         self.assertEqual({("Write", "topic")}, denied("produce events", "observer"))
         self.assertEqual({("Write", "transactional id")}, denied("produce events --txn import", "observer"))
@@ -244,7 +244,7 @@ class PartialRights(unittest.TestCase):
 
     def set_rights(self, rights):
         """Gives the newcomer exactly these rights, on the objects named `first`."""
-        self.kr("acl remove --principal newcomer --yes")
+        self.kr("acl remove --principal newcomer --if-exists --yes")
         for operation, resource in rights:
             self.kr(f"acl add --allow newcomer --op {operation} {_RESOURCES[resource].replace('*', 'first')} --yes")
         until("the broker knows the ACLs", lambda: len(self.items("acl list --principal newcomer")) == len(rights))
@@ -296,14 +296,14 @@ class PartialRights(unittest.TestCase):
         self.assertNotIn("no-such-topic", [row["finding"] for row in self.items("acl lint", user="operator")])
 
     def test_acl_can_agrees_with_the_broker_about_subnets(self):
-        self.addCleanup(self.kr, "acl remove --principal newcomer --yes")
+        self.addCleanup(self.kr, "acl remove --principal newcomer --if-exists --yes")
         for rule, is_allowed in (
             ("--allow newcomer --host 10.0.0.0/8", False),
             ("--allow newcomer --host 127.0.0.0/8 --host ::/64", True),
             ("--deny newcomer --host localhost", True),
             ("--deny newcomer --host 127.0.0.0/30 --host ::/126", False),
         ):
-            self.kr(f"acl add {rule} --op describe -t spare --yes")
+            self.kr(f"acl add {rule} --op describe -t spare --yes --unsafe=acl-cannot-match")
             until("the broker knows the ACLs", lambda: self.items(f"acl list {rule}"))
             predicted = self.items("acl can newcomer describe topic:spare --host 127.0.0.1", check=False)[0]["allowed"]
             self.assertEqual(is_allowed, predicted, rule)

@@ -73,10 +73,11 @@ class Review(unittest.TestCase):
         monitor = ["acl", "add", "--allow", "monitor", "--op", "describe", "--cluster"]
         self.assertIn("lock out this user", self.kr(*monitor, "--yes", code=6))
         rules = f"{{principal: {GUEST[0]}, allow: all, cluster: true}}"
-        self.kr("apply", self.file(f"acls: [{rules}, {{principal: node, allow: cluster-action, cluster: true}}]"))
+        self.kr("apply", self.file(f"acls: [{rules}, {{principal: node, allow: cluster-action, cluster: true}}]"), "--yes")
         until("the ACLs are visible", lambda: len(self.items("acl", "list")) == 2)
         prune = ["apply", self.file(f"scope: {{acls: '*'}}\nacls: [{rules}]"), "--prune"]
-        for words in (prune, ["acl", "remove", "--principal", "node"], ["undo", "apply", "last"]):
+        applied = self.cluster.admin("journal", "-o", "name").stdout.decode().split()[-1]
+        for words in (prune, ["acl", "remove", "--principal", "node"], ["undo", applied]):
             self.assertIn("lock out brokers", self.kr(*words, "--yes", code=6))
         self.assertIn("lock out this user", self.kr("user", "delete", GUEST[0], "--yes", code=6))
 

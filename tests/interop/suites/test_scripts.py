@@ -200,7 +200,7 @@ class Readings(unittest.TestCase):
         for line in (
             "topic create spread --assign 1:2,2:3",
             "topic create single --assign 1,3",
-            "group reset billing --topic spread --to earliest --yes",
+            "group create billing --topic spread --to earliest",
             "quota set --ip 127.0.0.9 connection_creation_rate=5 --yes",
             "quota set --ip-default connection_creation_rate=500 --yes",
             "config set client-metrics/slow interval.ms=5000 --yes",

@@ -51,15 +51,17 @@ pub(in crate::change) async fn change_configs(
     let client = context.client().await?;
     edit::require_support(&client).await?;
     let mut report = Report { items: Vec::new(), failures, applied: Some(!change.dry_run) };
-    edit::add_expected_effects(&client, edits, name, &mut report, context).await?;
+    let findings = edit::add_expected_effects(&client, edits, name, &mut report).await?;
     // The value of `match` in client metrics is itself a list of pairs.
     let rows = report.items.iter().filter(|row| row.key != "match");
     let has_joined_pairs = rows.filter_map(|row| row.own_after.as_deref()).any(has_further_pair);
 
     let changing = report.items.iter().filter(|change| !change.is_idle()).cloned().collect();
-    let reviewed =
-        change::review(context, Intent { changes: vec![Change::SetConfigs(changing, name)], ..intent })
-            .await?;
+    let reviewed = change::review(
+        context,
+        Intent { changes: vec![Change::SetConfigs(changing, name)], findings, ..intent },
+    )
+    .await?;
     let sent = change::send(context, &reviewed, change, &mut report, |report, sent| {
         report.items.retain(|row| sent.is_made(&Target::Configs(row.target.clone())))
     })

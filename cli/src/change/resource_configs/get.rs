@@ -160,7 +160,7 @@ pub async fn run(
         }
 
         for key in select.keys.iter().filter(|key| !configs.iter().any(|config| config.name == **key)) {
-            context.warn(&format!("warning: {}", unknown_key::warning(&target, key, &configs)));
+            context.warning(unknown_key::warning(&target, key, &configs));
         }
 
         let own_source = target.own_source();

@@ -5,7 +5,6 @@ use kr_client::admin::{Acl, AclFilter};
 
 use super::file::read_acls;
 use super::rules::RuleArgs;
-use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
@@ -47,8 +46,6 @@ pub struct AddArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = RULE_OPTIONS, add = Names::Paths)]
     file: Option<String>,
     #[command(flatten)]
-    lockout: LockoutArgs,
-    #[command(flatten)]
     change: ChangeArgs,
 }
 
@@ -88,7 +85,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let row = |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl) };
     let mut report = Report::default();
     let fresh: Vec<Acl> = wanted.iter().filter(|acl| !exists(acl)).cloned().collect();
-    let intent = Intent { is_unsafe: args.lockout.is_unsafe, ..Change::AddAcls(fresh).into() };
+    let intent = Intent::from(Change::AddAcls(fresh));
     let reviewed = change::review(context, intent).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         report.items = super::changed(&wanted, sent).into_iter().map(row).collect()

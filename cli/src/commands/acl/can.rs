@@ -102,9 +102,7 @@ pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError
     let who = principal(&args.principal);
     let host = args.host.as_ref().map(|host| host.parse().map_or_else(|_| host.clone(), address_in_acls));
     if let Some(host) = args.host.as_ref().filter(|host| host.parse::<IpAddr>().is_err()) {
-        context.warn(&format!(
-            "warning: brokers know a client only by its IP address, and \"{host}\" is not one"
-        ));
+        context.warning(format!("brokers know a client only by its IP address, and \"{host}\" is not one"));
     }
     let question = AclQuestion {
         principal: &who,
@@ -115,7 +113,7 @@ pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError
     };
     let row = check_access(&AclIndex::new(&acls, knows_subnets(&client).await?), &question, authorizer);
     if row.allowed != Some(true) && row.has_super_users != Some(false) {
-        context.note("note: super users are always allowed; brokers do not report who is one");
+        context.note("super users are always allowed; brokers do not report who is one");
     }
     let allowed = row.allowed;
     let exit = context.show(&Report::of(vec![row]))?;

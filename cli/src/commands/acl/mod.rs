@@ -82,7 +82,7 @@ async fn warn_if_not_enforced(client: &Client, context: &mut Context) {
     // The check discards the gaps in what was read, so the earlier ones must be taken first.
     context.collect_incomplete();
     if let Some(reason) = why_not_enforced(client).await {
-        context.warn(&format!("warning: this cluster stores ACLs but does not enforce them: {reason}"));
+        context.warning(format!("this cluster stores ACLs but does not enforce them: {reason}"));
     }
 }
 

@@ -1,10 +1,9 @@
 //! `kr acl remove`: shows the matching ACLs, asks for confirmation and removes exactly those.
 
-use kr_client::admin::{Acl, AclFilter};
-use kr_ops::observer::warn_each;
+use kr_client::admin::{Acl, AclFilter, PatternType};
+use kr_ops::finding::Finding;
 
 use super::rules::{FilterArgs, Pattern};
-use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 use crate::output::rows::acl::AclRow;
 
@@ -25,8 +24,9 @@ pub struct RemoveArgs {
     /// Remove all ACLs of the cluster
     #[arg(long)]
     all: bool,
-    #[command(flatten)]
-    lockout: LockoutArgs,
+    /// Succeed if no ACL matches
+    #[arg(long, conflicts_with = "all")]
+    if_exists: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -58,18 +58,57 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
         return Err(CliError::usage("specify which ACLs to remove")
             .hint("use --principal, a resource or --op, or --all for every ACL"));
     }
+    if args.all && !args.filter.is_empty() {
+        return Err(CliError::usage(
+            "--all removes every ACL of the cluster, so it does not work with filters",
+        )
+        .hint("to remove all ACLs that match, leave out --all"));
+    }
+
     let client = context.client_to_change().await?;
     let acls = client.list_acls(&AclFilter::default()).await?;
-    let warning = |(acl, options)| format!("the ACL '{acl}' stays; to remove it, {options}");
-    warn_each(context, args.filter.overlooked(&acls).into_iter().map(warning));
+    let overlooked = args.filter.overlooked(&acls);
     let found = args.filter.select(acls, Pattern::Literal);
-    let row = |acl: &Acl| AclRemoveRow { acl: AclRow::of(acl) };
+    let findings = remaining_acls(overlooked, &found, context);
+
     let mut report = Report::default();
-    let intent = Intent { is_unsafe: args.lockout.is_unsafe, ..Change::RemoveAcls(found.clone()).into() };
+    let needs_match = !args.if_exists && !args.all && !context.is_script;
+    if needs_match {
+        report.failures.extend(unmatched(&args.filter, &found));
+    }
+
+    let row = |acl: &Acl| AclRemoveRow { acl: AclRow::of(acl) };
+    let intent = Intent { findings, ..Change::RemoveAcls(found.clone()).into() };
     let reviewed = change::review(context, intent).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         report.items = super::changed(&found, sent).into_iter().map(row).collect()
     })
     .await?;
     context.show(&report)
+}
+
+/// Returns a failure if nothing matches, and otherwise one for each named principal or resource without a match.
+fn unmatched(filter: &FilterArgs, found: &[Acl]) -> Vec<Failure> {
+    const HINT: &str = "compare with `kr acl list`; a prefixed ACL needs --prefix, and --if-exists accepts that none matches";
+    let failure = |target: &str, message: String| Failure::new("NO_MATCHING_ACL", target, message).hint(HINT);
+    if found.is_empty() {
+        return vec![failure("acls", "no ACL matches, so none was removed".to_owned())];
+    }
+
+    let names = filter.names_without(found);
+    names.iter().map(|name| failure(name, format!("no ACL of {name} matches"))).collect()
+}
+
+/// Returns the findings about the ACLs that the options mean, but do not select. Each has the options that select it.
+fn remaining_acls(mut overlooked: Vec<(Acl, &str)>, found: &[Acl], context: &Context) -> Vec<Finding> {
+    // If the prefix `*` was stored by mistake, the command means that ACL, and not the wildcard.
+    if found.iter().any(|acl| acl.resource_name == "*" && acl.pattern == PatternType::Prefixed) {
+        overlooked.retain(|(acl, _)| acl.resource_name != "*");
+    }
+
+    let finding = |(acl, options)| {
+        let text = format!("the ACL '{acl}' stays; to remove it, {options}");
+        if context.is_script { Finding::note(text) } else { Finding::incomplete(text) }
+    };
+    overlooked.into_iter().map(finding).collect()
 }

@@ -230,7 +230,21 @@ impl RuleArgs {
             }
             subjects.extend(operations.into_iter().map(|operation| (kind, name, operation)));
         }
+        self.check_roles()?;
         Ok(subjects)
+    }
+
+    /// Returns a usage error for a role that none of the resources belongs to.
+    fn check_roles(&self) -> Result<(), CliError> {
+        let ResourceArgs { topics, groups, transactional_ids, .. } = &self.resources;
+        if self.roles.producer && !self.roles.idempotent && topics.is_empty() && transactional_ids.is_empty()
+        {
+            return Err(CliError::usage("--producer needs --topic or --transactional-id"));
+        }
+        if self.roles.consumer && topics.is_empty() && groups.is_empty() {
+            return Err(CliError::usage("--consumer needs --topic or --group"));
+        }
+        Ok(())
     }
 }
 
@@ -348,6 +362,28 @@ impl FilterArgs {
             overlooked.extend(implied.map(|acl| (acl, "add --cluster")));
         }
         overlooked
+    }
+
+    /// Returns the named principals and resources that none of the selected ACLs has.
+    pub fn names_without(&self, selected: &[Acl]) -> Vec<String> {
+        let principals =
+            self.principals.iter().chain(&self.allow).chain(&self.deny).map(|name| principal(name));
+        let mut names: Vec<String> =
+            principals.filter(|name| selected.iter().all(|acl| acl.principal != *name)).collect();
+
+        // The ACLs that apply to a resource may have other names.
+        if self.pattern != Some(Pattern::Applies) {
+            for (kind, name) in self.resources.named() {
+                let spellings = [name.to_owned(), name_in_acls(kind, name)];
+                if !selected
+                    .iter()
+                    .any(|acl| acl.resource_type == kind && spellings.contains(&acl.resource_name))
+                {
+                    names.push(format!("{kind} \"{name}\""));
+                }
+            }
+        }
+        names
     }
 
     fn finds_operation(&self, acl: &Acl) -> bool {

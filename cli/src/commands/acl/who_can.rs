@@ -60,18 +60,16 @@ pub async fn run(args: &WhoCanArgs, context: &mut Context) -> Result<Exit, CliEr
     super::warn_if_not_enforced(&client, context).await;
     let authorizer = Authorizer::read(&client).await;
     if authorizer.has_super_users != Some(false) {
-        context.note("note: super users are always allowed; brokers do not report who they are");
+        context.note("super users are always allowed; brokers do not report who they are");
     }
     let Resource { kind, name } = &args.resource;
     let knows_subnets = knows_subnets(&client).await?;
     let acls = AclIndex::new(&acls, knows_subnets);
     if !acls.protects(*kind, name) {
         match authorizer.allow_everyone {
-            Some(true) => context.note("note: no ACL applies, so everyone is allowed"),
+            Some(true) => context.note("no ACL applies, so everyone is allowed"),
             Some(false) => {}
-            None => {
-                context.note("note: no ACL applies; with allow.everyone.if.no.acl.found, everyone is allowed")
-            }
+            None => context.note("no ACL applies; with allow.everyone.if.no.acl.found, everyone is allowed"),
         }
     }
     let row = |access: Access<'_>| PrincipalRow {

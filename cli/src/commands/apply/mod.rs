@@ -13,12 +13,12 @@ use kr_ops::acl::right::Right;
 use kr_ops::apply::batch::{Batch, batches, results};
 use kr_ops::apply::positions::located;
 use kr_ops::apply::saved::SavedPlan;
-use kr_ops::apply::{intent, mistakes, note_omissions, replicas};
+use kr_ops::apply::{intent, mistakes, note_unpruned, replicas};
 use kr_ops::change::{Password, ReplicaMoves};
 use kr_ops::cluster_state::read_to_compare;
+use kr_ops::finding::Finding;
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, Stage};
 use kr_ops::manifest::{Loaded, Object, Topic};
-use kr_ops::observer::warn_each;
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use kr_ops::send::validate;
 use kr_ops::topic::connectors::Workers;
@@ -51,9 +51,6 @@ pub struct ApplyArgs {
     prune: bool,
     #[command(flatten)]
     sections: SectionArgs,
-    /// Also set the passwords of users that exist; they cannot be compared
-    #[arg(long)]
-    reset_passwords: bool,
     /// Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
     #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]
     throttle: Option<u64>,
@@ -62,13 +59,16 @@ pub struct ApplyArgs {
     plan_out: Option<PathBuf>,
     /// Make the changes of a saved plan and no others; fails if what it touches has changed
     #[arg(long, value_name = "FILE")]
-    #[arg(conflicts_with_all = ["files", "prune", "sections", "reset_passwords", "throttle", "plan_out"])]
+    #[arg(conflicts_with_all = ["files", "prune", "sections", "throttle", "plan_out"])]
     plan: Option<PathBuf>,
-    /// Apply the files even if that fills a disk, or locks out this user or the brokers
-    #[arg(long = "unsafe", alias = "allow-lockout")]
-    allow_lockout: bool,
     #[command(flatten)]
     change: ChangeArgs,
+}
+
+impl ApplyArgs {
+    fn is_dry_run(&self) -> bool {
+        self.change.dry_run || self.plan_out.is_some()
+    }
 }
 
 /// A change.
@@ -132,6 +132,8 @@ struct Planned {
     failures: Vec<Failure>,
     /// Changes that cannot be made.
     impossible: Vec<(Object, Failure)>,
+    /// Findings about the files.
+    findings: Vec<Finding>,
     /// Files, for the positions of their entries.
     loaded: Loaded,
     password_sources: BTreeMap<String, PasswordSource>,
@@ -158,7 +160,7 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         add_unfinished_moves(&client, &mut planned).await?;
     }
     let (all_batches, steps) = if planned.failures.is_empty() {
-        validated_steps(&client, &mut planned, context).await?
+        validated_steps(&client, &mut planned, args.is_dry_run(), context).await?
     } else {
         (Vec::new(), Intent::default())
     };
@@ -168,15 +170,14 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         let report =
             Report::<ApplyRow> { items: Vec::new(), failures: planned.failures, applied: Some(false) };
         let exit = context.show(&report);
-        context.note("nothing was changed");
+        context.status("nothing was changed");
         return exit;
     }
 
-    warn_each(context, planned.changes.iter().filter_map(mistakes::unlikely_name).collect::<BTreeSet<_>>());
     let intent = Intent {
+        findings: std::mem::take(&mut planned.findings),
         kept_rights: planned.kept_rights.clone(),
         accepted: planned.accepted.clone(),
-        is_unsafe: args.allow_lockout,
         ..steps
     };
     let reviewed = change::review(context, intent).await?;
@@ -210,20 +211,22 @@ async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, 
     let wanted = &loaded.manifest;
     let client = context.client_to_change().await?;
     let (cluster, failures) = read_to_compare(&client, wanted, args.prune).await;
-    let options = PlanOptions { prune: args.prune, reset_passwords: args.reset_passwords };
+    let given_passwords = passwords::given(&loaded, context);
+    let options = PlanOptions { prune: args.prune, given_passwords: &given_passwords };
     let plan = kr_ops::manifest::plan::plan(wanted, &cluster, options);
     if args.prune && plan.has_undeclared {
         require_complete(&loaded, context)?;
     }
     let impossible = mistakes::impossible(&plan);
     if failures.is_empty() && impossible.is_empty() {
-        note_omissions(&plan, context);
+        note_unpruned(&plan, context);
     }
     let source = |user: &str| (user.to_owned(), PasswordSource::of(&loaded, user));
     Ok(Planned {
         password_sources: users_of(&plan.changes).into_iter().map(source).collect_map(),
         kept_rights: intent::rights_to_read(wanted),
         topics: wanted.topics.clone().unwrap_or_default(),
+        findings: [mistakes::unlikely_names(&plan, &cluster.content), plan.scope_findings].concat(),
         changes: plan.changes,
         failures,
         impossible,
@@ -238,7 +241,7 @@ async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, C
     let (changes, failures) =
         saved.due(&client, cluster_identity(&client, &context.environment).as_deref()).await?;
     if failures.is_empty() && changes.len() < saved.changes.len() {
-        context.note(&format!(
+        context.status(format!(
             "{} of the plan made already",
             counted(saved.changes.len() - changes.len(), "change")
         ));
@@ -260,12 +263,13 @@ async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, C
 async fn validated_steps(
     client: &Client,
     planned: &mut Planned,
+    is_dry_run: bool,
     context: &mut Context,
 ) -> Result<(Vec<Batch>, Intent), CliError> {
     let all_batches = batches(client, &planned.changes).await?;
 
     // Passwords that need a program or a question are not resolved yet.
-    let passwords = passive_passwords(planned, context);
+    let passwords = passive_passwords(planned, is_dry_run, context);
     let password = |user: &str| match passwords.get(user) {
         Some(password) => Password::Known(password.clone()),
         None => Password::Deferred(planned.password_sources[user].clone()),
@@ -287,13 +291,19 @@ async fn validated_steps(
 }
 
 /// Resolves the passwords that need neither a program nor a question. Those that are missing make the plan impossible.
-fn passive_passwords(planned: &mut Planned, context: &mut Context) -> Passwords {
+///
+/// A dry run does without the passwords of users that have no other change, because a review often has no access to secrets.
+fn passive_passwords(planned: &mut Planned, is_dry_run: bool, context: &mut Context) -> Passwords {
+    let changing = users_of(planned.changes.iter().filter(|change| !change.may_change_nothing()));
     let mut resolved = Passwords::new();
     for (user, source) in
         planned.password_sources.iter().filter(|(user, source)| passwords::is_passive(source, user))
     {
         match passwords::resolve(source, user, context) {
             Ok(password) => drop(resolved.insert(user.clone(), password)),
+            Err(error) if is_dry_run && !changing.contains(user.as_str()) => {
+                context.note(format!("{}; the real run needs it", error.message));
+            }
             Err(error) => {
                 let failure = Failure { target: user.clone(), ..Failure::of_command(&error) };
                 planned.impossible.push((Object::User(user.clone()), failure));
@@ -310,7 +320,7 @@ async fn carry_out(
     batches: &[Batch],
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let change = ChangeArgs { dry_run: args.change.dry_run || args.plan_out.is_some(), ..args.change };
+    let change = ChangeArgs { dry_run: args.is_dry_run(), ..args.change };
     let mut report = Report::default();
     let mut has_moved = false;
     let sent = change::send(context, reviewed, &change, &mut report, |report, sent| {
@@ -323,7 +333,7 @@ async fn carry_out(
 
     match (has_moved, planned.throttle) {
         _ if change.dry_run => {}
-        (true, None) => context.note("follow the reassignment with `kr reassign status`"),
+        (true, None) => context.status("follow the reassignment with `kr reassign status`"),
         (false, Some(_)) => {
             let topics = planned.topics.keys().map(String::as_str).collect();
             change::reassignment::end_earlier_throttles(&ReplicaMoves::default(), &topics, context).await?;
@@ -333,7 +343,7 @@ async fn carry_out(
 
     let unsent: usize = batches[sent.steps..].iter().map(|batch| batch.changes.len()).sum();
     if unsent > 0 {
-        context.warn(&format!("warning: did not send {} after the failure", counted(unsent, "later change")));
+        context.incomplete(format!("did not send {} after the failure", counted(unsent, "later change")));
     }
     context.show(&report)
 }

@@ -30,6 +30,6 @@ pub fn write(path: &Path, plan: &SavedPlan, context: &mut Context) -> Result<(),
         CliError::failed(format!("cannot write the plan {}", path.display())).caused_by(error)
     })?;
     let option = shell::option("--plan", &path.to_string_lossy());
-    context.note(&format!("saved the plan; apply it with `kr apply {option}`"));
+    context.status(format!("saved the plan; apply it with `kr apply {option}`"));
     Ok(())
 }

@@ -14,6 +14,7 @@ use kr_wire::ids::NodeId;
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 use crate::inputs::selection::exclusions::ExclusionArgs;
+use kr_ops::reassign::plan::Caveat;
 
 declare!("broker demote", selects: Cluster, needs: []);
 
@@ -70,14 +71,13 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
     failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
 
     let reorders = planned.iter().map(|(reorder, _)| reorder);
-    for warning in reused_brokers(replica_lists(&topics), reorders, &exclusions.brokers) {
-        context.warn(&format!("warning: {warning}"));
-    }
+    let caveats = reused_brokers(replica_lists(&topics), reorders, &exclusions.brokers);
 
     let intent = Intent {
         changes: Change::reorder_and_elect(&planned),
         action: Some(format!("move the leadership off broker {}", comma_separated(&brokers))),
         targets: Some(planned.iter().map(|(reorder, _)| reorder.partition.to_string()).collect()),
+        findings: caveats.iter().map(Caveat::finding).collect(),
         ..Intent::default()
     };
     let reviewed = change::review(context, intent).await?;

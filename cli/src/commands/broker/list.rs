@@ -77,8 +77,8 @@ impl BrokerRow {
     pub fn warn_if_silent(&self, context: &mut Context) {
         if self.state.is_silent() {
             let id = self.id;
-            context.warn(&format!(
-                "warning: broker {id} does not answer, so its leaders and replicas may be outdated; see `kr explain {id}`"
+            context.warning(format!(
+                "broker {id} does not answer, so its leaders and replicas may be outdated; see `kr explain {id}`"
             ));
         }
     }

@@ -18,9 +18,6 @@ pub struct UnregisterArgs {
     /// Broker id
     #[arg(value_name = "ID", add = Names::BROKERS, add = Dash::PipedNames)]
     broker: i32,
-    /// Unregister a broker that is still running; it registers again at its next start
-    #[arg(long = "unsafe", alias = "even-active")]
-    even_active: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -52,7 +49,7 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
     let cluster = client.describe_cluster().await?;
     let node = cluster.brokers.iter().find(|broker| broker.id == id);
     let fenced = node.and_then(|node| node.is_fenced);
-    let intent = Intent { is_unsafe: args.even_active, ..Change::UnregisterBroker(id).into() };
+    let intent = Intent::from(Change::UnregisterBroker(id));
     let reviewed = change::review(context, intent).await?;
     let lists_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
     if args.change.dry_run && node.is_none() && lists_fenced {

@@ -94,7 +94,7 @@ async fn brokers(
     let reassignments = client.reassignments_of(&topics).await;
     if !reassignments.under_way.is_empty() {
         let partitions = counted(reassignments.under_way.len(), "partition");
-        context.note(&format!("note: {partitions} being reassigned: only the target replicas are counted"));
+        context.note(format!("{partitions} being reassigned: only the target replicas are counted"));
     }
     reassignments.set_targets(&mut topics);
     let loads = loads(&topics, &reassignments);

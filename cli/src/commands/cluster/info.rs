@@ -120,7 +120,7 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     };
 
     if client.is_migrating().await {
-        context.note(MIGRATION_HINT);
+        context.status(MIGRATION_HINT);
     }
 
     let knows_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());

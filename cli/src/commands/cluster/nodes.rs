@@ -114,8 +114,8 @@ pub async fn run(args: &NodesArgs, context: &mut Context) -> Result<Exit, CliErr
     note_unknown_registrations(&nodes, context);
     let ghosts: Vec<String> = nodes.nodes.iter().filter(|n| n.is_ghost()).map(|n| n.id.to_string()).collect();
     if !ghosts.is_empty() {
-        context.note(&format!(
-            "note: controllers {} are registered but not part of the quorum; they block feature upgrades",
+        context.note(format!(
+            "controllers {} are registered but not part of the quorum; they block feature upgrades",
             ghosts.join(", ")
         ));
     }

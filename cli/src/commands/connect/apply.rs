@@ -3,6 +3,7 @@
 use kr_connect::file::{self, Definition};
 use kr_connect::{Connect, TargetState};
 use kr_ops::connectors::ConnectorAction;
+use kr_ops::finding::{Finding, Loss};
 
 use super::outcome::{Plan, WaitingChangeArgs};
 use super::row::parse_name;
@@ -60,11 +61,6 @@ fn read_files(args: &ApplyArgs, context: &mut Context) -> Result<Vec<Definition>
             if definitions.iter().any(|known| known.name == definition.name) {
                 return Err(unusable(format!("connector \"{}\" is defined twice", definition.name)));
             }
-            for key in &definition.ignored_keys {
-                context.warn(&format!(
-                    "warning: {path}: \"{key}\" is ignored, because it is outside \"config\""
-                ));
-            }
             definitions.push(definition);
         }
     }
@@ -79,11 +75,11 @@ async fn add_to_plan(
     plan: &mut Plan,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    let Definition { name, config, initial_state, .. } = definition;
+    let Definition { name, config, initial_state } = definition;
     let current = connect.find(&name).await?;
     for key in current.iter().flat_map(|current| config.doubtful_masks(&current.config)) {
-        context.warn(&format!(
-            "warning: {key} of connector \"{name}\" keeps its value, because the stars in the file count as a mask"
+        context.note(format!(
+            "{key} of connector \"{name}\" keeps its value, because the stars in the file count as a mask"
         ));
     }
     let mut config = config.unmasked(current.as_ref().map(|current| &current.config)).map_err(|key| {
@@ -110,23 +106,17 @@ async fn add_to_plan(
     let action = match current {
         Some(mut current) => {
             if args.is_create {
-                plan.add_side_effect(format!(
-                    "connector \"{name}\" already exists: its whole config is replaced"
-                ));
+                let text = format!("connector \"{name}\" already exists: its whole config is replaced");
+                plan.report(Finding::consequence(Loss::SideEffect, text));
             }
             // A key that is a password in either config must be masked in both.
             current.config.share_password_keys(&mut config);
             ConnectorAction::Configure { current: current.into(), config }
         }
         None => {
-            if initial_state == TargetState::Running && config.get("initial_state").is_some() {
-                context.warn(&format!(
-                    "warning: connector \"{name}\" starts running, because \"initial_state\" counts only beside \"config\" in JSON"
-                ));
-            }
             if initial_state != TargetState::Running {
                 let state = initial_state.name();
-                context.note(&format!("note: the new connector \"{name}\" is {state}, as in its file"));
+                context.note(format!("the new connector \"{name}\" is {state}, as in its file"));
             }
             ConnectorAction::Create(config, initial_state)
         }

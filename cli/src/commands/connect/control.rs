@@ -97,8 +97,8 @@ pub async fn restart(args: &RestartArgs, context: &mut Context) -> Result<Exit, 
         if args.all_tasks || connector.state == State::Failed {
             plan.add(&name, ConnectorAction::Restart { current: connector, is_only_failed: !args.all_tasks });
         } else if !args.selection.all {
-            context.note(&format!(
-                "note: connector \"{name}\" and its tasks have not failed; --all-tasks restarts it anyway"
+            context.note(format!(
+                "connector \"{name}\" and its tasks have not failed; --all-tasks restarts it anyway"
             ));
             plan.keep(&connector);
         }
@@ -117,12 +117,15 @@ pub async fn set_state(
     for connector in args.selection.read(&connect, &mut plan).await? {
         let before = connector.known_target();
         let needs_request = before != Some(after) || connector.state == State::Unassigned;
-        let is_stopped_and_unnamed = args.selection.all && connector.target == TargetState::Stopped;
-        // Pausing would start the tasks of a stopped connector.
-        let stays_stopped = is_stopped_and_unnamed && after == TargetState::Paused;
-        if is_stopped_and_unnamed && after == TargetState::Running {
+        // Pausing would start the tasks of a stopped connector too.
+        let stays_stopped =
+            args.selection.all && connector.target == TargetState::Stopped && after != TargetState::Stopped;
+        if stays_stopped && after == TargetState::Running {
             let name = &connector.name;
-            context.warn(&format!("warning: --all also starts connector \"{name}\", which is stopped"));
+            let operand = kr_text::shell::operand(name);
+            context.note(format!(
+                "connector \"{name}\" stays stopped; start it with `kr connect resume {operand}`"
+            ));
         }
 
         if needs_request && !stays_stopped {

@@ -176,7 +176,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     let client = client_for_lag(&connect, context).await;
     for connector in connectors {
         if let Some(warning) = connector.config.masking_warning() {
-            context.warn(&format!("warning: {warning}"));
+            context.warning(warning);
         }
         let summary = connector.summary();
         // The error is the text that is shown instead of the lag. A connector without a group shows neither.
@@ -200,7 +200,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
 
     let exit = context.show(&report)?;
     for step in remedy {
-        context.note(&format!("hint: {step}"));
+        context.tip(step);
     }
     Ok(exit)
 }
@@ -209,9 +209,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
 async fn client_for_lag(connect: &Connect, context: &mut Context) -> Result<Client, &'static str> {
     let client = context.optional_client().await.ok_or("no broker is selected, or none answers")?;
     if let Some(id) = context.other_cluster_of(connect).await {
-        context.warn(&format!(
-            "warning: the workers belong to Kafka cluster {id}, which is not the selected one"
-        ));
+        context.warning(format!("the workers belong to Kafka cluster {id}, which is not the selected one"));
         return Err("the workers belong to another cluster");
     }
     Ok(client)

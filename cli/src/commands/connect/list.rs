@@ -96,9 +96,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         context.note_unmatched("connector", name, Matching::Wildcard);
     }
     if let Some(name) = failed {
-        context.note(&format!(
-            "hint: see the stack trace and a suggested fix with `kr connect describe {name}`"
-        ));
+        context.tip(format!("see the stack trace and a suggested fix with `kr connect describe {name}`"));
     }
     Ok(exit)
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_connect::{Connect, Difference, State, Summary, TargetState};
 use kr_ops::connectors::{ConnectorAction, ConnectorSteps};
+use kr_ops::finding::Finding;
 
 use super::row::StateFields;
 use crate::change::connectors;
@@ -93,7 +94,7 @@ pub(super) struct Plan {
     actions: BTreeMap<String, ConnectorAction>,
     /// States to wait for.
     goals: BTreeMap<String, TargetState>,
-    side_effects: Vec<String>,
+    findings: Vec<Finding>,
     report: Report<ConnectorOutcome>,
 }
 
@@ -142,9 +143,9 @@ impl Plan {
         });
     }
 
-    /// Warns of an effect that the command line does not ask for. The changes then need a confirmation.
-    pub(super) fn add_side_effect(&mut self, warning: String) {
-        self.side_effects.push(warning);
+    /// Adds a finding for the review.
+    pub(super) fn report(&mut self, finding: Finding) {
+        self.findings.push(finding);
     }
 
     pub(super) fn fail(&mut self, failure: Failure) {
@@ -204,7 +205,7 @@ impl Plan {
         change: &ChangeArgs,
         context: &mut Context,
     ) -> Result<Report<ConnectorOutcome>, CliError> {
-        let Self { actions, side_effects, mut report, .. } = self;
+        let Self { actions, findings, mut report, .. } = self;
         report.applied = Some(!change.dry_run);
         if actions.is_empty() {
             return Ok(report);
@@ -215,7 +216,7 @@ impl Plan {
             other_cluster: context.other_cluster_of(connect).await,
         };
         let reviewed =
-            change::review(context, Intent { side_effects, ..Change::Connectors(steps).into() }).await?;
+            change::review(context, Intent { findings, ..Change::Connectors(steps).into() }).await?;
         change::carry_out(context, &reviewed, change, &mut report, async |context, report| {
             connectors::send(context, connect, &actions, report, |row, name| row.connector == name).await
         })

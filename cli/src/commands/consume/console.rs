@@ -184,8 +184,7 @@ fn set_range(
     } else if reset == Some(OffsetReset::Latest) {
         args.offset = Some("end".to_owned());
         if !args.follow && args.group.is_none() {
-            context
-                .warn("warning: auto.offset.reset=latest skips all existing records; -F waits for new ones");
+            context.warning("auto.offset.reset=latest skips all existing records; -F waits for new ones");
         }
     }
     Ok(())
@@ -222,8 +221,7 @@ fn set_layout(
         return Ok(());
     }
     if has_layout || args.truncate.is_some() || args.shows_null {
-        context
-            .warn("warning: the properties of the formatter are not used, because an option sets the format");
+        context.warning("the properties of the formatter are not used, because an option sets the format");
     } else {
         args.console.formatter = Some(formatter);
     }

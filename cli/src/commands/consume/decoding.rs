@@ -66,8 +66,8 @@ async fn has_key_schema(registry: &Registry, topics: &[Arc<str>], context: &mut 
         match registry.has_subject(&RecordField::Key.subject(topic)).await {
             Ok(true) => return true,
             Err(error) if error.is_unavailable() => {
-                context.warn(&format!(
-                    "warning: --key is compared with the raw bytes of keys, without decoding: {error}"
+                context.warning(format!(
+                    "--key is compared with the raw bytes of keys, without decoding: {error}"
                 ));
                 return false;
             }
@@ -82,12 +82,12 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
     let undecoded = &output.undecoded;
     // An unavailable registry was reported when it failed.
     if undecoded.count > 0 && output.decoder.outage().is_none() {
-        context.warn(&format!("warning: {undecoded}"));
+        context.warning(undecoded);
     }
-    output.decoder.doubts().for_each(|doubt| context.warn(&format!("warning: {doubt}")));
+    output.decoder.doubts().for_each(|doubt| context.warning(doubt));
     if undecoded.stray_values() > 0 {
         let count = counted(undecoded.stray_values(), "value");
-        context.warn(&format!("warning: {count} without a schema id could not be decoded"));
+        context.warning(format!("{count} without a schema id could not be decoded"));
     }
     let has_framed_keys = !args.raw && tests_framed_keys(output);
     if !has_framed_keys {
@@ -99,7 +99,7 @@ pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Contex
     if let Some(topic) = output.decoder.unknown_binary().filter(|_| is_surprising && !args.raw) {
         note_unknown_binary(topic, context);
     } else if !output.decoder.has_skipped_frames() && !has_framed_keys {
-        output.missing_paths().iter().for_each(|note| context.note(note));
+        output.missing_paths().iter().for_each(|note| context.status(note));
     }
     if has_framed_keys {
         note_skipped_frames(RecordField::Key, context);
@@ -125,7 +125,7 @@ fn note_skipped_frames(field: RecordField, context: &mut Context) {
     } else {
         format!("decode them with --decode --schema-registry-url URL, or --{field}-schema FILE")
     };
-    context.note(&format!("hint: {field}s start with a schema id; {advice}"));
+    context.tip(format!("{field}s start with a schema id; {advice}"));
 }
 
 /// Points to `--key-type` and `--value-type` if binary numbers were shown to a person, or may be why nothing matched.
@@ -135,18 +135,13 @@ fn summarize_numbers(args: &ConsumeArgs, output: &RecordOutput, context: &mut Co
 
     if let Some((field, number)) = output.decoder.guessed_number() {
         if !args.raw && (has_no_match || context.io.stdout_is_terminal) {
-            context.note(&format!(
-                "hint: {field}s look like binary numbers; try --{field}-type {}",
-                number.name()
-            ));
+            context.tip(format!("{field}s look like binary numbers; try --{field}-type {}", number.name()));
         }
     } else if has_no_match
         && args.key.as_ref().is_some_and(is_whole_number)
         && !args.schemas.format().describes_data()
         && context.config.topic_formats.0.iter().all(|(_, format)| !format.describes(RecordField::Key))
     {
-        context.note(
-            "hint: if the producer writes keys as binary numbers, add --key-type long or --key-type int",
-        );
+        context.tip("if the producer writes keys as binary numbers, add --key-type long or --key-type int");
     }
 }

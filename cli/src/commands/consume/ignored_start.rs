@@ -34,6 +34,11 @@ impl RequestedStart<'_> {
         member: &GroupConsumer,
         context: &mut Context,
     ) {
+        // Every later run of a script that begins at the log start continues at its commits, as it should.
+        if self.start == StartAt::Earliest {
+            return;
+        }
+
         let mut ignored = Vec::new();
         for partition in assigned {
             let is_new = self.started.insert(partition.clone());
@@ -45,8 +50,8 @@ impl RequestedStart<'_> {
             return;
         }
 
-        context.warn(&format!(
-            "warning: {} is ignored in {} of {}, where group \"{}\" has committed offsets: {}",
+        context.warning(format!(
+            "{} is ignored in {} of {}, where group \"{}\" has committed offsets: {}",
             self.option,
             ignored.len(),
             counted(assigned.len(), "partition"),
@@ -57,12 +62,10 @@ impl RequestedStart<'_> {
         let topics: BTreeSet<&str> = assigned.iter().map(|partition| &*partition.topic).collect();
         let topics = Vec::from_iter(topics.into_iter().map(|topic| option("--topic", topic))).join(" ");
         let offset = option("--offset", self.text);
-        context
-            .warn(&format!("hint: to start there, read without the group: `kr consume {topics} {offset}`"));
+        context.hint(format!("to start there, read without the group: `kr consume {topics} {offset}`"));
         if let Some(position) = reset_position(self.start) {
             let words = operand_with(self.group, &format!("{topics} {}", option("--to", &position)));
-            context
-                .warn(&format!("hint: or stop the group's members and reset it: `kr group reset {words}`"));
+            context.hint(format!("or stop the group's members and reset it: `kr group reset {words}`"));
         }
     }
 }
@@ -70,10 +73,9 @@ impl RequestedStart<'_> {
 /// Returns the same position for `kr group reset --to`. There, `+N` and `-N` count from the committed offset instead.
 fn reset_position(start: StartAt) -> Option<String> {
     match start {
-        StartAt::Earliest => Some("earliest".to_owned()),
         StartAt::Latest => Some("latest".to_owned()),
         StartAt::Offset(offset) => Some(format!("offset:{}", offset.0)),
         StartAt::Timestamp(ms) => Timestamp::from_millisecond(ms).ok().map(|time| time.to_string()),
-        StartAt::Tail(_) | StartAt::Skip(_) => None,
+        StartAt::Earliest | StartAt::Tail(_) | StartAt::Skip(_) => None,
     }
 }

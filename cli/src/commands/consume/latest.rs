@@ -39,14 +39,14 @@ pub async fn narrow(
     // The newest record of a key is unknown in a partition that was not read to its end.
     lost.iter().for_each(|partition| table.forget(partition));
     if table.keyless > 0 {
-        context.warn(&format!("warning: skipped {} without a key", counted(table.keyless, "record")));
+        context.warning(format!("skipped {} without a key", counted(table.keyless, "record")));
     }
 
     let latest = table.into_offsets(keeps_tombstones);
     if latest.split_keys > 0 {
         let keys = counted(latest.split_keys, "key");
-        context.warn(&format!("warning: found {keys} in several partitions; the newest value counts"));
-        context.warn("hint: a tombstone deletes a key only in its own partition");
+        context.warning(format!("found {keys} in several partitions; the newest value counts"));
+        context.hint("a tombstone deletes a key only in its own partition");
     }
 
     let plans = plans.into_iter().filter(|plan| !lost.contains(&plan.topic_partition));
@@ -60,9 +60,8 @@ pub fn warn_of_unseen(run: &Run, context: &mut Context) {
     let unseen = run.output.latest.as_ref().map_or(0, LatestOffsets::unseen);
     if unseen > 0 && run.exit() == Exit::DONE && run.output.selection().partition_limit.is_none() {
         let keys = counted(unseen, "key");
-        context.warn(&format!(
-            "warning: compaction or retention removed the newest record of {keys} during the run"
-        ));
-        context.warn("hint: run the command again to get their current values");
+        context
+            .warning(format!("compaction or retention removed the newest record of {keys} during the run"));
+        context.hint("run the command again to get their current values");
     }
 }

@@ -4,8 +4,27 @@ use kr_records::format::write::{DataStyle, RecordWriter};
 use kr_records::json::JsonStyle;
 use kr_records::output::{OutputError, RecordLayout};
 
-use super::ConsumeArgs;
+use super::{ConsumeArgs, RecordFormat};
 use crate::error::CliError;
+
+/// Returns a usage error if output options cancel each other. `-f json` must have been applied.
+pub(super) fn check_options(args: &ConsumeArgs) -> Result<(), CliError> {
+    if args.json && args.output == Some(RecordFormat::Value) {
+        return Err(CliError::usage("-J and --output value select different formats"));
+    }
+    if args.truncate.is_some() && args.is_json() {
+        return Err(CliError::usage("--truncate does not work with JSON, which has whole records"));
+    }
+    if args.json_values && !args.is_json() {
+        return Err(CliError::usage("--json-values needs -J"));
+    }
+    if args.format.is_some() && (args.no_value || args.headers_only) {
+        return Err(CliError::usage(
+            "--no-value and --headers-only do not work with -f, which selects the fields",
+        ));
+    }
+    Ok(())
+}
 
 /// Returns the layout that the arguments select. `is_internal` is true if records of Kafka's internal topics are decoded.
 pub fn record_layout(

@@ -95,7 +95,7 @@ pub struct ConsumeArgs {
     /// Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, conflicts_with = "group")]
     pub(super) until: Option<String>,
-    /// Only print the last N records of all partitions together, by timestamp
+    /// Only print the last N records of all partitions together, by timestamp; with --until, the last N before it
     #[arg(long, alias = "last", value_name = "N", conflicts_with_all = ["offset", "group"])]
     pub(super) tail: Option<usize>,
     /// Only print the newest value of each key; deleted keys are left out, except with -Z
@@ -284,6 +284,30 @@ impl ConsumeArgs {
         Ok(window.checked()?)
     }
 
+    /// Returns a usage error for an option that needs a group and has none, or the reverse.
+    ///
+    /// Clap drops a `requires` if the required option conflicts with another one, as `-g` does in `-p 0 --commit`.
+    fn check_group_options(&self) -> Result<(), CliError> {
+        if self.group.is_none() && (self.commit || self.instance_id.is_some()) {
+            return Err(CliError::usage("--commit and --instance-id need -g"));
+        }
+        if self.no_start_commit && !self.commit {
+            return Err(CliError::usage("--no-start-commit needs -g and --commit"));
+        }
+        if self.ack != share::Ack::Accept && self.share.is_none() {
+            return Err(CliError::usage("--ack works only with --share")
+                .hint("to let a consumer group read the records again, leave out --commit and --ack"));
+        }
+
+        let has_partitions = !self.partitions.is_empty() || self.group.is_some() || self.share.is_some();
+        if self.partitioner.is_some() && has_partitions {
+            return Err(CliError::usage(
+                "--partitioner does not work with -p or a group, which selects the partitions",
+            ));
+        }
+        Ok(())
+    }
+
     /// Returns the operations of a consumer group member, or none without a group.
     fn operations(&self) -> &'static [Operation] {
         match (&self.group, self.commit) {
@@ -319,17 +343,15 @@ pub async fn run(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, C
 async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
-    if args.commit && args.group.is_some() && args.ack != share::Ack::Accept {
-        return Err(CliError::usage("--ack works only with --share; --commit would commit these records")
-            .hint("to let the group read the records again, leave out --commit and --ack"));
-    }
+    layout::check_options(&args)?;
+    args.check_group_options()?;
     if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
-        context.warn(&warning);
+        context.warning(warning);
     }
     if matches!(window.start, StartAt::Timestamp(ms) if ms > now.as_millisecond())
         && args.offset.as_ref().is_some_and(|text| text.starts_with('@') && text.contains(':'))
     {
-        context.note(
+        context.status(
             "the time in -o is in the future; for an earlier day, add the date, such as 2026-01-31T23:00",
         );
     }
@@ -347,10 +369,10 @@ async fn read(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliE
     run.finish(end, context)?;
     decoding::summarize(&args, &run.output, context);
     if context.io.stdout_is_terminal || context.io.stdin_is_terminal || end == EndReason::Held {
-        context.note(&format!("{}: {}", counted(run.output.count(), "record"), end.why()));
+        context.status(format!("{}: {}", counted(run.output.count(), "record"), end.why()));
     }
     if args.group.is_some() && !args.commit && run.output.count() > 0 {
-        context.note("no offsets were committed, so the group will read these records again; use --commit");
+        context.status("no offsets were committed, so the group will read these records again; use --commit");
     }
     Ok(if end == EndReason::Interrupted { Exit::INTERRUPTED } else { run.exit() })
 }

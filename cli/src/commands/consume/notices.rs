@@ -18,7 +18,7 @@ pub fn warn(partition: &TopicPartition, notice: &ReadNotice, context: &mut Conte
         ReadNotice::BehindTransaction(hidden) => {
             warn_of_transactions(&[(partition.clone(), hidden.clone())], context);
         }
-        _ => context.warn(&format!("warning: {}", describe(partition, notice))),
+        _ => context.warning(describe(partition, notice)),
     }
 }
 
@@ -26,15 +26,13 @@ pub fn warn(partition: &TopicPartition, notice: &ReadNotice, context: &mut Conte
 pub fn warn_of_transactions(hidden: &[(TopicPartition, Range<Offset>)], context: &mut Context) {
     for (partition, offsets) in hidden.iter().take(LISTED_MAX) {
         let notice = ReadNotice::BehindTransaction(offsets.clone());
-        context.warn(&format!("warning: {}", describe(partition, &notice)));
+        context.warning(describe(partition, &notice));
     }
     if hidden.len() > LISTED_MAX {
         let others = counted(hidden.len() - LISTED_MAX, "more partition");
-        context.warn(&format!("warning: open transactions hide records of {others}"));
+        context.warning(format!("open transactions hide records of {others}"));
     }
     if !hidden.is_empty() {
-        context.warn(
-            "hint: --uncommitted prints these records; `kr txn hung` finds transactions that do not end",
-        );
+        context.hint("--uncommitted prints these records; `kr txn hung` finds transactions that do not end");
     }
 }

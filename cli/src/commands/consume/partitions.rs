@@ -128,12 +128,12 @@ impl<'a> PartitionSelection<'a> {
             .filter(|(name, count)| self.partition_of_key(name, *count).is_some())
             .map(|(_, count)| count.saturating_sub(1))
             .sum();
-        context.warn(&format!(
-            "warning: --key searches only {subject}; it skips {}",
+        context.warning(format!(
+            "--key searches only {subject}; it skips {}",
             counted(others, "other partition")
         ));
-        context.warn(
-            "hint: the key is elsewhere if its producer has another partitioner or partitions were added; \
+        context.hint(
+            "the key is elsewhere if its producer has another partitioner or partitions were added; \
             --partitioner random searches all partitions",
         );
     }

@@ -136,7 +136,7 @@ impl Run {
         }
         self.lost.get_or_insert(error.kind);
         context.print_failures(&[Failure::of_command(&error)]);
-        context.warn("hint: the records are printed undecoded; use --raw to skip the schema registry");
+        context.hint("the records are printed undecoded; use --raw to skip the schema registry");
         Ok(())
     }
 
@@ -211,11 +211,11 @@ impl Run {
         match event {
             ReadEvent::Records(chunk) => return Some(chunk),
             ReadEvent::Delayed { topic_partition, reason } => {
-                context.warn(&format!("warning: cannot read {topic_partition} yet: {reason}; retrying"));
+                context.warning(format!("cannot read {topic_partition} yet: {reason}; retrying"));
             }
             ReadEvent::Notice { topic_partition, notice } => self.notice(topic_partition, notice, context),
             ReadEvent::Grown { topic, count, .. } => {
-                context.note(&format!("topic \"{topic}\" now has {count} partitions"));
+                context.status(format!("topic \"{topic}\" now has {count} partitions"));
             }
             ReadEvent::Lost { topic_partition, error } => self.lose(&topic_partition, &error, context),
         }
@@ -302,7 +302,7 @@ impl Run {
         flushed?;
         committed?;
         if let Err(error) = left {
-            context.note(&format!(
+            context.status(format!(
                 "cannot leave the group, so this member stays until its session expires: {error}"
             ));
         }
@@ -323,7 +323,7 @@ impl Run {
             match event {
                 GroupEvent::Assigned(partitions) => {
                     self.forget_previous_assignment(member);
-                    context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
+                    context.status(format!("joined the group; {}", counted(partitions.len(), "partition")));
                     if let Some(start) = &mut start {
                         start.warn_if_ignored(&partitions, member, context);
                     }
@@ -351,9 +351,7 @@ impl Run {
                         last_commit = Instant::now();
                     }
                 }
-                GroupEvent::Delayed(error) => {
-                    context.warn(&format!("warning: {}; retrying", with_causes(&error)))
-                }
+                GroupEvent::Delayed(error) => context.warning(format!("{}; retrying", with_causes(&error))),
             }
         }
         Ok(EndReason::Reached)
@@ -384,7 +382,7 @@ impl Run {
         match member.commit(&self.positions).await {
             Ok(()) => Ok(()),
             Err(error) if self.follows && is_temporary(&error) => {
-                context.note(&format!("{}; retrying", with_causes(&error)));
+                context.status(format!("{}; retrying", with_causes(&error)));
                 Ok(())
             }
             Err(error) => Err(error.into()),
@@ -400,10 +398,9 @@ impl Run {
 
         let records = counted(count, "unprinted record");
         if self.reported_filtered == 0 {
-            context
-                .warn(&format!("warning: --commit also commits filtered records: the group skips {records}"));
+            context.warning(format!("--commit also commits filtered records: the group skips {records}"));
         } else {
-            context.warn(&format!("warning: in total, the group skips {records}"));
+            context.warning(format!("in total, the group skips {records}"));
         }
         self.reported_filtered = count;
     }

@@ -92,19 +92,19 @@ pub async fn read_as_share_member(
         work.close().await
     };
     if let Some(attempt) = work.released.max(work.member.waiting_delivery()) {
-        context.warn(&format!(
-            "warning: released records have used up to {} of share.delivery.count.limit (5 by default); \
+        context.warning(format!(
+            "released records have used up to {} of share.delivery.count.limit (5 by default); \
              after the last one, the group never gets them",
             counted(attempt.unsigned_abs(), "delivery attempt")
         ));
-        context.warn("hint: to look at records without using an attempt, leave out --share");
+        context.hint("to look at records without using an attempt, leave out --share");
     }
     let end = end.map_err(|error| with_hint(error, group))?;
     closed?;
 
     if end == EndReason::Quiet && run.output.count() == 0 && !starts_at_the_beginning(client, group).await {
-        context.note(&format!(
-            "hint: a new share group starts at the end of the topics; to read existing records, first run \
+        context.tip(format!(
+            "a new share group starts at the end of the topics; to read existing records, first run \
         `kr group config set {} {OFFSET_RESET}=earliest`",
             operand(group)
         ));
@@ -142,7 +142,7 @@ impl Work {
             }
             match self.member.next().await? {
                 ShareEvent::Assigned(partitions) => {
-                    context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
+                    context.status(format!("joined the group; {}", counted(partitions.len(), "partition")));
                 }
                 ShareEvent::Records(chunk) => {
                     if self.print(chunk, run, context).await? {
@@ -150,10 +150,10 @@ impl Work {
                     }
                 }
                 ShareEvent::Lost(error) => {
-                    context.warn(&format!("warning: {error}: the records will be delivered again"));
+                    context.warning(format!("{error}: the records will be delivered again"));
                 }
                 ShareEvent::Delayed(error) => {
-                    context.warn(&format!("warning: {}; retrying", with_causes(&error)));
+                    context.warning(format!("{}; retrying", with_causes(&error)));
                 }
                 ShareEvent::Quiet(since) if !follows && since >= QUIET => return Ok(EndReason::Quiet),
                 ShareEvent::Quiet(_) => {}

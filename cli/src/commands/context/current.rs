@@ -50,18 +50,16 @@ pub fn select(args: &UseArgs, context: &mut Context) -> Result<Exit, CliError> {
 
     let warnings = overrides::of_selection(&args.name, context);
     if warnings.is_empty() {
-        context.note(&format!("using context \"{}\"", args.name));
+        context.status(format!("using context \"{}\"", args.name));
     } else {
-        context.note(&format!("saved \"{}\" as your current context", args.name));
+        context.status(format!("saved \"{}\" as your current context", args.name));
     }
     overrides::warn(warnings, context);
     let origin = &context.config.store.contexts[&args.name].file;
     if !store.contexts.contains_key(&args.name) && origin.ends_with(PROJECT_FILE) {
-        let warning = format!(
-            "warning: only {} has this context, so commands outside its project will fail",
-            origin.display()
-        );
-        context.warn(&warning);
+        let warning =
+            format!("only {} has this context, so commands outside its project will fail", origin.display());
+        context.warning(warning);
     }
     Ok(Exit::DONE)
 }

@@ -190,7 +190,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let hints = dev_hint.map_or_else(|| distinct_hints(&rows, advice), |hint| vec![hint]);
     let exit = context.show(&Report::of(rows))?;
     for hint in hints {
-        context.warn(&format!("hint: {hint}"));
+        context.hint(hint);
     }
     Ok(if has_findings { Exit::CONDITION } else { exit })
 }

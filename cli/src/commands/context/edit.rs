@@ -107,6 +107,7 @@ pub struct EditArgs {
 pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::check_name(&args.name)?;
     args.format.check_usage(&[])?;
+    check_secrets_to(&args.safety, context)?;
     let file = super::user_file(context)?;
     check_unused(&args.name, &Store::read(&file, false)?, &file)?;
     let password = read_password(&args.safety, context)?;
@@ -134,15 +135,15 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.format.check_result(&store, &args.name, context)?;
     secrets.write_with(&store, &file, lock)?;
 
-    context.note(&format!("added context \"{}\" to {}", args.name, file.display()));
+    context.status(format!("added context \"{}\" to {}", args.name, file.display()));
     overrides::warn(overrides::of_new_context(&args.name, args.select, &store, context), context);
-    warn_of_streams(&args.safety.protect, context);
     Ok(Exit::DONE)
 }
 
 /// Changes a context with the options. Without any, opens it in the editor at a terminal, and otherwise fails.
 pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.format.check_usage(&args.unset)?;
+    check_secrets_to(&args.safety, context)?;
     let file = super::user_file(context)?;
     let mut store = Store::read(&file, false)?;
     check_editable(args, &store, &file, context)?;
@@ -157,13 +158,12 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
     };
 
     if has_changed {
-        context.note(&format!("changed context \"{}\" in {}", args.name, file.display()));
+        context.status(format!("changed context \"{}\" in {}", args.name, file.display()));
         super::note_abandoned_secrets(&file, context);
     } else {
-        context.note(&format!("context \"{}\" is unchanged", args.name));
+        context.status(format!("context \"{}\" is unchanged", args.name));
     }
     overrides::warn(overrides::of_settings(&args.name, &store, context), context);
-    warn_of_streams(&args.safety.protect, context);
     Ok(Exit::DONE)
 }
 
@@ -312,7 +312,7 @@ impl GlobalSettings {
             let destination = SecretDestination::of(args.secrets_to.as_deref(), &file);
             pairs = import::place_secrets(&imported, name, &destination, secrets)?;
             for note in &imported.notes {
-                context.note(&format!("context \"{name}\": {note}"));
+                context.status(format!("context \"{name}\": {note}"));
             }
             servers = imported.servers;
         }
@@ -387,15 +387,24 @@ pub fn enter_properties(table: &mut dyn TableLike, pairs: impl IntoIterator<Item
     }
 }
 
-/// Warns about rules that apply only to operations of `kr produce` and `kr consume -g`, which never ask for
-/// confirmation.
-fn warn_of_streams(protect: &[String], context: &mut Context) {
-    let never_asks = |operation: &Operation| [Operation::PRODUCE, Operation::GROUP_JOIN].contains(operation);
-    for rule in protect {
-        if Operation::ALL.iter().filter(|operation| operation.is_named_by(rule)).all(never_asks) {
-            context.warn(&format!("warning: {rule} cannot be protected, because it never asks for confirmation; use --read-only instead"));
-        }
+/// Rejects a rule that protects nothing: it names no operation, or only those of `kr produce` and `kr consume -g`, which
+/// never ask for confirmation.
+fn check_protection(rule: &str) -> Result<(), CliError> {
+    let asks = |operation: &&Operation| ![Operation::PRODUCE, Operation::GROUP_JOIN].contains(operation);
+    let named: Vec<&Operation> =
+        Operation::ALL.iter().filter(|operation| operation.is_named_by(rule)).collect();
+    if named.is_empty() {
+        let all: Vec<&str> = Operation::ALL.iter().filter(asks).map(|operation| operation.name()).collect();
+        return Err(CliError::usage(format!("\"{rule}\" is not an operation"))
+            .hint(format!("use one of: {}", all.join(", "))));
     }
+    if !named.iter().any(asks) {
+        return Err(CliError::usage(format!(
+            "{rule} cannot be protected, because it never asks for confirmation"
+        ))
+        .hint("to forbid it, use a context with --read-only"));
+    }
+    Ok(())
 }
 
 fn enter_safety(table: &mut dyn TableLike, args: &SafetyArgs) -> Result<(), CliError> {
@@ -403,12 +412,7 @@ fn enter_safety(table: &mut dyn TableLike, args: &SafetyArgs) -> Result<(), CliE
         set_value(table, "read_only", value(read_only));
     }
     if !args.protect.is_empty() {
-        let is_known = |rule: &String| Operation::ALL.iter().any(|operation| operation.is_named_by(rule));
-        if let Some(rule) = args.protect.iter().find(|rule| !is_known(rule)) {
-            let all: Vec<&str> = Operation::ALL.iter().map(|operation| operation.name()).collect();
-            return Err(CliError::usage(format!("\"{rule}\" is not an operation"))
-                .hint(format!("use one of: {}", all.join(", "))));
-        }
+        args.protect.iter().try_for_each(|rule| check_protection(rule))?;
         add_patterns(table, "protected", &args.protect);
     }
     if let Some(confirm) = &args.confirm {
@@ -446,6 +450,18 @@ fn read_password(args: &SafetyArgs, context: &mut Context) -> Result<Option<Stri
             .hint("use --sasl-password-stdin"));
     }
     context.io.ask.secret("password").map(Some).map_err(unanswered)
+}
+
+/// Returns a usage error for `--secrets-to` without an option that supplies secrets.
+fn check_secrets_to(args: &SafetyArgs, context: &Context) -> Result<(), CliError> {
+    let has_secrets =
+        args.ask_password || context.global.sasl_password_stdin || context.global.command_config.is_some();
+    if args.secrets_to.is_some() && !has_secrets {
+        return Err(CliError::usage(
+            "--secrets-to needs --ask-password, --sasl-password-stdin or --command-config",
+        ));
+    }
+    Ok(())
 }
 
 /// Chooses the file of a password, and returns the property that refers to it.

@@ -3,13 +3,14 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use kr_client::options::Options;
 use kr_client::options::service::Service;
 use kr_os::path::canonical;
 use kr_os::private_file::write_named;
 
 use crate::commands::prelude::*;
 use crate::config::export::{ExportFormat, write};
-use crate::config::{ValueSource, secret_files, secrets};
+use crate::config::{CONTEXT_VARIABLE, ValueSource, secret_files, secrets};
 
 declare!("context export", selects: ConfigFile, needs: []);
 
@@ -22,7 +23,7 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct ExportArgs {
-    /// Name of the context [default: the current one]
+    /// Context to export as it is stored [default: the current one, with the variables of this shell]
     #[arg(add = Names::Contexts, add = Dash::PipedNames)]
     name: Option<String>,
     /// Client that the file is for
@@ -32,7 +33,7 @@ pub struct ExportArgs {
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Overwrite FILE if it exists
-    #[arg(long)]
+    #[arg(long, requires = "out")]
     replace: bool,
 }
 
@@ -40,7 +41,7 @@ pub struct ExportArgs {
 pub fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     super::choose(args.name.as_deref(), context)?;
     args.out.iter().try_for_each(|file| check_destination(file, context))?;
-    let mut options = context.client_options()?;
+    let mut options = exported_options(context)?;
     warn_of_variables(context);
     context.add_service(Service::Registry, &mut options)?;
     let text = write(&options, args.format, args.out.is_some());
@@ -59,8 +60,24 @@ pub fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     } else {
         secrets::store(file, &text)?;
     }
-    context.note(&format!("wrote {}, including secrets; only you can read it", file.display()));
+    context.status(format!("wrote {}, including secrets; only you can read it", file.display()));
     Ok(Exit::DONE)
+}
+
+/// Returns the options to export. A named context takes nothing from variables, which may belong to another cluster.
+fn exported_options(context: &mut Context) -> Result<Options, CliError> {
+    let Some(name) = context.global.context.clone() else { return context.client_options() };
+    let ignored = context.config.take_properties(|_, source| matches!(source, ValueSource::Variable(_)));
+    let options = context.client_options();
+    if ignored.is_empty() {
+        return options;
+    }
+
+    let hint = format!(
+        "a named context is exported without variables; to use them, select it with {CONTEXT_VARIABLE}={} instead",
+        kr_text::shell::word(&name)
+    );
+    options.map_err(|error| error.hint(hint))
 }
 
 /// Refuses a file that must not get the export, even with `--replace`.
@@ -80,7 +97,7 @@ fn check_destination(file: &Path, context: &Context) -> Result<(), CliError> {
     Err(CliError::new(Kind::Refused, message).hint("choose another file with --out"))
 }
 
-/// Warns of the settings of the context that variables replace in the export.
+/// Warns of the settings of the current context that variables replace in the export.
 fn warn_of_variables(context: &mut Context) {
     let config = &context.config;
     let mut replaced = config.overridden_properties();

@@ -79,7 +79,7 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     if found.iter().any(|imported| !imported.servers.is_empty()) {
         for skipped in found.extract_if(.., |imported| imported.servers.is_empty()) {
             let name = skipped.name.unwrap_or_default();
-            context.warn(&format!("warning: context \"{name}\" is not imported: it has no brokers"));
+            context.note(format!("context \"{name}\" is not imported: it has no brokers"));
         }
     }
     if args.name.is_some() && found.len() > 1 {
@@ -88,6 +88,11 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
             args.file.display(),
             found.len()
         )));
+    }
+
+    if args.select && !found.iter().any(|imported| imported.is_current) {
+        return Err(CliError::usage(format!("--use: {} has no current context", args.file.display()))
+            .hint("import it without --use, and select a context with `kr context use NAME`"));
     }
 
     let file = super::user_file(context)?;
@@ -127,21 +132,18 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
 
     for row in &report.items {
         for note in &row.notes {
-            context.note(&format!("context \"{}\": {note}", row.name));
+            context.status(format!("context \"{}\": {note}", row.name));
         }
         if !args.dry_run {
             let is_selected = args.select && validated.current.as_ref() == Some(&row.name);
             overrides::warn(overrides::of_new_context(&row.name, is_selected, &validated, context), context);
         }
     }
-    if args.select && !found.iter().any(|imported| imported.is_current) {
-        context.warn("warning: --use has no effect, because the file has no current context; select one with `kr context use NAME`");
-    }
     let has_secrets = found.iter().any(|imported| !imported.secrets.is_empty());
     if has_secrets && args.secrets_to.is_none() {
         let file = args.file.display();
         context
-            .note(&format!("the context refers to the secrets in {file}, so keep that file in place, or use --secrets-to DIR to copy them"));
+            .status(format!("the context refers to the secrets in {file}, so keep that file in place, or use --secrets-to DIR to copy them"));
     }
     context.show(&report)
 }

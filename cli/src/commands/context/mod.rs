@@ -134,7 +134,7 @@ fn user_file(context: &Context) -> Result<PathBuf, CliError> {
 fn note_abandoned_secrets(file: &Path, context: &mut Context) {
     let Ok(after) = Store::read(file, false) else { return };
     for path in secret_files::abandoned(&context.config.store, &after, file) {
-        context.note(&format!("note: the secret in {} was not deleted", path.display()));
+        context.note(format!("the secret in {} was not deleted", path.display()));
     }
 }
 

@@ -58,7 +58,7 @@ pub(super) fn of_new_context(name: &str, is_selected: bool, saved: &Store, conte
 /// Prints the warnings.
 pub(super) fn warn(warnings: Vec<String>, context: &mut Context) {
     for warning in warnings {
-        context.warn(&format!("warning: {warning}"));
+        context.warning(warning);
     }
 }
 

@@ -40,7 +40,7 @@ pub fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
         store.remove(name);
     }
     store.write(&file, lock)?;
-    context.note(&format!("removed {names} from {}", file.display()));
+    context.status(format!("removed {names} from {}", file.display()));
     super::note_abandoned_secrets(&file, context);
     Ok(Exit::DONE)
 }

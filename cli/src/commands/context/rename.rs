@@ -32,7 +32,7 @@ pub fn run(args: &RenameArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
     store.rename(&args.from, &args.to);
     store.write(&file, lock)?;
-    context.note(&format!("renamed context \"{}\" to \"{}\"", args.from, args.to));
+    context.status(format!("renamed context \"{}\" to \"{}\"", args.from, args.to));
     overrides::warn(overrides::of_settings(&args.to, &store, context), context);
     Ok(Exit::DONE)
 }

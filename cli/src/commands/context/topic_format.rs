@@ -84,7 +84,7 @@ impl StoredFormatArgs {
         }
         let format = entry.topic_formats.of(pattern);
         check_messages(&format)?;
-        format.check_files().map_err(format_error)?.iter().for_each(|note| context.note(note));
+        format.check_files().map_err(format_error)?.iter().for_each(|note| context.status(note));
         Ok(())
     }
 }

@@ -27,7 +27,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
     // Check that the file is valid before accepting it.
     found.store()?;
     if found.is_trusted(&context.environment) {
-        context.note(&format!("{file} is already accepted"));
+        context.status(format!("{file} is already accepted"));
         return Ok(Exit::DONE);
     }
 
@@ -37,7 +37,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
             return Err(CliError::new(Kind::Refused, message).hint("review the file, then repeat with --yes"));
         }
         for line in found.text().lines() {
-            context.warn(&format!("  {line}"));
+            context.statement(format!("  {line}"));
         }
         let agreed = context.io.ask.agree(&format!("accept {file}?"));
         if !agreed.map_err(unanswered)? {
@@ -46,6 +46,6 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
 
     found.trust(&context.environment)?;
-    context.note(&format!("accepted {file}"));
+    context.status(format!("accepted {file}"));
     Ok(Exit::DONE)
 }

@@ -78,9 +78,9 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let nodes = client.describe_nodes(true).await?;
     note_unknown_registrations(&nodes, context);
     if client.is_migrating().await {
-        context.note(MIGRATION_HINT);
+        context.status(MIGRATION_HINT);
     } else if client.profile().await.store == MetadataStore::ZooKeeper {
-        context.note(
+        context.status(
             "it stores its metadata in ZooKeeper; `kr cluster info` names the broker that is the controller",
         );
     }

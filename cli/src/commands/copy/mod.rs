@@ -379,7 +379,7 @@ async fn to_archive(
     let report = copy.report();
     if path.is_none() && !args.change.dry_run {
         let records = counted(report.items.iter().map(|topic| topic.records).sum::<u64>(), "record");
-        context.note(&format!("copied {records} of {}", counted(report.items.len(), "topic")));
+        context.status(format!("copied {records} of {}", counted(report.items.len(), "topic")));
     }
     show(args, report, context)
 }

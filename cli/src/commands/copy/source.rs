@@ -31,7 +31,7 @@ const TRANSACTION_WAIT: Duration = Duration::from_secs(10);
 pub async fn open(args: &CopyArgs, context: &mut Context) -> Result<Source, CliError> {
     let selection = selection(args, context)?;
     if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
-        context.warn(&warning);
+        context.warning(warning);
     }
     match &args.from_archive {
         Some(path) => of_archive(args, path, selection, context).await,
@@ -54,10 +54,8 @@ fn excluded(args: &CopyArgs, topics: &[&String], context: &mut Context) -> BTree
     for pattern in &args.excluded_topics {
         let mut matching = topics.iter().filter(|name| wildcard::matches(pattern, name)).peekable();
         if matching.peek().is_none() {
-            context.warn(&format!(
-                "warning: {} matches no topic; only * is a wildcard",
-                option("--exclude", pattern)
-            ));
+            context
+                .warning(format!("{} matches no topic; only * is a wildcard", option("--exclude", pattern)));
         }
         excluded.extend(matching.map(|name| (*name).clone()));
     }
@@ -131,7 +129,7 @@ async fn of_cluster(
     if args.topics.is_pattern() {
         let matched_schemas_topic = topics.extract_if(.., |topic| topic.name == SCHEMAS_TOPIC).count() > 0;
         if matched_schemas_topic {
-            context.note(&format!(
+            context.status(format!(
                 "left out {SCHEMAS_TOPIC}: schemas are copied only through a configured registry"
             ));
         }
@@ -173,7 +171,7 @@ fn warn_of_replaced_registry(context: &mut Context) {
         && let Some(registry) = config.named_server(Some(Service::Registry))
         && matches!(registry.source, Some(ValueSource::Variable(_)))
     {
-        context.warn(&format!("warning: the schemas of context \"{name}\" are looked up in {registry}"));
+        context.warning(format!("the schemas of context \"{name}\" are looked up in {registry}"));
     }
 }
 
@@ -186,7 +184,7 @@ fn warn_of_cluster_state<'a>(topics: impl Iterator<Item = &'a String>, context: 
     };
     let names = comma_separated(topics.filter(holds_state));
     if !names.is_empty() {
-        context.warn(&format!("warning: these topics seem to hold the state of the source cluster or its tools: {names}; --exclude leaves them out"));
+        context.warning(format!("these topics seem to hold the state of the source cluster or its tools: {names}; --exclude leaves them out"));
     }
 }
 

@@ -85,7 +85,7 @@ impl<'a> Printer<'a> {
         let now = Timestamp::now();
         let window = window::of_options(args.offset.as_deref(), args.until.as_deref(), now)?.checked()?;
         if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
-            context.warn(&warning);
+            context.warning(warning);
         }
         let needs_end = matches!(window.start, StartAt::Latest | StartAt::Tail(_) | StartAt::Skip(_))
             || args.tail.is_some();
@@ -136,7 +136,7 @@ impl<'a> Printer<'a> {
 
         self.records.end_folding();
         let flushed = self.flush(context);
-        context.warn(&format!("error: {} is {damage}", file.path.display()));
+        context.error(format!("{} is {damage}", file.path.display()));
         self.exit = Exit::CONDITION;
         Ok(flushed?)
     }
@@ -181,7 +181,7 @@ impl<'a> Printer<'a> {
         }
         if reader.zero_bytes() > 0 {
             let zeros = counted(reader.zero_bytes(), "zero byte");
-            context.note(&format!(
+            context.status(format!(
                 "{} ends with {zeros}, as after log.preallocate or a loss of power",
                 file.path.display()
             ));
@@ -254,8 +254,8 @@ impl<'a> Printer<'a> {
         let content = Box::new(File::open(&file.path).map_err(InspectError::Io)?);
         let mut base = || {
             file.base_offset().unwrap_or_else(|| {
-                context.warn(&format!(
-                    "warning: the name of {} has no base offset, so offsets count from 0",
+                context.warning(format!(
+                    "the name of {} has no base offset, so offsets count from 0",
                     file.path.display()
                 ));
                 Offset::ZERO
@@ -270,7 +270,7 @@ impl<'a> Printer<'a> {
 
         let mut entries = entries.peekable();
         if entries.peek().is_none() {
-            context.note(&format!("{} has no entries", file.path.display()));
+            context.status(format!("{} has no entries", file.path.display()));
         }
         for entry in entries {
             if self.is_complete() {
@@ -307,13 +307,13 @@ impl<'a> Printer<'a> {
     }
 
     fn summarize(&self, context: &mut Context) {
-        self.records.missing_paths().iter().for_each(|note| context.note(note));
+        self.records.missing_paths().iter().for_each(|note| context.status(note));
         if self.records.undecoded.count > 0 {
-            context.warn(&format!("warning: {}", self.records.undecoded));
+            context.warning(&self.records.undecoded);
         }
-        self.records.decoder.doubts().for_each(|doubt| context.warn(&format!("warning: {doubt}")));
+        self.records.decoder.doubts().for_each(|doubt| context.warning(doubt));
         if self.has_aborts && self.records.count() > 0 {
-            context.note("records of aborted transactions are included; --batches shows the markers");
+            context.status("records of aborted transactions are included; --batches shows the markers");
         }
     }
 }

@@ -60,7 +60,11 @@ pub async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit, CliEr
     let window = window(args)?;
     let client = context.client().await?;
     let leader = leader(&client).await?;
-    let from = first(window.start, leader.high_watermark)?;
+    let end = match window.until {
+        Some(Until::Offset(offset)) if args.tail.is_some() => leader.high_watermark.min(Offset(offset)),
+        _ => leader.high_watermark,
+    };
+    let from = first(window.start, end)?;
     let until = match window.until {
         Some(Until::Offset(offset)) => Some(Offset(offset)),
         Some(Until::End) => Some(leader.high_watermark),
@@ -102,6 +106,10 @@ fn window(args: &DecodeArgs) -> Result<Window, CliError> {
     };
     if let Some(text) = &args.until {
         window.until = Some(window::parse_until(text, now)?);
+    }
+    if args.tail.is_some() && !args.follow && matches!(window.until, Some(Until::Timestamp(_))) {
+        return Err(CliError::usage(format!("--tail does not work with a time in --until for {TOPIC}"))
+            .hint("use an offset in --until, or a time in -o instead of --tail"));
     }
     Ok(window.checked()?)
 }
@@ -173,8 +181,9 @@ async fn print_records(
                 context.io.flush()?;
             }
             MetadataLogResponse::Snapshot { log_start, .. } if log_start > from => {
-                context
-                    .note(&format!("records before offset {log_start} are only in a snapshot and not shown"));
+                context.status(format!(
+                    "records before offset {log_start} are only in a snapshot and not shown"
+                ));
                 from = log_start;
             }
             MetadataLogResponse::Snapshot { .. } | MetadataLogResponse::Diverged(_) => {

@@ -12,6 +12,7 @@ use std::path::Path;
 
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::decode::TOPICS;
+use kr_records::topic_format::TopicFormat;
 
 use self::log_file::FileKind;
 use crate::commands::prelude::*;
@@ -132,7 +133,7 @@ impl DecodeArgs {
     fn describes_records(&self) -> bool {
         self.format.is_some()
             || self.condition.is_some()
-            || self.schemas.format().describes_data()
+            || self.schemas.format() != TopicFormat::default()
             || self.schemas.has_style()
     }
 }

@@ -60,7 +60,7 @@ pub fn run(args: &AclsArgs, context: &mut Context) -> Result<Exit, CliError> {
         accesses.extend(decode_accesses(&or_empty(content, &file)?));
     }
     if args.reset {
-        context.note("the learned ACLs are deleted");
+        context.status("the learned ACLs are deleted");
         return context.show(&Report::<LearnedAcl>::default());
     }
     let class = state.properties.get("authorizer.class.name");
@@ -88,20 +88,20 @@ fn report_guesses(next: &NextRun, context: &mut Context) {
             "" => format!("all names of the type {resource_type}"),
             prefix => format!("every {resource_type} that starts with \"{prefix}\""),
         };
-        context.warn(&format!(
-            "warning: the ACLs of {principal} apply to {scope}, although it used only {}",
+        context.warning(format!(
+            "the ACLs of {principal} apply to {scope}, although it used only {}",
             listed(similar)
         ));
     }
     for acl in &next.added {
-        context.warn(&format!("warning: '{acl}' was not used, but Kafka Streams needs it later"));
+        context.warning(format!("'{acl}' was not used, but Kafka Streams needs it later"));
     }
     if !next.widened.is_empty() || !next.added.is_empty() {
-        context.note("to allow only what was used, add --exact");
+        context.status("to allow only what was used, add --exact");
     }
     for similar in &next.kept {
         let SimilarNames { principal, resource_type, .. } = similar;
-        context.note(&format!(
+        context.status(format!(
             "{principal} gets literal ACLs for {resource_type} {}; add a prefixed ACL if these names can change",
             listed(similar)
         ));

@@ -5,6 +5,7 @@ use kr_devcluster::{Chaos, ChaosEvent, ChaosKind, ChaosSummary, Cluster, Schedul
 use kr_text::duration::show_duration;
 
 use crate::commands::prelude::*;
+use kr_text::message::{Level, Message};
 
 /// Value of `--faults` that selects every kind.
 const ALL: &str = "all";
@@ -69,7 +70,7 @@ impl ChaosArgs {
             nodes: state.nodes.len(),
         };
 
-        context.warn(&format!(
+        context.statement(format!(
             "chaos: seed {seed}; the schedule starts when the command first produces or consumes"
         ));
         print_steps(&schedule.round(0), context);
@@ -89,17 +90,19 @@ impl ChaosRun {
     /// Reports that the command was killed.
     pub(super) fn note_restart(&mut self, context: &mut Context) {
         self.restarts += 1;
-        context.warn("chaos: killed the command; starting it again");
+        context.statement("chaos: killed the command; starting it again");
     }
 
     /// Stops the schedule and prints what it has hit.
     pub(super) async fn finish(self, exit: Exit, context: &mut Context) {
         let mut summary = self.chaos.stop().await;
         summary.hits.insert(ChaosKind::Restart, self.restarts);
-        context.warn(&describe(&summary));
+        context.print(&describe(&summary));
         if exit != Exit::DONE {
-            context
-                .warn(&format!("chaos: the command failed; repeat the schedule with --seed {}", self.seed));
+            context.statement(format!(
+                "chaos: the command failed; repeat the schedule with --seed {}",
+                self.seed
+            ));
         }
     }
 }
@@ -108,26 +111,26 @@ impl ChaosRun {
 pub(super) fn print_event(event: &ChaosEvent, context: &mut Context) {
     match event {
         ChaosEvent::Round(steps) => print_steps(steps, context),
-        ChaosEvent::Skipped(step, reason) => context.note(&format!("chaos: {step} is skipped: {reason}")),
+        ChaosEvent::Skipped(step, reason) => context.status(format!("chaos: {step} is skipped: {reason}")),
         ChaosEvent::Restart => {}
     }
 }
 
 fn print_steps(steps: &[Step], context: &mut Context) {
     for step in steps {
-        context.note(&format!("chaos: {step}"));
+        context.status(format!("chaos: {step}"));
     }
 }
 
-fn describe(summary: &ChaosSummary) -> String {
+fn describe(summary: &ChaosSummary) -> Message {
     let Some(elapsed) = summary.elapsed.map(show_duration) else {
-        return "warning: no fault was injected, because the command neither produced nor consumed"
-            .to_owned();
+        return Level::Warning
+            .message("no fault was injected, because the command neither produced nor consumed");
     };
     let hits = summary.hits.iter().filter(|(_, hits)| **hits > 0);
     let hits: Vec<String> = hits.map(|(kind, hits)| format!("{} {hits}", kind.name())).collect();
     match hits.is_empty() {
-        true => format!("warning: no fault hit the command, which ended after {elapsed}"),
-        false => format!("chaos: hits in {elapsed}: {}", hits.join(", ")),
+        true => Level::Warning.message(format!("no fault hit the command, which ended after {elapsed}")),
+        false => Level::Statement.message(format!("chaos: hits in {elapsed}: {}", hits.join(", "))),
     }
 }

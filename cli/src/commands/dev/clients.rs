@@ -90,11 +90,11 @@ pub async fn run(args: ClientsArgs, context: &mut Context) -> Result<Exit, CliEr
     let has_findings = list.clients.iter().any(|client| !client.findings.is_empty());
     let exit = context.show(&Report::of(list.clients))?;
     if ignored > 0 {
-        context.note(&format!("ignored {}", counted(ignored, "finding")));
+        context.status(format!("ignored {}", counted(ignored, "finding")));
     }
     if list.forgotten > 0 {
         let forgotten = counted(list.forgotten, "disconnected client");
-        context.warn(&format!("warning: the list omits {forgotten}, because it reached its size limit"));
+        context.warning(format!("the list omits {forgotten}, because it reached its size limit"));
     }
     Ok(if args.fail_on.fails_on_warning() && has_findings { Exit::CONDITION } else { exit })
 }

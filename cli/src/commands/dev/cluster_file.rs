@@ -20,7 +20,7 @@ use kr_ops::apply::{intent, mistakes};
 use kr_ops::change::Password;
 use kr_ops::cluster_state::read_to_compare;
 use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
-use kr_ops::manifest::{Loaded, local_copy, password_variable};
+use kr_ops::manifest::{Loaded, local_copy};
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use kr_ops::topic::connectors::Workers;
 use kr_text::list::first_few;
@@ -64,14 +64,10 @@ impl FileArgs {
         let loaded = if files.is_empty() { Loaded::default() } else { load_to_copy(&files, context)? };
         test_data::check_files(&loaded)?;
         let mut passwords = Passwords::new();
-        for (name, user) in loaded.manifest.users.iter().flatten() {
-            if user.password.is_some() || context.environment.var(&password_variable(name)).is_some() {
-                match passwords::resolve(&PasswordSource::of(&loaded, name), name, context) {
-                    Ok(password) => drop(passwords.insert(name.clone(), password)),
-                    Err(error) => {
-                        context.warn(&format!("warning: {}; `kr dev` generates one", error.message))
-                    }
-                }
+        for name in passwords::given(&loaded, context) {
+            match passwords::resolve(&PasswordSource::of(&loaded, &name), &name, context) {
+                Ok(password) => drop(passwords.insert(name, password)),
+                Err(error) => context.note(format!("{}; `kr dev` generates one", error.message)),
             }
         }
         Ok(Some(ClusterFiles { loaded, archives, passwords, is_new }))
@@ -131,8 +127,9 @@ impl ClusterFiles {
         let client = Client::connect(admin_options(dir, state).map_err(up_error)?).await?;
         self.adapt(state, context);
         let (cluster, mut failures) = read_to_compare(&client, &self.loaded.manifest, false).await;
+        let given: Vec<String> = self.passwords.keys().cloned().collect();
         let planned =
-            plan(&self.loaded.manifest, &cluster, PlanOptions { prune: false, reset_passwords: true });
+            plan(&self.loaded.manifest, &cluster, PlanOptions { prune: false, given_passwords: &given });
         failures.extend(located(mistakes::impossible(&planned), &self.loaded));
         if failures.is_empty() {
             let changes = self.changes(planned, dir, context)?;
@@ -165,18 +162,18 @@ impl ClusterFiles {
         if limited > 0 {
             let topics = counted(limited, "topic");
             let brokers = counted(brokers.len(), "broker");
-            context.note(&format!("limited the replicas of {topics} to the {brokers} of this cluster"));
+            context.status(format!("limited the replicas of {topics} to the {brokers} of this cluster"));
         }
 
         for (key, owners) in local_copy::remove_unsupported(&mut self.loaded.manifest) {
-            context.warn(&format!(
-                "warning: skipped {key} of {}: `kr dev` does not support it",
+            context.note(format!(
+                "skipped {key} of {}: `kr dev` does not support it",
                 first_few(&owners, NAMES_MAX)
             ));
         }
 
         if state.secure.is_some() && self.passwords.remove(ADMIN).is_some() {
-            context.note(&format!("user \"{ADMIN}\" keeps the password that `kr dev` generated"));
+            context.status(format!("user \"{ADMIN}\" keeps the password that `kr dev` generated"));
         }
     }
 
@@ -214,7 +211,8 @@ impl ClusterFiles {
             } else {
                 "certificates need --secure mtls"
             };
-            context.note(&format!("created no credentials for {}: {reason}", first_few(&skipped, NAMES_MAX)));
+            context
+                .status(format!("created no credentials for {}: {reason}", first_few(&skipped, NAMES_MAX)));
         }
         Ok(())
     }
@@ -229,17 +227,17 @@ impl ClusterFiles {
     ) -> Result<Vec<Change>, CliError> {
         let generated = SecurityDir::of(dir).users().map_err(up_error)?;
         let is_wanted = |change: &Change| match change {
-            Change::SetCredential { user, mechanism, before: Some(before), iterations }
+            Change::SetCredential { user, mechanism, before: Some(before), .. }
                 if !self.passwords.contains_key(user) =>
             {
                 let has_known_password = self.is_new && generated.contains_key(user);
-                if before != iterations && !has_known_password {
-                    context.warn(&format!(
-                        "warning: user \"{user}\" keeps {before} iterations for {}: a change needs its password",
+                if !has_known_password {
+                    context.note(format!(
+                        "user \"{user}\" keeps {before} iterations for {}: a change needs its password",
                         mechanism.name()
                     ));
                 }
-                before != iterations && has_known_password
+                has_known_password
             }
             _ => true,
         };

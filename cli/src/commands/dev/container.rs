@@ -33,7 +33,7 @@ pub(super) fn plan(container: Container, options: Spec, context: &mut Context) -
     }
     let cluster = planned.map_err(settings_error)?;
     report(&cluster.settings, context);
-    cluster.notes.iter().for_each(|note| context.note(note));
+    cluster.notes.iter().for_each(|note| context.print(note));
     Ok(cluster.spec)
 }
 

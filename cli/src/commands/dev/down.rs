@@ -100,7 +100,7 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
             Ok(cluster) => downed.push(cluster),
             Err(error) => {
                 for cluster in downed.iter().filter(|cluster| cluster.deleted) {
-                    context.note(&format!("cluster \"{}\" was deleted", cluster.name));
+                    context.status(format!("cluster \"{}\" was deleted", cluster.name));
                 }
                 return Err(error);
             }
@@ -108,7 +108,7 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
     }
     // In Docker Compose, `down -v` deletes the data.
     if context.global.verbose > 0 && downed.iter().any(|cluster| !cluster.deleted) {
-        context.note("the data was not deleted: -v means --verbose here; to delete the data, add --delete");
+        context.status("the data was not deleted: -v means --verbose here; to delete the data, add --delete");
     }
     context.show(&Report::of(downed))
 }
@@ -157,7 +157,7 @@ async fn down(
         proof.delete_cluster().await.map_err(up_error)?;
     }
     for note in links.removal_note().into_iter().chain(cluster_dir.remains_note()) {
-        context.note(&note);
+        context.status(&note);
     }
     if deleted {
         forget_dev_context(&context.environment, context.global.config.as_deref(), &name)?;

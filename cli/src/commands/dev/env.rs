@@ -149,7 +149,7 @@ pub fn run(args: &EnvArgs, context: &mut Context) -> Result<Exit, CliError> {
     let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
     let running = cluster_dir.is_running();
     if !running {
-        context.note(&format!("cluster \"{}\" is not running; start it with `kr dev up`", state.name));
+        context.status(format!("cluster \"{}\" is not running; start it with `kr dev up`", state.name));
     }
     let variables = variables(&cluster_dir, &state, args.user.as_deref(), context)?;
     let client_properties = ClientProperties::of(&cluster_dir, &state, args.user.as_deref())?;

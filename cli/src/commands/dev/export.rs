@@ -119,7 +119,7 @@ pub async fn run(args: ExportArgs, context: &mut Context) -> Result<Exit, CliErr
         exported.commands.insert(0, context.hint_target().in_command("kr dev down"));
     }
 
-    exported.warnings.iter().for_each(|warning| context.warn(&format!("warning: {warning}")));
+    exported.warnings.iter().for_each(|warning| context.warning(warning));
     context.show(&Report::of(vec![ExportedCluster {
         name,
         to: to.to_owned(),

@@ -23,8 +23,7 @@ use kr_os::signal::Signals;
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Printed if a cluster stops because its data was deleted.
-pub(super) const DIRECTORY_DELETED: &str =
-    "error: the cluster was stopped because its data directory was deleted";
+pub(super) const DIRECTORY_DELETED: &str = "the cluster was stopped because its data directory was deleted";
 
 /// Node states, best first.
 const STATES: [&str; 7] = ["running", "fenced", "paused", "stopping", "stopped", "killed", "failed"];
@@ -48,7 +47,7 @@ pub(super) async fn wait_until_stopped(
                 return match end {
                     End::Down => Ok(Exit::DONE),
                     End::DirectoryDeleted => {
-                        context.warn(DIRECTORY_DELETED);
+                        context.error(DIRECTORY_DELETED);
                         Ok(Exit::FAILED)
                     }
                 };
@@ -66,7 +65,7 @@ pub(super) async fn wait_until_stopped(
     }
 
     line.clear();
-    context.note("shutting down; press Ctrl-C again to exit immediately");
+    context.status("shutting down; press Ctrl-C again to exit immediately");
     tokio::select! {
         () = cluster.down() => Ok(Exit::DONE),
         () = signals.next() => {
@@ -121,7 +120,7 @@ impl StatusLine {
             }
             Self::Plain(last) => {
                 if last.as_ref().is_some_and(|last| last.differs(&summary)) {
-                    context.warn(&summary.text());
+                    context.statement(summary.text());
                 }
                 *last = Some(summary);
             }
@@ -131,8 +130,8 @@ impl StatusLine {
     /// Prints a permanent line.
     fn print_line(&self, line: &str, context: &mut Context) {
         match self {
-            Self::InPlace(bar) => bar.suspend(|| context.warn(line)),
-            Self::Hidden | Self::Plain(_) => context.warn(line),
+            Self::InPlace(bar) => bar.suspend(|| context.statement(line)),
+            Self::Hidden | Self::Plain(_) => context.statement(line),
         }
     }
 

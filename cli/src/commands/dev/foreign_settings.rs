@@ -59,7 +59,7 @@ pub(super) fn settings_error(error: InterchangeError) -> CliError {
 
 /// Prints the number of settings that are used, and the names of the others.
 pub(super) fn report(settings: &ForeignSettings, context: &mut Context) {
-    context.note(&format!(
+    context.status(format!(
         "using {} from {}",
         counted(settings.properties.len(), "setting"),
         settings.source
@@ -72,7 +72,7 @@ pub(super) fn report(settings: &ForeignSettings, context: &mut Context) {
     ] {
         if !names.is_empty() {
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            context.note(&format!("  skipped because {reason}: {}", names.join(", ")));
+            context.status(format!("  skipped because {reason}: {}", names.join(", ")));
         }
     }
 }

@@ -77,11 +77,11 @@ fn warn(unused: &UnusedOptions, context: &mut Context) {
     ];
 
     for (name, flag, _) in given.iter().filter(|(name, _, is_set)| *is_set && unused.names.contains(name)) {
-        context.warn(&format!("warning: {flag} has no effect here: {}", unused.reason));
+        context.warning(format!("{flag} has no effect here: {}", unused.reason));
         if *name == "property"
             && let Some(hint) = unused.hint
         {
-            context.warn(&format!("hint: {hint}"));
+            context.hint(hint);
         }
     }
 }

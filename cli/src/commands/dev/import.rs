@@ -89,7 +89,7 @@ pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, Cl
     let imported = with_progress(context, |transfer| import.run(transfer)).await?;
     note_deletion(imported.deleted, context);
     for warning in imported.warnings {
-        context.warn(&format!("warning: {warning}"));
+        context.warning(warning);
     }
     if state.is_imported {
         note_retention(&state, context);

@@ -61,7 +61,7 @@ pub(super) async fn start(
 /// Tells the user of the cluster that a start has replaced.
 pub(super) fn note_deletion(deleted: Option<DeletedCluster>, context: &mut Context) {
     if let Some(cluster) = deleted {
-        context.note(&cluster.to_string());
+        context.status(cluster.to_string());
     }
 }
 
@@ -134,7 +134,7 @@ pub(super) async fn serve(
     let exit = wait_until_stopped(cluster, launch.exits_on_failure, signals, line, context).await;
     forget_if_ephemeral(launch, context)?;
     if launch.spec.ephemeral && !cluster.cluster_dir().holds_state() {
-        context.note(&format!("deleted the ephemeral cluster \"{}\"", launch.spec.name));
+        context.status(format!("deleted the ephemeral cluster \"{}\"", launch.spec.name));
     }
     exit
 }

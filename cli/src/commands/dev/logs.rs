@@ -59,8 +59,8 @@ pub async fn run(args: LogsArgs, context: &mut Context) -> Result<Exit, CliError
     let target = context.hint_target();
     print(&lines[skipped..], width, &target, context)?;
     if lines[skipped..].iter().any(|line| is_denial(&line.text)) {
-        context.note(
-            "hint: to get all ACLs that an application needs at once, run it on a cluster with --learn-acls; see `kr dev acls --help`",
+        context.tip(
+            "to get all ACLs that an application needs at once, run it on a cluster with --learn-acls; see `kr dev acls --help`",
         );
     }
 

@@ -177,10 +177,11 @@ pub async fn run(command: NodeCommand, context: &mut Context) -> Result<Exit, Cl
     if !name.starts_with(RUN_PREFIX) || !state.ephemeral {
         register_context(&cluster_dir, &state, context)?;
     }
-    let ChangedNode { node, notes } = outcome?;
+    let ChangedNode { node, notes, warnings } = outcome?;
     let exit =
         context.show(&Report::of(vec![ChangedNodeRow { node, bootstrap_servers: state.bootstrap() }]))?;
-    notes.iter().for_each(|note| context.note(note));
+    warnings.iter().for_each(|warning| context.warning(warning));
+    notes.iter().for_each(|note| context.status(note));
     Ok(exit)
 }
 
@@ -242,10 +243,10 @@ async fn delete_data(
     let outcome =
         changed_node(remote.change_node(proof, change, is_dry_run, ready_timeout(None, context)).await);
     if let Ok(changed) = &outcome {
-        context.note(&format!("deleted the data of node {} of cluster \"{name}\"", changed.node.id));
+        context.status(format!("deleted the data of node {} of cluster \"{name}\"", changed.node.id));
     }
     if let Some(note) = links.removal_note() {
-        context.note(&note);
+        context.status(&note);
     }
     Ok(outcome)
 }

@@ -1,7 +1,8 @@
-//! Warning of `kr dev up` if later commands go to another cluster, with the command that changes this.
+//! Message of `kr dev up` if later commands go to another cluster, with the command that changes this.
 //!
 //! `kr dev up` never replaces the current context, because scripts and other terminals may rely on it.
 
+use kr_text::message::Level;
 use kr_text::shell::{Shell, word};
 
 use super::ready::ReadyCluster;
@@ -10,8 +11,8 @@ use crate::args::GlobalArgs;
 use crate::config::{CONTEXT_VARIABLE, Config, ValueSource, project, split};
 use crate::context::Context;
 
-/// Warns unless a command without options would use this cluster.
-pub(super) fn warn_of_other_target(ready: &ReadyCluster, context: &mut Context) {
+/// Warns unless a command without options would use this cluster. A user who has named it gets only a note.
+pub(super) fn report_other_target(ready: &ReadyCluster, is_named: bool, context: &mut Context) {
     let global = GlobalArgs { config: context.global.config.clone(), ..GlobalArgs::default() };
     let Ok(next) = context.config.select(&global, &context.environment) else { return };
     let has_address =
@@ -34,9 +35,11 @@ pub(super) fn warn_of_other_target(ready: &ReadyCluster, context: &mut Context) 
         (_, source, _) => format!("{source} selects {}", next.bootstrap.value.join(",")),
     };
     let problem = if has_address { "have the wrong security settings for" } else { "do not use" };
-    context.warn(&format!("warning: other commands {problem} cluster \"{}\": {target}", ready.name));
+    let (level, hint_level) =
+        if is_named { (Level::Note, Level::Tip) } else { (Level::Warning, Level::Hint) };
+    context.print(&level.message(format!("other commands {problem} cluster \"{}\": {target}", ready.name)));
     let switch = switch_command(ready, &next, context);
-    context.warn(&format!("hint: switch to it with `{switch}`"));
+    context.print(&hint_level.message(format!("switch to it with `{switch}`")));
 }
 
 /// Returns the weakest command that overrides the source of the other cluster.

@@ -105,10 +105,11 @@ pub async fn heal(args: HealArgs, context: &mut Context) -> Result<Exit, CliErro
     let rules = remote.rules().await.unwrap_or_default();
     let reports = remote.heal().await.map_err(remote_error)?;
     for RuleStatus { id, rule, hits, .. } in rules {
-        context.note(&match hits {
-            0 => format!("warning: removed fault rule {id}, which never fired: {rule}"),
-            hits => format!("removed fault rule {id} after {}: {rule}", counted(hits as usize, "hit")),
-        });
+        match hits {
+            0 => context.warning(format!("removed fault rule {id}, which never fired: {rule}")),
+            hits => context
+                .status(format!("removed fault rule {id} after {}: {rule}", counted(hits as usize, "hit"))),
+        }
     }
     let report = process::outcomes(reports, |NodeReport { node, state, changed, .. }| HealedNodeRow {
         node,

@@ -54,7 +54,7 @@ pub async fn run(args: RebalanceArgs, context: &mut Context) -> Result<Exit, Cli
         report.items.retain(|group| obstacle(group, args.evict).is_none());
         if report.items.is_empty() {
             let wanted = if args.evict { "in which a member can be evicted" } else { "with members" };
-            context.note(&format!("warning: no running coordinator has a group {wanted}"));
+            context.warning(format!("no running coordinator has a group {wanted}"));
         }
     }
     for group in args.groups {

@@ -142,7 +142,7 @@ async fn with_cluster(
         chaos.finish(exit, context).await;
     }
     for unused in cluster.rules().await.iter().filter(|status| status.hits == 0) {
-        context.note(&format!("warning: fault rule {} never fired: {}", unused.id, unused.rule));
+        context.warning(format!("fault rule {} never fired: {}", unused.id, unused.rule));
     }
     Ok(exit)
 }
@@ -177,7 +177,7 @@ async fn wait_for_command(
             end = cluster.ended(), if is_cluster_running => {
                 is_cluster_running = false;
                 if end == End::DirectoryDeleted {
-                    context.warn(DIRECTORY_DELETED);
+                    context.error(DIRECTORY_DELETED);
                 }
             }
         }

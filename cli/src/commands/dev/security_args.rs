@@ -96,16 +96,16 @@ impl SecurityArgs {
 /// Warns if clients can access a secured cluster without a login, or other machines can access any cluster.
 pub(super) fn warn_of_access(state: &State, context: &mut Context) {
     if is_open_without_acls(state) && !state.learns_acls {
-        context.note(
-            "warning: clients need no certificate, and may use every resource that has no ACLs; until the cluster \
+        context.warning(
+            "clients need no certificate, and may use every resource that has no ACLs; until the cluster \
              resource has one, they can also change ACLs and delete topics",
         );
     }
     if let Some(listen) = state.listen.filter(|address| !is_localhost(*address))
         && !requires_login(state)
     {
-        context.warn(&format!(
-            "warning: the cluster has no authentication: anyone who can reach {listen} can read, change and delete its data"
+        context.warning(format!(
+            "the cluster has no authentication: anyone who can reach {listen} can read, change and delete its data"
         ));
     }
 }
@@ -114,8 +114,7 @@ pub(super) fn warn_of_access(state: &State, context: &mut Context) {
 pub(super) fn warn_of_wrong_certificate(defect: Option<CertificateDefect>, context: &mut Context) {
     if let Some(defect) = defect {
         let name = defect.name();
-        context.note(&format!(
-            "warning: clients reject the certificate ({name}); `kr dev renew` issues a valid one"
-        ));
+        context
+            .warning(format!("clients reject the certificate ({name}); `kr dev renew` issues a valid one"));
     }
 }

@@ -78,8 +78,8 @@ pub(super) fn warn_of_visible_secrets(properties: &[Property], context: &mut Con
     for Property { key, .. } in
         properties.iter().filter(|set| is_secret_name(&set.key) && is_literal(&set.key, &set.value))
     {
-        context.note(&format!(
-            "warning: other users of this machine can read {key} on the command line; use env:NAME or file:PATH as its value"
+        context.warning(format!(
+            "other users of this machine can read {key} on the command line; use env:NAME or file:PATH as its value"
         ));
     }
 }

@@ -157,7 +157,7 @@ fn sorted_ids(set: Option<&BrokerSet>) -> Vec<i32> {
 
 /// Says if a cluster with old data deletes it.
 pub(super) fn note_retention(state: &State, context: &mut Context) {
-    context.note(&match state.properties.contains_key(RETENTION_CHECK) {
+    context.status(&match state.properties.contains_key(RETENTION_CHECK) {
         true => format!("retention applies to the old records, because {RETENTION_CHECK} is set"),
         false => format!("retention is paused; to resume it, use --set {RETENTION_CHECK}=5m"),
     });
@@ -222,7 +222,7 @@ impl ShapeArgs {
     pub(super) fn note_settings(&self, state: &State, context: &mut Context) {
         note_unused_properties(&self.set, context);
         if let Some(warning) = too_few_brokers(&state.properties, state.brokers().count()) {
-            context.note(&format!("warning: {warning}"));
+            context.warning(warning);
         }
         if self.snapshot.is_some() {
             note_retention(state, context);
@@ -235,7 +235,7 @@ pub(super) fn note_unused_properties(properties: &[Property], context: &mut Cont
     let properties = properties.iter().map(|set| (set.key.clone(), set.value.clone())).collect_map();
     match without_effect(&properties).collect::<Vec<_>>().as_slice() {
         [] => {}
-        [name] => context.note(&format!("property {name} has no effect here")),
-        names => context.note(&format!("properties {} have no effect here", names.join(", "))),
+        [name] => context.status(format!("property {name} has no effect here")),
+        names => context.status(format!("properties {} have no effect here", names.join(", "))),
     }
 }

@@ -191,7 +191,7 @@ async fn save(args: OneSnapshotArgs, snapshots: Snapshots, context: &mut Context
     let replaces = earlier.is_some();
     draft.commit(&name, earlier).map_err(interchange_error)?;
     if replaces {
-        context.note(&format!("deleted the earlier snapshot \"{name}\""));
+        context.status(format!("deleted the earlier snapshot \"{name}\""));
     }
 
     let saved = SnapshotRow::of(snapshots.open(&name).map_err(interchange_error)?);
@@ -233,8 +233,8 @@ async fn warn_of_members(cluster_dir: &ClusterDir, state: &State, context: &mut 
     let Ok(Some((mut groups, _))) = tokio::time::timeout(GROUPS_TIMEOUT, listed).await else { return };
     groups.retain(|group| !matches!(group.state.as_deref(), None | Some("Empty" | "Dead")));
     if let Some(first) = groups.first() {
-        context.note(&format!(
-            "warning: the snapshot has the members of {} (such as \"{}\"); after a restore, new members wait until \
+        context.warning(format!(
+            "the snapshot has the members of {} (such as \"{}\"); after a restore, new members wait until \
              their sessions expire",
             counted(groups.len(), "group"),
             first.id

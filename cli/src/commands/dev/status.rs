@@ -30,7 +30,7 @@ pub async fn run(args: StatusArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let exit = context.show(&Report::of(vec![status]))?;
     if has_failed_nodes {
-        context.note("hint: start the failed nodes with `kr dev up`");
+        context.tip("start the failed nodes with `kr dev up`");
     }
     Ok(exit)
 }
@@ -98,7 +98,7 @@ pub(super) fn offline_partitions(status: &ClusterStatus) -> Option<String> {
 /// Warns of the partitions that a wait has left without a leader.
 pub(super) fn warn_of_offline_partitions(status: &ClusterStatus, context: &mut Context) {
     if let Some(partitions) = offline_partitions(status) {
-        context.note(&format!("warning: no running broker can lead {partitions}"));
+        context.warning(format!("no running broker can lead {partitions}"));
     }
 }
 

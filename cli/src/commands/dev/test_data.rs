@@ -67,7 +67,7 @@ pub(super) async fn load(
     }
     if !skipped.is_empty() {
         let files = first_few(&skipped, NAMES_MAX);
-        context.note(&format!("skipped {files}: records are loaded only into topics that never had any"));
+        context.status(format!("skipped {files}: records are loaded only into topics that never had any"));
     }
 
     let mut groups: BTreeMap<&str, BTreeMap<TopicPartition, NewOffset>> = BTreeMap::new();
@@ -188,7 +188,8 @@ async fn group_options(
         return Ok(Vec::new());
     }
     let kept = first_few(&kept, NAMES_MAX);
-    context.note(&format!("skipped the offsets of {kept} in {name}: groups keep the offsets that they have"));
+    context
+        .status(format!("skipped the offsets of {kept} in {name}: groups keep the offsets that they have"));
     Ok(if options.is_empty() { vec!["--no-groups".to_owned()] } else { options })
 }
 
@@ -255,6 +256,6 @@ async fn run_nested(
     // `kr dev` handles signals itself.
     crate::process::signals::stop_handling();
     let outcome = (context.program.run_nested)(words, &mut inner).await;
-    messages.text().lines().for_each(|line| context.warn(line));
+    messages.text().lines().for_each(|line| context.statement(line));
     outcome
 }

@@ -123,7 +123,7 @@ pub async fn run(args: TraceArgs, context: &mut Context) -> Result<Exit, CliErro
         return Err(CliError::new(Kind::Condition, message));
     }
     if args.count.is_none() && stop_exit.is_none() {
-        context.note("the cluster has stopped");
+        context.status("the cluster has stopped");
     }
     Ok(stop_exit.unwrap_or(Exit::DONE))
 }
@@ -146,7 +146,7 @@ async fn start(args: &TraceArgs, context: &mut Context) -> Result<Trace, CliErro
     };
     let trace = remote.trace(options).await.map_err(remote_error)?;
     let advice = if is_default { "; add `--from client,kr` to include the commands of kr" } else { "" };
-    context.note(&format!("tracing cluster \"{name}\"{advice}"));
+    context.status(format!("tracing cluster \"{name}\"{advice}"));
     if let Some(fd) = args.ready_fd {
         report_ready(fd, &serde_json::json!({ "name": name, "tracing": true }))?;
     }
@@ -169,8 +169,8 @@ fn print(event: &TraceEvent, text: Option<&mut TraceText>, context: &mut Context
             }
             context.io.flush()?;
             let requests = counted(*count, "request");
-            context.warn(&format!(
-                "warning: the trace cannot keep up and omitted {requests}; narrow it, for example with --api"
+            context.warning(format!(
+                "the trace cannot keep up and omitted {requests}; narrow it, for example with --api"
             ));
             Ok(())
         }

@@ -13,7 +13,7 @@ use super::detach;
 use super::foreground::StatusLine;
 use super::foreign_settings::EXISTING;
 use super::launch::{Launch, abandon, note_deletion, serve, start};
-use super::other_target::warn_of_other_target;
+use super::other_target::report_other_target;
 use super::ready::ReadyCluster;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
 use super::set_option::warn_of_visible_secrets;
@@ -201,7 +201,7 @@ async fn run_in_foreground(
         return announced;
     }
     if context.io.stderr_is_terminal {
-        context.note("press Ctrl-C to stop it; use it from another terminal");
+        context.status("press Ctrl-C to stop it; use it from another terminal");
     }
     serve(&cluster, launch, &mut signals, StatusLine::of(context), context).await
 }
@@ -222,7 +222,7 @@ async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context)
     if args.container {
         container::print_ready_lines(&state, context)?;
     }
-    warn_of_other_target(&ready, context);
+    report_other_target(&ready, args.name.name.is_some(), context);
     // Another process may stop the cluster as soon as it is announced.
     if let Ok(remote) = running(context, &ready.name)
         && let Ok(status) = remote.status().await
@@ -245,7 +245,7 @@ pub(super) fn register_context(
         Ok(name) => Ok(Some(name)),
         // The cluster works without a context.
         Err(error) => {
-            context.warn(&format!("warning: cannot register a context for the cluster: {error}"));
+            context.warning(format!("cannot register a context for the cluster: {error}"));
             Ok(None)
         }
     }

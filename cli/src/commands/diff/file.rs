@@ -1,7 +1,7 @@
 //! `kr diff FILE`: compares cluster files with the selected cluster. The differences are the changes of
-//! `kr apply --prune`, and those that it cannot make.
+//! `kr apply --prune`, and those that it cannot make. Passwords cannot be compared, so they are never read.
 
-use kr_ops::apply::{mistakes, note_omissions};
+use kr_ops::apply::{mistakes, note_unpruned};
 use kr_ops::cluster_state::read_to_compare;
 use kr_ops::diff::ClusterDifference;
 use kr_ops::diff::compared_cluster::Section;
@@ -36,7 +36,8 @@ pub(super) async fn compare(
     if plan.has_undeclared {
         require_complete(&loaded, context)?;
     }
-    note_omissions(&plan, context);
+    context.print_findings(&plan.scope_findings);
+    note_unpruned(&plan, context);
     warn_each(context, mistakes::impossible(&plan).into_iter().map(|(_, failure)| failure.message));
 
     // A difference counts even if `kr apply` would not or could not remove it.

@@ -44,7 +44,7 @@ pub struct DoctorArgs {
     #[arg(long, conflicts_with = "list")]
     all: bool,
     /// List the checks without running them
-    #[arg(long)]
+    #[arg(long, conflicts_with = "fail_on")]
     list: bool,
 }
 
@@ -60,7 +60,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client().await?;
     if client.options().controllers && args.only.is_empty() {
         if !context.wants_answer() {
-            context.note("controllers report only the quorum; connect to a broker for the other checks");
+            context.status("controllers report only the quorum; connect to a broker for the other checks");
         }
         wanted.retain(|check| checks::is_of_quorum(check));
     }
@@ -177,11 +177,11 @@ impl Diagnosis {
 
 /// Notes the data that was not checked, and then the result in one line.
 fn note_summary(check_count: usize, reading: &Reading, diagnosis: &Diagnosis, context: &mut Context) {
-    reading.excused.describe().iter().for_each(|sentence| context.note(sentence));
+    reading.excused.describe().iter().for_each(|sentence| context.status(sentence));
 
     let ignored = diagnosis.ignored.as_ref().map(|ignored| format!("; {ignored}")).unwrap_or_default();
     let result = describe_result(diagnosis);
-    context.note(&format!(
+    context.status(format!(
         "{} over {} and {}: {result}{ignored}",
         counted(check_count, "check"),
         counted(reading.facts.brokers.len(), "broker"),

@@ -2,11 +2,13 @@
 //!
 //! The file declares as its scope what was asked for, except for the internal topics of applications.
 
+use kr_client::admin::Listing;
 use kr_ops::export::{Export, read};
 use kr_ops::manifest::{Scope, Section, Selector, write};
 use kr_text::list::{first_few, first_lines};
 
 use crate::commands::prelude::*;
+use crate::context::warnings::hidden_subjects;
 use crate::inputs::cluster_files::{NAMES_MAX, SectionArgs};
 use crate::output::json;
 
@@ -106,7 +108,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         FileFormat::Json => {
             // JSON has no comments. Failures are printed below.
             if failures.is_empty() {
-                comments.iter().for_each(|comment| context.note(comment));
+                comments.iter().for_each(|comment| context.status(comment));
             }
             context.io.print_result(json::pretty(&write::to_json(&manifest)).map_err(CliError::json)?)?
         }
@@ -115,29 +117,36 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     if !excepted_topics.is_empty() {
         let count = counted(excepted_topics.len(), "internal topic");
         let names = first_few(&excepted_topics, NAMES_MAX);
-        context.note(&format!("left out {count} of applications: {names}; --include-internal exports them"));
+        context.status(format!("left out {count} of applications: {names}; --include-internal exports them"));
     }
     if !reserved_topics.is_empty() && matches!(args.format, FileFormat::Yaml) {
         let names = first_few(&reserved_topics, NAMES_MAX);
-        context.note(&format!(
+        context.status(format!(
             "left out topics with reserved names: {names}; add them to the file to manage them"
         ));
     }
     if !mixed_topics.is_empty() {
         let names: Vec<String> =
             mixed_topics.iter().map(|(name, factor)| format!("{name} ({factor})")).collect();
-        context.warn(&format!(
-            "warning: left out the mixed replication factor of {}; give all partitions the same with `kr topic set-rf TOPIC N`",
+        context.warning(format!(
+            "left out the mixed replication factor of {}; give all partitions the same with `kr topic set-rf TOPIC N`",
             first_few(&names, NAMES_MAX)
         ));
     }
+    // With --topic, the ACLs are optional.
+    let is_required = |subject: &String| args.topics.is_empty() || subject == Listing::Topics.name();
+    let may_lack_objects = failures.is_empty() && hidden_subjects(context).iter().any(is_required);
     let (shown, more) = first_lines(&failures, FAILURES_MAX);
     context.print_gaps_and_failures(shown);
     if let Some(more) = more {
-        context.warn(&format!("error: {more}"));
+        context.error(more);
     }
-    if args.topics.is_empty() && failures.iter().any(|failure| failure.kind == Kind::Denied) {
-        context.note("hint: to export only your own topics, add --topic 'PREFIX*'");
+    if may_lack_objects {
+        context.incomplete("the export may lack objects that this user cannot see");
+    }
+    let is_denied = may_lack_objects || failures.iter().any(|failure| failure.kind == Kind::Denied);
+    if is_denied {
+        context.tip("to export only your own topics, use --section topics --topic 'PREFIX*'");
     }
 
     // `Exit::of` only asks if there are any items, so one item stands for the whole file.

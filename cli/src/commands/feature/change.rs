@@ -13,6 +13,7 @@ use kr_ops::review::features::keep_min_isr;
 use super::{feature_level, format_level, release};
 use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
+use kr_ops::finding::Overrides;
 
 declare!("feature upgrade" | "feature downgrade", selects: Cluster, needs: []);
 
@@ -51,9 +52,6 @@ Examples:
 pub struct DowngradeArgs {
     #[command(flatten)]
     levels: LevelArgs,
-    /// Downgrade even if metadata is lost
-    #[arg(long)]
-    r#unsafe: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -87,7 +85,12 @@ pub async fn upgrade(args: &UpgradeArgs, context: &mut Context) -> Result<Exit, 
 
 /// Runs `kr feature downgrade`.
 pub async fn downgrade(args: &DowngradeArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let kind = if args.r#unsafe { UpgradeType::UnsafeDowngrade } else { UpgradeType::SafeDowngrade };
+    // Only the controller knows if a downgrade loses metadata, so that refusal has no id.
+    let kind = if context.overrides == Overrides::All {
+        UpgradeType::UnsafeDowngrade
+    } else {
+        UpgradeType::SafeDowngrade
+    };
     run(&args.levels, kind, args.change, context).await
 }
 
@@ -121,7 +124,7 @@ async fn run(
     if let Some(min_isr_change) = min_isr_change {
         // An upgrade that the cluster rejects should leave no config behind.
         kr_ops::send::validate(&client, &feature_change.clone().into()).await?;
-        context.note("min.insync.replicas is also set cluster-wide, because eligible leader replicas (ELR) ignore per-broker values");
+        context.status("min.insync.replicas is also set cluster-wide, because eligible leader replicas (ELR) ignore per-broker values");
         changes.push(min_isr_change);
     }
     changes.push(feature_change);

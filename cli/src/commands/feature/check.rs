@@ -74,7 +74,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         nodes.nodes.iter().map(|node| FeatureCheckRow::of(node, args.release)).collect();
     if rows.iter().any(|row| row.verdict == "ghost") {
         context.note(
-            "note: a lost controller blocks the upgrade: start it once more with the new \
+            "a lost controller blocks the upgrade: start it once more with the new \
         version, or remove its registration with the tools of Kafka 4.4",
         );
     }

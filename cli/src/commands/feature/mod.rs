@@ -29,7 +29,8 @@ pub enum FeatureCommand {
     /// Lower feature levels
     ///
     /// Level 0 disables a feature. The cluster can refuse a downgrade, for example if metadata would be
-    /// lost; test it with --dry-run. `kr feature list` shows the current levels.
+    /// lost; test it with --dry-run. --unsafe without an id asks it to accept that loss. `kr feature list`
+    /// shows the current levels.
     Downgrade(change::DowngradeArgs),
     /// Show the feature levels of a release
     ///

@@ -4,17 +4,19 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use kr_client::admin::CommittedOffset;
 use kr_maps::CollectMap;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::{self, RequestedPositions};
+use kr_ops::group::reset::findings::findings;
 use kr_ops::group::reset::plan::RequestedPosition;
-use kr_ops::group::reset::positions::{OtherGroup, offsets_of_other};
+use kr_ops::group::reset::positions::{OtherGroup, Target, offsets_of_other};
 use kr_ops::group::reset::whole;
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_text::duration::parse_duration;
 
-use super::reset::apply::{self, Words};
+use super::reset::apply::{self, PlannedOffsets};
 use super::reset::offset_change::CloneRow;
 use crate::commands::prelude::*;
 
@@ -98,9 +100,11 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
 
     // A group without a state does not exist yet.
     let is_new = changes.iter().all(|change| change.state.is_none());
-    let words = Words {
+    let planned = PlannedOffsets {
         action: "copy offsets to",
         step: if is_new { Change::CreateGroups } else { Change::SetOffsets },
+        findings: findings(&Target::Group(args.from.clone()), &changes, Timestamp::now().as_millisecond()),
+        changes,
     };
-    apply::run::<CloneRow>(context, &words, changes, failures, &args.change).await
+    apply::run::<CloneRow>(context, planned, failures, &args.change).await
 }

@@ -3,16 +3,19 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use kr_client::ErrorCode;
 use kr_client::admin::GroupType;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::RequestedPositions;
+use kr_ops::group::reset::findings::findings;
+use kr_ops::group::reset::positions::{Target, positions_in};
 use kr_ops::group::reset::whole;
 use kr_ops::group::topics::{self, TopicChoice};
 
-use super::reset::apply::{self, Words};
+use super::reset::apply::{self, PlannedOffsets};
 use super::reset::offset_change::CreateRow;
-use super::reset::{check_position, positions_for_target};
+use super::reset::{check_position, parse_target};
 use crate::commands::prelude::*;
 
 declare!("group create", selects: Cluster, needs: [], covers: Visible);
@@ -61,6 +64,8 @@ enum NewGroupType {
 
 /// Runs `kr group create`.
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let now = Timestamp::now();
+    let target = parse_start(&args.to, now)?;
     let client = context.client().await?;
     if let NewGroupType::Share = args.group_type {
         client.check_share_offsets().await?;
@@ -71,7 +76,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let is_idle = found.values().any(|group| group.state.is_some());
     let is_active = failures.iter().any(|failure| failure.code == Some(ErrorCode::NON_EMPTY_GROUP.0));
     if args.if_not_exists && (is_idle || is_active) {
-        context.note(&format!("group \"{}\" already exists", args.name));
+        context.status(format!("group \"{}\" already exists", args.name));
         return context
             .show(&Report::<CreateRow> { applied: Some(!args.change.dry_run), ..Report::default() });
     }
@@ -90,7 +95,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             }
             let (partitions, more) = topics::resolve(&client, &args.topics).await?;
             failures.extend(more);
-            let (positions, more) = positions_for_target(&client, &args.to, &partitions).await?;
+            let (positions, more) = positions_in(&client, &target, &partitions).await;
             failures.extend(more);
             let is_complete = failures.is_empty();
             wanted.insert(
@@ -104,9 +109,21 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let changes = whole::plan(&client, wanted, &mut failures, context).await;
-    check_position(&args.to, &changes)?;
-    let words = Words { action: "create", step: Change::CreateGroups };
-    apply::run::<CreateRow>(context, &words, changes, failures, &args.change).await
+    check_position(&args.to, &target, &changes)?;
+    let findings = findings(&target, &changes, now.as_millisecond());
+    let planned = PlannedOffsets { action: "create", step: Change::CreateGroups, changes, findings };
+    apply::run::<CreateRow>(context, planned, failures, &args.change).await
+}
+
+/// Parses `--to`, which must be the same position in each partition.
+fn parse_start(text: &str, now: Timestamp) -> Result<Target, CliError> {
+    match parse_target(text, now)? {
+        Target::Group(_) | Target::File(_) | Target::Current | Target::Shift(_) | Target::Skip(_) => {
+            Err(CliError::usage(format!("\"{text}\" does not work for a new group"))
+                .hint("use earliest, latest, an offset or a time; see also `kr group clone`"))
+        }
+        target => Ok(target),
+    }
 }
 
 fn exists(name: &str) -> Failure {

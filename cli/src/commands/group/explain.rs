@@ -229,12 +229,12 @@ fn explanation(case: GroupEvidence, facts: &Facts, causes: &[Cause], context: &m
     let is_wait_known =
         findings.iter().all(|found| !matches!(found.id, FindingId::UnknownWait | FindingId::NeedsWatching));
     if case.expectations.ignores_group(&case.second.group.id) {
-        context.note(&format!(
+        context.status(format!(
             "the context ignores group {}, so its problems are only notes",
             case.second.group.id
         ));
     } else if is_wait_known && findings.iter().any(|found| case.is_expected(found)) {
-        context.note(&format!(
+        context.status(format!(
             "as far as is known, the lag of group {} is within the time limit that the context sets",
             case.second.group.id
         ));
@@ -305,7 +305,7 @@ async fn facts_about(
         match Reading::of(client, &Wanted { topics: Some(topics), connect, ..Wanted::causes() }).await {
             Ok(reading) => reading.facts,
             Err(error) => {
-                context.warn(&format!("warning: cannot check the cluster for causes: {error}"));
+                context.warning(format!("cannot check the cluster for causes: {error}"));
                 Facts::unread()
             }
         };

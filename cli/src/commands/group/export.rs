@@ -13,8 +13,9 @@ use kr_text::spreadsheet::is_formula;
 use super::offsets_file;
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
-use crate::output::Format;
+use crate::context::warnings::hidden_subjects;
 use crate::output::escape::escape;
+use crate::output::{Format, ViewOptions};
 
 declare!("group export" | "offset export", selects: Cluster, needs: [], covers: Visible);
 
@@ -40,6 +41,26 @@ pub struct ExportArgs {
     /// Write one JSON document; same as -o json
     #[arg(long)]
     json: bool,
+}
+
+impl ExportArgs {
+    /// Returns a usage error if the output options contradict the format that these arguments select.
+    fn check_view(&self, view: &ViewOptions) -> Result<(), CliError> {
+        let is_default = view.format == Format::Table;
+        if self.csv && !is_default && view.format != Format::Csv {
+            return Err(CliError::usage("--csv and -o select different formats"));
+        }
+        if self.json && !is_default && view.format != Format::Json {
+            return Err(CliError::usage("--json and -o select different formats"));
+        }
+        if is_default && !self.json && view.arranges_table() {
+            return Err(CliError::usage(
+                "--columns and --sort-by do not work with the file format of Kafka's tools",
+            )
+            .hint("use -o csv"));
+        }
+        Ok(())
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -75,6 +96,8 @@ published!(ExportedOffsetRow, "offset export", "group export");
 
 /// Runs `kr offset export`.
 pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
+    args.check_view(&context.view)?;
+
     let names = args.pick.read(context).await?;
     let client = context.client().await?;
     let mut report = Report::default();
@@ -106,13 +129,18 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     let matched: Vec<_> = exported.values().flat_map(Offsets::keys).collect();
     report.failures.extend(missing_topics(&client, &filter, matched).await?);
 
+    if args.pick.is_pattern() && !hidden_subjects(context).is_empty() {
+        context.incomplete("the export may lack groups or offsets that this user cannot see");
+        context.hint("to export only some groups, name them");
+    }
+
     let is_share_group = |group: &String| types.get(group) == Some(&GroupType::Share);
 
     // The default output is the CSV file of `kafka-consumer-groups`, not a table.
     if !args.json && context.view.format == Format::Table {
         if let Some(group) = exported.keys().find(|group| is_share_group(group)) {
-            context.warn(&format!("warning: this format does not record that \"{group}\" is a share group"));
-            context.warn("hint: use -o json, so that an import can recreate the group with its type");
+            context.warning(format!("this format does not record that \"{group}\" is a share group"));
+            context.hint("use -o json, so that an import can recreate the group with its type");
         }
         return write_lines(context, &exported, args.pick.is_many(), &report.failures);
     }
@@ -162,8 +190,8 @@ fn write_lines(
     }
 
     if let Some(name) = formula {
-        context.warn(&format!("warning: a spreadsheet would run the name \"{name}\" as a formula"));
-        context.warn("hint: for a spreadsheet, use -o csv, which marks such names as text");
+        context.warning(format!("a spreadsheet would run the name \"{name}\" as a formula"));
+        context.hint("for a spreadsheet, use -o csv, which marks such names as text");
     }
     context.print_failures(failures);
     Ok(Exit::of(&Report::<ExportedOffsetRow> { failures: failures.to_vec(), ..Report::default() }))

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_ops::group::changeable;
 use kr_ops::group::internal_topics::internal_topics;
-use kr_ops::observer::warn_each;
 use kr_text::shell::operand;
 
 use crate::change::topic_deletion::{self, TopicDeletion};
@@ -65,13 +64,12 @@ pub async fn run(command: InternalTopicsCommand, context: &mut Context) -> Resul
     }
     ambiguous
         .retain(|topic, _| !found.contains(topic) && (args.topics.is_empty() || args.topics.contains(topic)));
-    let left_out = |(topic, other): (String, String)| {
-        format!(
+    for (topic, other) in ambiguous {
+        context.note(format!(
             "left out topic \"{topic}\", which may belong to group \"{other}\"; if not, use `kr topic delete {}`",
             operand(&topic)
-        )
-    };
-    warn_each(context, ambiguous.into_iter().map(left_out));
+        ));
+    }
     if let Some(other) = args.topics.iter().find(|topic| !found.contains(*topic)) {
         let of = groups.join(", ");
         return Err(CliError::new(Kind::Refused, format!("\"{other}\" is not an internal topic of {of}"))

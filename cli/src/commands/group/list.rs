@@ -9,7 +9,7 @@ use kr_maps::CollectMap;
 use kr_ops::topic::lookup::missing_topics;
 use kr_wire::ids::NodeId;
 
-use super::select::Pattern;
+use super::select::{Pattern, leaderless};
 use crate::args::{candidates, one_of};
 use crate::commands::prelude::*;
 use crate::context::unmatched::Matching;
@@ -182,26 +182,6 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         context.note_unmatched("group", name, Matching::from_options(args.regex, args.prefix));
     }
     Ok(exit)
-}
-
-/// Returns a failure if a partition of the offsets topic has no leader, because its groups are missing in the list.
-async fn leaderless(client: &Client) -> Option<Failure> {
-    const OFFSETS: &str = "__consumer_offsets";
-    let (_, topic) = client.describe_topics(&[OFFSETS]).await.ok()?.pop()?;
-    // Without the topic there are no groups. If access to it is denied, this check is impossible.
-    let partitions = topic.ok()?.partitions;
-    let without = partitions.iter().filter(|partition| partition.leader.is_none()).count();
-    if without == 0 {
-        return None;
-    }
-
-    let all = partitions.len();
-    let message = format!(
-        "{without} of {all} partitions of {OFFSETS} have no leader: their groups are missing from the list"
-    );
-    let failure = Failure::new("COORDINATOR_NOT_AVAILABLE", OFFSETS, message)
-        .hint("right after a restart, try again; otherwise see `kr doctor`");
-    Some(failure)
 }
 
 /// Describes the groups whose state is not in the list.

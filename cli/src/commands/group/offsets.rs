@@ -121,7 +121,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
     // Kafka deletes offsets with their topic, so a clean-up after that must still succeed.
     let filter: Vec<&str> = topics.iter().map(|choice| choice.topic.as_str()).collect();
     for missing in missing_topics(&client, &filter, selected.keys()).await? {
-        context.warn(&format!("warning: topic \"{}\" does not exist", missing.target));
+        context.note(format!("topic \"{}\" does not exist", missing.target));
     }
 
     // An edit without a new offset is a deletion.

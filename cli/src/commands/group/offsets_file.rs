@@ -115,8 +115,14 @@ impl OffsetsFile {
     }
 }
 
-fn parse_group_type(name: &str) -> Option<GroupType> {
-    GroupType::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name))
+/// Parses the type of a group, which may be empty.
+fn parse_group_type(name: &str) -> Result<Option<GroupType>, String> {
+    let known = GroupType::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name));
+    if known.is_none() && !name.is_empty() {
+        let names = GroupType::ALL.map(GroupType::name).join(", ");
+        return Err(format!("\"{name}\" is not a group type; use one of: {names}"));
+    }
+    Ok(known)
 }
 
 /// Reads JSON documents, or one JSON object per line.
@@ -146,7 +152,7 @@ fn of_entries(entries: Vec<Entry>) -> Result<OffsetsFile, FileError> {
 
         let topic_partition = TopicPartition::new(topic.trim(), PartitionId(index));
         let offset = saved_offset(offset, leader_epoch.map(|epoch| epoch.0), metadata);
-        let group_type = group_type.as_deref().and_then(parse_group_type);
+        let group_type = parse_group_type(group_type.as_deref().unwrap_or_default()).map_err(wrong)?;
         if !file.add(OffsetLine { group, group_type, topic_partition: topic_partition.clone(), offset })? {
             return Err(FileError::Document(format!("duplicate entry for {topic_partition}")));
         }
@@ -264,7 +270,7 @@ impl OffsetLine {
 
         let leader_epoch = columns.leader_epoch.and_then(|column| number(field(column)));
         let metadata = columns.metadata.map(|column| unescaped(exact_if_quoted(record, column, text)));
-        let group_type = columns.group_type.and_then(|column| parse_group_type(field(column)));
+        let group_type = parse_group_type(columns.group_type.map(field).unwrap_or_default())?;
         Ok(Self { group, group_type, topic_partition, offset: saved_offset(offset, leader_epoch, metadata) })
     }
 }
@@ -446,6 +452,17 @@ mod tests {
         assert_eq!(String::from_utf8(bytes.clone()).unwrap(), "g,t,0,5\ng,\"odd,name\",3,6\n");
         let offsets = read(std::str::from_utf8(&bytes).unwrap()).unwrap();
         assert_eq!(offsets[&Some("g".to_owned())], BTreeMap::from([(b, 6), (a, 5)]));
+    }
+
+    #[test]
+    fn unknown_group_type_is_an_error() {
+        for text in [
+            "topic,partition,offset,group_type\nt,0,1,shared\n",
+            r#"{"topic":"t","partition":0,"offset":1,"group_type":"shared"}"#,
+        ] {
+            assert!(read(text).unwrap_err().to_string().contains("\"shared\" is not a group type"));
+            assert!(read(&text.replace("shared", "share")).is_ok());
+        }
     }
 
     #[test]

@@ -142,11 +142,11 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
     if undecoded.count > 0 && decoder.outage().is_none() {
-        context.warn(&format!("warning: {undecoded}"));
+        context.warning(undecoded);
     }
-    decoder.doubts().for_each(|doubt| context.warn(&format!("warning: {doubt}")));
+    decoder.doubts().for_each(|doubt| context.warning(doubt));
     if decoder.has_skipped_frames() && !args.raw && context.config.has_registry() {
-        context.note("hint: values start with a schema id; use --decode to show their fields");
+        context.tip("values start with a schema id; use --decode to show their fields");
     }
     if let Some(topic) = decoder.unknown_binary().filter(|_| args.schemas.decodes(flags)) {
         note_unknown_binary(topic, context);
@@ -155,7 +155,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     let exit = context.show(&report)?;
     if has_more {
         let after = args.after.saturating_mul(10).max(RECORDS_PER_POLL);
-        context.note(&format!(
+        context.status(format!(
             "the failing record can be far past the committed offset; to see later records, use -A {after}"
         ));
     }
@@ -173,11 +173,11 @@ fn note_how_to_skip(group: &str, example: &NextRecordRow, context: &mut Context)
     let selection = format!("{} {}", operand(group), option("--topic", &format!("{topic}:{partition}")));
     let following = offset.saturating_add(1);
 
-    context.note("to skip a record that the application reports as bad, stop the consumers and reset to its offset plus 1");
-    context.note(
+    context.status("to skip a record that the application reports as bad, stop the consumers and reset to its offset plus 1");
+    context.status(
         "  this also skips all records between the commit and that one, even if they were never processed",
     );
-    context.note(&format!(
+    context.status(format!(
         "  to skip 1 record, at offset {offset} of {topic}-{partition}: `kr group reset {selection} --to offset:{following} --dry-run`"
     ));
 }
@@ -236,8 +236,8 @@ async fn excerpts_around(
             continue;
         };
         if !(start.0..=end.0).contains(&offset) {
-            context.warn(&format!(
-                "warning: the committed offset {offset} of {topic_partition} is outside its log, which starts at {start} and ends at \
+            context.warning(format!(
+                "the committed offset {offset} of {topic_partition} is outside its log, which starts at {start} and ends at \
                 {end}; auto.offset.reset decides where the group continues"
             ));
         }

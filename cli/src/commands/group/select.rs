@@ -109,7 +109,7 @@ impl GroupSelection {
 
     /// Returns the given names, or those of the existing groups that match.
     ///
-    /// Returns an error if a broker did not respond, because groups may be missing.
+    /// Returns an error if groups may be missing, because a broker is down.
     pub async fn read(&self, context: &mut Context) -> Result<Vec<String>, CliError> {
         if !self.is_pattern() {
             return self.names.read(context);
@@ -120,13 +120,37 @@ impl GroupSelection {
     }
 }
 
-/// Returns all consumer groups, or an error if a broker did not respond.
+/// Returns all consumer groups, or an error if a broker did not respond or some groups have no coordinator.
 async fn listed(client: &Client, pattern: &Pattern) -> Result<Vec<GroupListing>, CliError> {
-    let (groups, failed) = pattern.list_candidates(client).await?;
-    match failed.into_iter().next() {
-        Some((_, error)) => Err(error.into()),
+    let (listed, leaderless) = tokio::join!(pattern.list_candidates(client), leaderless(client));
+    let (groups, failed) = listed?;
+    if let Some((_, error)) = failed.into_iter().next() {
+        return Err(error.into());
+    }
+    match leaderless {
+        Some(failure) => Err(CliError::failed(failure.message).hint("name the groups, or see `kr doctor`")),
         None => Ok(groups),
     }
+}
+
+/// Returns a failure if a partition of the offsets topic has no leader, because its groups are missing in the list.
+pub(super) async fn leaderless(client: &Client) -> Option<Failure> {
+    const OFFSETS: &str = "__consumer_offsets";
+    let (_, topic) = client.describe_topics(&[OFFSETS]).await.ok()?.pop()?;
+    // Without the topic there are no groups. If access to it is denied, this check is impossible.
+    let partitions = topic.ok()?.partitions;
+    let without = partitions.iter().filter(|partition| partition.leader.is_none()).count();
+    if without == 0 {
+        return None;
+    }
+
+    let all = partitions.len();
+    let message = format!(
+        "{without} of {all} partitions of {OFFSETS} have no leader: their groups are missing from the list"
+    );
+    let failure = Failure::new("COORDINATOR_NOT_AVAILABLE", OFFSETS, message)
+        .hint("right after a restart, try again; otherwise see `kr doctor`");
+    Some(failure)
 }
 
 /// Returns the names if none of them was found as a topic, and one is a group.

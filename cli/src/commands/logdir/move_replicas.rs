@@ -40,9 +40,6 @@ pub struct MoveArgs {
     /// Balance the bytes in the directories of this broker
     #[arg(long, value_name = "BROKER", conflicts_with = "moves", add = Names::BROKERS)]
     rebalance: Option<i32>,
-    /// Move the replicas even if a disk has too little space
-    #[arg(long = "unsafe")]
-    is_unsafe: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -174,7 +171,7 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
         report.items.push(row);
     }
 
-    let intent = Intent { is_unsafe: args.is_unsafe, ..Change::MoveDirectories(moves).into() };
+    let intent = Intent::from(Change::MoveDirectories(moves));
     let reviewed = change::review(context, intent).await?;
     change::send_rows(context, &reviewed, &args.change, report, |row| {
         Target::Replica(

@@ -94,17 +94,17 @@ fn install(directory: Option<&Path>, context: &mut Context) -> Result<Exit, CliE
     for page in &pages {
         std::fs::write(directory.join(&page.file), &page.text).map_err(failed)?;
     }
-    context.note(&format!("{} pages written to {}", pages.len(), directory.display()));
+    context.status(format!("{} pages written to {}", pages.len(), directory.display()));
 
     let directory = std::path::absolute(&directory).unwrap_or(directory);
     let man_tree = if directory.ends_with("man1") { directory.parent() } else { None };
     match man_tree {
         // With an empty entry, man also searches its usual directories.
-        Some(tree) => context.note(&format!(
+        Some(tree) => context.status(format!(
             "if `man kr` does not find them, add this to your shell's profile: export MANPATH={}:\"$MANPATH\"",
             quoted(&tree.to_string_lossy())
         )),
-        None => context.note("man finds these pages only in a directory named man1"),
+        None => context.status("man finds these pages only in a directory named man1"),
     }
     Ok(Exit::DONE)
 }

@@ -25,7 +25,7 @@ impl AccessArgs<'_> {
     pub(super) fn access(&self, files: &Files, context: &mut Context) -> Access {
         let zookeeper = self.source.zookeeper.access();
         if usize::from(zookeeper.auth.is_some()) < self.source.zookeeper.zk_auth.len() {
-            context.warn("warning: a script uses only the first --zk-auth of the form SCHEME:REFERENCE");
+            context.warning("a script uses only the first --zk-auth of the form SCHEME:REFERENCE");
         }
         Access {
             brokers: broker_access(files.files.iter().map(|file| &file.properties), context),
@@ -47,8 +47,7 @@ pub(super) fn broker_access<'a>(
     context: &mut Context,
 ) -> BrokerAccess {
     if context.global.sasl_password_stdin {
-        context
-            .warn("warning: a script cannot use --sasl-password-stdin; set KR_SASL_PASSWORD when you run it");
+        context.warning("a script cannot use --sasl-password-stdin; set KR_SASL_PASSWORD when you run it");
     }
     let command_config = lasting_path(context.global.command_config.clone().as_deref(), context);
     let global = &context.global;
@@ -90,8 +89,8 @@ fn has_any<'a>(nodes: impl Iterator<Item = &'a Properties>, addresses: &[String]
 fn lasting_path(path: Option<&Path>, context: &mut Context) -> Option<String> {
     let text = path?.display().to_string();
     if path?.exists() && !path?.is_file() {
-        context.warn(&format!(
-            "warning: a script cannot use {text}, which is not a file; set COMMAND_CONFIG or CONTROLLER_CONFIG when you run it"
+        context.warning(format!(
+            "a script cannot use {text}, which is not a file; set COMMAND_CONFIG or CONTROLLER_CONFIG when you run it"
         ));
         return None;
     }

@@ -40,6 +40,7 @@ Exit code 3 means that a finding has at least the severity of --fail-on.";
 /// Arguments of `kr migrate check`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(group = super::zookeeper::connection_options())]
 pub struct CheckArgs {
     #[command(flatten)]
     pub(super) inputs: InputArgs,
@@ -65,7 +66,7 @@ pub struct CheckArgs {
     #[arg(add = Names::Paths)]
     report: Vec<report::Target>,
     /// List the checks without running them
-    #[arg(long)]
+    #[arg(long, conflicts_with = "fail_on")]
     list: bool,
 }
 

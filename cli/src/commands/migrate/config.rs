@@ -43,6 +43,7 @@ gets an env file, such as broker-ID.env.";
 /// Arguments of `kr migrate config`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(group = super::zookeeper::connection_options())]
 pub struct ConfigArgs {
     #[command(flatten)]
     properties: PropertiesArgs,
@@ -210,29 +211,29 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     let exit = context.show(&Report::of(rows))?;
     if generated.is_proposed {
         let voters = config::list(&generated.voters);
-        context.note(&format!("proposed controllers: {voters}; choose others with --voters"));
+        context.status(format!("proposed controllers: {voters}; choose others with --voters"));
     }
     for missing in &generated.missing {
-        context.warn(&format!("warning: add manually {missing}"));
+        context.warning(format!("add manually {missing}"));
     }
 
     let zookeeper = source.as_ref().map(|source| &source.tree).zip(model.as_ref());
     let facts =
         Facts { zookeeper, jaas: &options.jaas, ..Facts::new(&settings, Timestamp::now().as_millisecond()) };
-    problems_in(&generated, &facts).iter().for_each(|problem| context.warn(&format!("warning: {problem}")));
+    problems_in(&generated, &facts).iter().for_each(|problem| context.warning(problem));
     if model.is_none() {
-        context.note(
+        context.status(
             "dynamic configs were not read: specify ZooKeeper if brokers have dynamic listeners or secrets",
         );
     }
 
     match &args.out {
-        Some(directory) => context.note(&format!(
+        Some(directory) => context.status(format!(
             "{} written to {}",
             counted(contents(&generated).count(), "file"),
             directory.display()
         )),
-        None => context.note("no files were written; use --out DIR to write them"),
+        None => context.status("no files were written; use --out DIR to write them"),
     }
     Ok(exit)
 }

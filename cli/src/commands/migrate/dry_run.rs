@@ -271,7 +271,7 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
         // The records include credentials and sensitive configs.
         write_named(path, |file| file.write_all(&conversion.checkpoint(&inputs.settings))).map_err(failed)?;
-        context.note(&format!("records written to {}", path.display()));
+        context.status(format!("records written to {}", path.display()));
     }
     Ok(match end {
         End::Complete => exit,

@@ -125,7 +125,7 @@ async fn ask(address: String, context: &mut Context) -> Result<ZkServer, CliErro
     let wait = context.global.timeout.unwrap_or(ZK_TIMEOUT);
     let answer = ZkServer::ask(&address, &context.tunnel()?, wait).await;
     Ok(answer.unwrap_or_else(|error| {
-        context.warn(&format!("warning: cannot query ZooKeeper at {address}: {}", with_causes(&error)));
+        context.warning(format!("cannot query ZooKeeper at {address}: {}", with_causes(&error)));
         ZkServer { address, ..ZkServer::default() }
     }))
 }

@@ -27,6 +27,7 @@ itself. `--zk-dump FILE` reads it. Exit code 1 means that some nodes could not b
 /// Arguments of `kr migrate export`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(group = super::zookeeper::connection_options().arg("zk_jaas"))]
 pub struct ExportArgs {
     #[command(flatten)]
     source: SourceArgs,
@@ -49,7 +50,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         None => ignore_closed_pipe(dump.write(&mut context.io.stdout).map_err(stdout_error))?,
         Some(path) => {
             write(&dump, path)?;
-            context.note(&format!("{} written to {}", counted(dump.tree.len(), "node"), path.display()));
+            context.status(format!("{} written to {}", counted(dump.tree.len(), "node"), path.display()));
         }
     }
     Ok(if dump.tree.unreadable().is_empty() { Exit::DONE } else { Exit::FAILED })

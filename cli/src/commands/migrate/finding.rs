@@ -269,7 +269,7 @@ fn usual_option(input: Input) -> &'static str {
 pub(super) fn note_skipped(verdict: &Verdict, context: &mut Context) {
     for SkippedChecks { input, options, checks, is_optional, .. } in SkippedChecks::of(verdict, Step::Later) {
         if !is_optional || context.global.verbose > 0 {
-            context.note(&format!("skipped without {input} ({options}): {}", checks.join(", ")));
+            context.status(format!("skipped without {input} ({options}): {}", checks.join(", ")));
         }
     }
 }

@@ -184,7 +184,7 @@ impl InputArgs {
             return Ok(None);
         }
         Ok(self.metadata.read_if_given(context).await.unwrap_or_else(|error| {
-            context.warn(&format!("warning: the metadata log was not read: {}", with_causes(&error)));
+            context.warning(format!("the metadata log was not read: {}", with_causes(&error)));
             None
         }))
     }
@@ -233,7 +233,7 @@ impl InputArgs {
 pub(super) fn use_live_properties(inputs: &mut Inputs, context: &mut Context) {
     inputs.use_live_properties();
     if inputs.has_live_properties {
-        context.note("note: without --properties, the checks use the settings that the brokers report");
+        context.note("without --properties, the checks use the settings that the brokers report");
     }
 }
 
@@ -251,15 +251,14 @@ pub(super) fn note_assumptions(inputs: &Inputs, context: &mut Context) {
     match inputs.facts().release_evidence() {
         ReleaseEvidence::Known => {}
         ReleaseEvidence::Image(image) => {
-            context
-                .note(&format!("note: the release is taken from the image {image}; --release overrides it"));
+            context.note(format!("the release is taken from the image {image}; --release overrides it"));
         }
-        ReleaseEvidence::None => context
-            .warn("warning: this assumes Kafka 3.9, as the release is unknown; specify it with --release"),
+        ReleaseEvidence::None => {
+            context.warning("this assumes Kafka 3.9, as the release is unknown; specify it with --release")
+        }
     }
     if inputs.folder_has_invented_hosts() {
-        context.warn(
-            "warning: the hosts of the controllers are placeholders; give --voters to `kr migrate prepare`",
-        );
+        context
+            .warning("the hosts of the controllers are placeholders; give --voters to `kr migrate prepare`");
     }
 }

@@ -156,7 +156,7 @@ pub async fn run(args: &NightlyArgs, context: &mut Context) -> Result<Exit, CliE
     let is_bad = now.iter().any(|finding| finding.severity >= args.fail_on);
     let exit = context.show(&Report::of(changes(&before, now)))?;
     note_skipped(&verdict, context);
-    context.note(&format!("written to {}", folder.display()));
+    context.status(format!("written to {}", folder.display()));
     Ok(if is_bad { Exit::CONDITION } else { exit })
 }
 

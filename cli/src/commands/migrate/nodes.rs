@@ -47,7 +47,7 @@ async fn query_nodes(context: &mut Context) -> Result<Vec<KafkaNode>, CliError> 
 /// Like [`request_nodes`], but only warns if no node responds.
 pub(super) async fn request_nodes_or_warn(context: &mut Context) -> Vec<KafkaNode> {
     query_nodes(context).await.unwrap_or_else(|error| {
-        context.warn(&format!("warning: the brokers were not checked: {}", with_causes(&error)));
+        context.warning(format!("the brokers were not checked: {}", with_causes(&error)));
         Vec::new()
     })
 }
@@ -55,6 +55,6 @@ pub(super) async fn request_nodes_or_warn(context: &mut Context) -> Vec<KafkaNod
 /// Prints the warnings about data that could not be read.
 pub(super) fn print_warnings(warnings: &[String], context: &mut Context) {
     for warning in warnings {
-        context.warn(&format!("warning: {warning}"));
+        context.warning(warning);
     }
 }

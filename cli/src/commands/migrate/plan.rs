@@ -78,7 +78,7 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let exit = show(runbook, circumstances, &args.show, context)?;
     if !context.wants_answer() {
-        route.lines().iter().for_each(|line| context.note(line));
+        route.lines().iter().for_each(|line| context.status(line));
     }
     Ok(if is_blocked { Exit::CONDITION } else { exit })
 }

@@ -126,7 +126,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
     let dump = match dump_result {
         Some(Ok(dump)) => Some(dump),
         Some(Err(error)) if is_over && error.kind == Kind::Unreachable => {
-            context.note("note: ZooKeeper does not answer, so the data that remains in it is not listed");
+            context.note("ZooKeeper does not answer, so the data that remains in it is not listed");
             None
         }
         Some(Err(error)) => return Err(error),

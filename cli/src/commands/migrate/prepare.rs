@@ -215,7 +215,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
 
     let outcome = prepare(path, args, context).await;
     if cfg!(windows) && outcome.is_ok() {
-        context.warn("warning: the scripts need Linux; to migrate, prepare a new folder with kr in WSL");
+        context.warning("the scripts need Linux; to migrate, prepare a new folder with kr in WSL");
     }
     if is_new && outcome.is_err() {
         // This removes only an empty folder.
@@ -277,12 +277,7 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     }
     write_upgrade(&mut folder, &inputs, &route, context)?;
     for file in folder.unmerged_files() {
-        context.warn(&format!(
-            "warning: {} {}; {}",
-            file.subject,
-            file.evidence,
-            file.fix.unwrap_or_default()
-        ));
+        context.warning(format!("{} {}; {}", file.subject, file.evidence, file.fix.unwrap_or_default()));
     }
 
     let voters = config::list(&planner.files.voters);
@@ -330,7 +325,7 @@ fn store_options(
 ) -> Result<(), CliError> {
     folder.stored.options = values;
     if files.is_proposed {
-        context.note("note: kr has proposed these controllers; choose others with --voters");
+        context.note("kr has proposed these controllers; choose others with --voters");
         folder.stored.options.remove(Input::Voters);
     }
 
@@ -428,8 +423,8 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Cont
         let directory = folder.absolute();
         for (name, content) in project.secret_files(&directory).map_err(unreadable_env_file)? {
             folder.write(&name, content.as_bytes()).map_err(folder_error)?;
-            context.note(&format!(
-                "note: {FINAL_FILE} needs the secrets in {name}; keep that file, but not in version control"
+            context.note(format!(
+                "{FINAL_FILE} needs the secrets in {name}; keep that file, but not in version control"
             ));
             unused.retain(|other| *other != name);
         }
@@ -437,8 +432,7 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Cont
         let file = project.final_file(&directory).map_err(unreadable_env_file)?;
         folder.write(FINAL_FILE, file.text.as_bytes()).map_err(folder_error)?;
         for edit in &file.unreported_edits {
-            context
-                .warn(&format!("warning: after the migration, {FINAL_FILE} needs an edit by hand: {edit}"));
+            context.warning(format!("after the migration, {FINAL_FILE} needs an edit by hand: {edit}"));
         }
         return unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error);
     }

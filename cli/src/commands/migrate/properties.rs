@@ -18,6 +18,7 @@ use crate::commands::prelude::*;
 use crate::config::paths::PathBase;
 use crate::config::providers::{self, Providers};
 use crate::process::environment::Environment;
+use kr_text::message::Level;
 
 /// Endings that editors, package managers and operators give to backup copies.
 const BACKUP_ENDINGS: [&str; 12] = [
@@ -96,7 +97,7 @@ pub(super) fn read_nodes_with_note(
         [(&selection.other_files, "no settings of a node"), (&selection.backups, "backup copy")]
     {
         if !paths.is_empty() {
-            context.note_once(&format!("note: left out ({reason}): {}", path_list(paths)));
+            context.print_once(&Level::Note.message(format!("left out ({reason}): {}", path_list(paths))));
         }
     }
     Ok(selection.nodes)

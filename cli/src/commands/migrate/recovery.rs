@@ -167,7 +167,7 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
 
         let options = Options { name: system.name(), rounds: args.rounds, partitions: args.partitions };
         let measured = tokio::select! {
-            measured = measure(&mut cluster, options, |progress| context.note(progress)) => measured.map_err(rehearsal_error),
+            measured = measure(&mut cluster, options, |progress| context.status(progress)) => measured.map_err(rehearsal_error),
             () = signals.next() => Err(CliError::new(Kind::Interrupted, "interrupted")),
         };
         cluster.end().await;
@@ -177,7 +177,7 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
 
     let exit = context.show(&Report::of(rows))?;
     if args.kafka.is_none() {
-        context.note("to measure Kafka with ZooKeeper and KRaft too, specify a Kafka 3.9 distribution with --kafka DIR");
+        context.status("to measure Kafka with ZooKeeper and KRaft too, specify a Kafka 3.9 distribution with --kafka DIR");
     }
     Ok(exit)
 }

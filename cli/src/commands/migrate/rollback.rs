@@ -57,6 +57,7 @@ pub enum RollbackCommand {
 /// Arguments of `kr migrate rollback epoch`.
 #[derive(Debug, Args)]
 #[command(after_help = EPOCH_HELP)]
+#[command(group = super::zookeeper::connection_options().arg("zk_jaas"))]
 pub struct EpochArgs {
     #[command(flatten)]
     source: SourceArgs,

@@ -6,5 +6,5 @@ use crate::commands::prelude::*;
 
 /// Prints the steps on standard error.
 pub(super) fn note_route(route: &Route, context: &mut Context) {
-    route.lines().iter().for_each(|line| context.note(line));
+    route.lines().iter().for_each(|line| context.status(line));
 }

@@ -188,7 +188,7 @@ pub(super) fn show(
     let exit = context.show_answer(&Report::of(runbook.steps), &answer)?;
     if !context.wants_answer() {
         for note in runbook.cautions.iter().chain(&runbook.notes) {
-            context.note(&format!("note: {note}"));
+            context.note(note);
         }
     }
     Ok(exit)

@@ -62,7 +62,7 @@ pub(super) fn select<'a>(
         return Err(error.hint("for your own cluster, use neither --sample nor the folder of the sample"));
     }
     deselect_context(context);
-    context.note("note: this is a sample cluster, not yours");
+    context.note("this is a sample cluster, not yours");
     Ok(())
 }
 

@@ -129,8 +129,8 @@ impl SourceArgs {
 
         let unreadable = source.tree.unreadable();
         if !unreadable.is_empty() {
-            context.warn(&format!(
-                "warning: this client has no permission to read {}, so the content is unknown: {}",
+            context.warning(format!(
+                "this client has no permission to read {}, so the content is unknown: {}",
                 counted(unreadable.len(), "node"),
                 first_few(unreadable, SHOWN),
             ));
@@ -202,8 +202,8 @@ impl SourceArgs {
     async fn live(&self, context: &mut Context) -> Result<(Dump, Vec<String>), CliError> {
         let reading = zookeeper::read(&self.zookeeper, context).await?;
         if !reading.is_consistent {
-            context.warn(&format!(
-                "warning: ZooKeeper changed from zxid 0x{:x} to 0x{:x} during the read, so the result may be inconsistent",
+            context.warning(format!(
+                "ZooKeeper changed from zxid 0x{:x} to 0x{:x} during the read, so the result may be inconsistent",
                 reading.first_zxid, reading.zxid,
             ));
         }
@@ -241,7 +241,7 @@ impl SourceArgs {
         let members = Members::open(&directories).map_err(|error| failed().caused_by(error))?;
         let (from, loaded) = members.load().map_err(|error| failed().caused_by(error))?;
         for note in &loaded.notes {
-            context.warn(&format!("warning: {note}"));
+            context.warning(note);
         }
         let tree = self.below(loaded.tree)?;
         let from = from.display().to_string();

@@ -87,7 +87,7 @@ impl<'a> StatePoller<'a> {
     /// Polls until each silent broker has answered, has lost its registration, or has kept it for too long. `--timeout`
     /// ends the wait earlier.
     async fn await_silent_brokers(&mut self, context: &mut Context) -> Result<(), CliError> {
-        context.note("a registered broker does not answer: waiting up to 30 s in case it is restarting");
+        context.status("a registered broker does not answer: waiting up to 30 s in case it is restarting");
         let began = Instant::now();
         while context.global.timeout.is_none_or(|timeout| began.elapsed() + SILENCE_PAUSE < timeout) {
             tokio::time::sleep(SILENCE_PAUSE).await;

@@ -412,7 +412,7 @@ async fn wait_for_phase(
             Some(obstacle) if is_in_phase || is_troubled => obstacle,
             _ => awaited_step(wanted, &facts, &assessment),
         };
-        context.note(&format!("{}; {waiting_for}", name(assessment.phase)));
+        context.status(format!("{}; {waiting_for}", name(assessment.phase)));
         tokio::time::sleep(interval).await;
     }
 }

@@ -47,6 +47,7 @@ const NOT_APPLIED: &str = "a broker does not use its dynamic configs or the clus
 /// Arguments of `kr migrate verify`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(group = super::zookeeper::connection_options())]
 pub struct VerifyArgs {
     #[command(flatten)]
     folder: FolderArg,

@@ -70,7 +70,7 @@ pub(super) fn read(path: &Path, context: &mut Context) -> Result<Vec<Waiver>, Cl
         };
         let subject = entry.subject.as_deref().map(parse).transpose()?;
         match entry.last_day().filter(|last| *last < today) {
-            Some(last) => context.warn(&format!("warning: the waiver of {id} expired on {last}")),
+            Some(last) => context.warning(format!("the waiver of {id} expired on {last}")),
             None => waivers.push(Waiver { check: check.id, subject, reason: entry.reason }),
         }
     }

@@ -62,6 +62,14 @@ pub struct ZooKeeperArgs {
     zk_in_flight: u16,
 }
 
+/// Makes the options of a connection conflict with `--zk-data` and `--zk-dump`, for a command that writes no runbook.
+pub(super) fn connection_options() -> clap::ArgGroup {
+    clap::ArgGroup::new("zk_connection")
+        .args(["zk_auth", "zk_tls_ca", "zk_tls_cert", "zk_tls_key", "zk_in_flight"])
+        .multiple(true)
+        .conflicts_with_all(["zk_data", "zk_dump"])
+}
+
 impl ZooKeeperArgs {
     /// Returns true if an ensemble was specified.
     pub fn is_given(&self) -> bool {
@@ -139,8 +147,8 @@ impl ZooKeeperArgs {
             match key {
                 "ssl.client.enable" => is_tls = value.trim().eq_ignore_ascii_case("true"),
                 "ssl.crl.enable" | "ssl.ocsp.enable" if value.trim().eq_ignore_ascii_case("true") => {
-                    context.note(&format!(
-                        "warning: zookeeper.{key} has no effect: certificate revocation is not checked"
+                    context.warning(format!(
+                        "zookeeper.{key} has no effect: certificate revocation is not checked"
                     ));
                 }
                 "ssl.crl.enable" | "ssl.ocsp.enable" => {}
@@ -237,7 +245,7 @@ pub async fn read(args: &ZooKeeperArgs, context: &mut Context) -> Result<Reading
     let nodes = HumanCount(reading.tree.len() as u64);
     let seconds = reading.took.as_secs_f64();
     if context.wants_details() {
-        context.note(&format!(
+        context.status(format!(
             "read {nodes} nodes from ZooKeeper at {} in {seconds:.1} s, with up to {limit} concurrent requests, as of zxid 0x{:x}",
             reading.server, reading.zxid,
         ));
@@ -325,7 +333,7 @@ impl ReadProgress {
         );
         match &self.bar {
             Some(bar) => bar.set_message(line),
-            None => context.note(&line),
+            None => context.status(&line),
         }
     }
 

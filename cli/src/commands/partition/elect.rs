@@ -169,8 +169,8 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
 fn note_kept_replicas(reorders: &[kr_ops::reassign::plan::Move], context: &mut Context) {
     for reorder in reorders {
         if let Some(broker) = reorder.adding().next() {
-            context.note(&format!(
-                "note: {} keeps its replica on broker {broker}, which its reassignment would remove; reassign it again afterwards",
+            context.note(format!(
+                "{} keeps its replica on broker {broker}, which its reassignment would remove; reassign it again afterwards",
                 reorder.partition
             ));
         }

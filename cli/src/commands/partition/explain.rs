@@ -135,7 +135,7 @@ async fn explain(
     let Reading { facts, gaps, .. } =
         Reading::of(client, &Wanted { topics: Some(topics), ..Wanted::causes() }).await?;
     if let Some(failure) = gaps.failures(&[Data::Transactions].into()).first() {
-        context.warn(&format!("warning: cannot check for hanging transactions: {}", failure.message));
+        context.warning(format!("cannot check for hanging transactions: {}", failure.message));
     }
     let causes = diagnose(&facts);
 
@@ -168,7 +168,7 @@ fn leave_out_ignored(topics: &mut Vec<Topic>, context: &mut Context) {
     topics.retain(|topic| !expectations.ignores_topic(&topic.name));
 
     if let Some(ignored) = ignored {
-        context.note(&ignored);
+        context.status(&ignored);
     }
 }
 
@@ -196,7 +196,7 @@ fn unhealthy_partitions(
     }
 
     if named.partitions.len() > EXPLAINED_MAX {
-        context.note(&format!(
+        context.status(format!(
             "{} partitions have problems; only the first {EXPLAINED_MAX} are explained",
             named.partitions.len()
         ));

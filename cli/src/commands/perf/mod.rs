@@ -50,6 +50,9 @@ Examples:
   kr perf --only write --size 10kB -z zstd -n 100000 -o json
   kr perf -t orders --only write -n 1000 --key 'user-{{int 1 50}}' --value '{\"id\":{{counter}}}'";
 
+/// Heading of the options for the content of records.
+const RECORDS: &str = "Records";
+
 /// Arguments of `kr perf`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES, after_long_help = format!("{PLACEHOLDERS}\n\n{EXAMPLES}"))]
@@ -70,13 +73,13 @@ pub struct PerfArgs {
     #[arg(long, value_name = "RATE", value_parser = parse_rate)]
     rate: Option<Rate>,
     /// Size of each value, which consists of random letters [default: 1000]
-    #[arg(long, value_name = "BYTES", value_parser = parse_size, conflicts_with = "value")]
+    #[arg(long, value_name = "BYTES", value_parser = parse_size, conflicts_with = "value", help_heading = RECORDS)]
     size: Option<usize>,
     /// Template of the values; --help lists its placeholders
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help_heading = RECORDS)]
     value: Option<Template>,
     /// Template of the keys [default: no keys]
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help_heading = RECORDS)]
     key: Option<Template>,
     /// Compression codec [default: none]
     #[arg(short = 'z', long, value_name = "CODEC", value_enum)]

@@ -149,19 +149,21 @@ pub(super) fn rows(
 
 fn print_notes(written: Throughput, stall: Option<Stall>, rate: Option<Rate>, context: &mut Context) {
     if let Some(Stall { partition, after, length }) = stall.filter(|stall| stall.length >= STALL_MIN) {
-        context.warn(&format!(
-            "warning: partition {partition} stalled: no write was acknowledged for {}, beginning {} into the test",
+        context.warning(format!(
+            "partition {partition} stalled: no write was acknowledged for {}, beginning {} into the test",
             show_duration(length),
             show_duration(after)
         ));
     }
 
     let Some(rate) = rate else {
-        return context.note("without --rate, latency is mostly time in the producer's queue; set --rate to measure the cluster's latency");
+        return context.status("without --rate, latency is mostly time in the producer's queue; set --rate to measure the cluster's latency");
     };
     let planned_seconds = rate.seconds(written.records as usize, written.bytes as usize);
     if written.elapsed.as_secs_f64() > planned_seconds * LATE_FACTOR + STALL_MIN.as_secs_f64() {
-        context.warn("warning: --rate was not reached, so the latency includes the time that records waited to be sent");
+        context.warning(
+            "--rate was not reached, so the latency includes the time that records waited to be sent",
+        );
     }
 }
 

@@ -32,6 +32,11 @@ pub(super) struct HabitArgs {
 pub(super) fn apply(args: &mut ProduceArgs, context: &mut Context) -> Result<(), CliError> {
     let mut properties = ConsoleProperties::take_from(context, Role::Producer);
     args.line_syntax = line_syntax(args, &mut properties)?;
+    let has_fields = args.json || args.format.is_some() || args.line_syntax.is_some();
+    if !args.ignore.is_empty() && !has_fields {
+        return Err(CliError::usage("--ignore needs -J or -f, because plain lines do not have these fields"));
+    }
+
     set_serializers(args, &mut properties)?;
     set_transaction(args, &mut properties)?;
 
@@ -95,6 +100,10 @@ fn set_serializers(args: &mut ProduceArgs, properties: &mut ConsoleProperties) -
 fn set_transaction(args: &mut ProduceArgs, properties: &mut ConsoleProperties) -> Result<(), CliError> {
     let id = properties.take("transactional.id");
     args.txn = args.txn.take().or(id);
+    // Clap drops this requirement beside `--acks`.
+    if args.txn_timeout.is_some() && args.txn.is_none() {
+        return Err(CliError::usage("--transaction-timeout needs --transactional-id"));
+    }
 
     let timeout = properties.number("transaction.timeout.ms")?.map(Duration::from_millis);
     args.txn_timeout = args.txn_timeout.or(timeout);

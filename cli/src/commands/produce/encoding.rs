@@ -96,7 +96,7 @@ impl EncodingArgs {
         } else if reads_json_lines {
             // Most lines need no registry, so its settings must not stop them.
             context.registry().unwrap_or_else(|error| {
-                context.warn(&format!("warning: the schema registry is not used: {}", with_causes(&error)));
+                context.warning(format!("the schema registry is not used: {}", with_causes(&error)));
                 None
             })
         } else if schemas.has_style() || self.schema_id_in.is_some() {
@@ -108,7 +108,7 @@ impl EncodingArgs {
         let is_file = |field| schemas.format().has_file(field);
         let has_schema_file = RecordField::BOTH.into_iter().any(is_file);
         if has_schema_file && registry.is_none() && !reads_json_lines && format.id_place.is_none() {
-            context.note("no schema registry is configured, so the records get no schema id");
+            context.status("no schema registry is configured, so the records get no schema id");
         }
 
         let mut options = EncoderOptions {

@@ -92,7 +92,7 @@ pub struct ProduceArgs {
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
     /// Hash function that selects the partition of a key; a context can store another default [default: murmur2]
-    #[arg(long, value_enum, value_name = "NAME", help_heading = DELIVERY)]
+    #[arg(long, value_enum, value_name = "NAME", conflicts_with = "partition", help_heading = DELIVERY)]
     partitioner: Option<PartitionerArg>,
     /// Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default:
     /// from the input, or now]
@@ -287,8 +287,8 @@ impl ProduceArgs {
                 .iter()
                 .any(|(pattern, format)| pattern != "*" || format.describes_data())
         {
-            context.warn(
-                "warning: the record formats stored in the context apply only to a topic that is named on the command line",
+            context.warning(
+                "the record formats stored in the context apply only to a topic that is named on the command line",
             );
         }
         match self.named_topic() {
@@ -353,16 +353,16 @@ impl ProduceArgs {
     /// Warns of a delimiter or a header that is probably read in another way than it was meant.
     fn warn_of_misreadings(&self, context: &mut Context) {
         if let Some(delimiter) = self.delimiter.as_deref().filter(|text| has_unknown_escape(text)) {
-            context.warn(&format!(
-                "warning: -D {delimiter} has an unknown escape, which is taken as text: -D knows only \\t, \\n and \\0"
+            context.warning(format!(
+                "-D {delimiter} has an unknown escape, which is taken as text: -D knows only \\t, \\n and \\0"
             ));
-            context.warn("hint: -f also knows \\r and \\xFF, as in -f '%v\\x1e'");
+            context.hint("-f also knows \\r and \\xFF, as in -f '%v\\x1e'");
         }
         for name in self.headers.iter().filter_map(|header| name_with_value(header)) {
-            context.warn(&format!(
-                "warning: -H {name}:... is split at its first =, so the text before that becomes the header's key"
+            context.warning(format!(
+                "-H {name}:... is split at its first =, so the text before that becomes the header's key"
             ));
-            context.warn(&format!("hint: write -H {name}=VALUE"));
+            context.hint(format!("write -H {name}=VALUE"));
         }
     }
 

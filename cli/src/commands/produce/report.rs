@@ -91,7 +91,7 @@ pub(super) async fn print(
 
     let summary = ProduceSummary::of(&deliveries, &unread);
     let verb = if args.producer.acks == Acks::None { "sent without acknowledgement" } else { "written" };
-    context.note(&summary.totals(verb));
+    context.status(summary.totals(verb));
     match saved {
         Ok(()) => report.failures.extend(note_saved(&deliveries, &unread, context)),
         Err(error) => {
@@ -114,7 +114,7 @@ pub(super) async fn print(
     }
     // A failure in the report holds only the first hint of its error.
     for hint in stop.iter().flat_map(|error| error.hints.iter().skip(1)) {
-        context.warn(&format!("hint: {hint}"));
+        context.hint(hint);
     }
     Ok(exit)
 }
@@ -151,10 +151,10 @@ fn note_saved(deliveries: &Deliveries, unread: &Unread, context: &mut Context) -
     let file = deliveries.failed_file.as_ref()?;
     let saved = if file.lists_names() { "the names of the files" } else { "the records" };
     if deliveries.unwritten.count() + unread.origins.count() > 0 {
-        context.note(&format!("saved {saved} that were not written to {}", file.path().display()));
+        context.status(format!("saved {saved} that were not written to {}", file.path().display()));
     }
     if !deliveries.unknown.is_empty() {
-        context.note(&format!("saved {saved} of unknown outcome to {}", file.unknown_path().display()));
+        context.status(format!("saved {saved} of unknown outcome to {}", file.unknown_path().display()));
     }
 
     let unsaved = &unread.unsaved;

@@ -187,8 +187,8 @@ impl Sending {
                 ),
                 FeedWarning::Schema(warning) => encoding::explain(warning),
             };
-            context.warn(&format!("warning: {origin} {reason}"));
-            context.warn(&format!("hint: {hint}"));
+            context.warning(format!("{origin} {reason}"));
+            context.hint(hint);
         };
         let mut with_line_break = None;
         let mut observe = |record: &NewRecord| {
@@ -198,11 +198,10 @@ impl Sending {
         };
         let sent = self.feed.send_all(inputs, deliveries, &mut warn, &mut observe).await;
         if let Some(field) = with_line_break {
-            context.warn(&format!(
-                "warning: nothing follows the {field} in -f, so it takes the rest of the input, with its line breaks"
+            context.warning(format!(
+                "nothing follows the {field} in -f, so it takes the rest of the input, with its line breaks"
             ));
-            context
-                .warn("hint: for one record per line, end the format with \\n; --binary omits this warning");
+            context.hint("for one record per line, end the format with \\n; --binary omits this warning");
         }
         let Err(error) = sent else { return Ok(()) };
         Err(match error {
@@ -276,9 +275,9 @@ fn transaction_error(error: kr_client::Error) -> CliError {
 async fn abort(transaction: Transaction, context: &mut Context) -> Result<(), CliError> {
     match finish(transaction.abort()).await {
         Some(aborted) => aborted.map_err(transaction_error)?,
-        None => context.note("the broker aborts the transaction after its timeout"),
+        None => context.status("the broker aborts the transaction after its timeout"),
     }
-    context.note("the transaction was aborted: consumers will not see its records");
+    context.status("the transaction was aborted: consumers will not see its records");
     Ok(())
 }
 

@@ -58,7 +58,7 @@ pub(super) async fn run(
             .hint("choose another address with --listen")
     };
     let socket = TcpListener::bind(address).map_err(failed)?;
-    context.note(&format!("serving http://{}/metrics", socket.local_addr().map_err(failed)?));
+    context.status(format!("serving http://{}/metrics", socket.local_addr().map_err(failed)?));
     kr_os::heap::release_regularly();
 
     let exporter = Arc::new(Exporter::default());
@@ -90,13 +90,13 @@ async fn apply_updates(
         let failure = exporter.apply(update);
         match &failure {
             Some(error) if !was_lost => {
-                context.warn(&format!("warning: {error}"));
+                context.warning(error);
                 let advice = Arc::clone(&exporter.state().external.advice);
                 for hint in &advice.hints {
-                    context.warn(&format!("hint: {hint}"));
+                    context.hint(hint);
                 }
             }
-            None if was_lost => context.warn("the cluster answers"),
+            None if was_lost => context.statement("the cluster answers"),
             _ => {}
         }
         was_lost = failure.is_some();

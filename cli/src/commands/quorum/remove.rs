@@ -21,9 +21,6 @@ pub struct RemoveArgs {
     /// Id of the voter
     #[arg(value_name = "ID", add = Names::NODES, add = Dash::PipedNames)]
     controller: i32,
-    /// Remove the voter even if the remaining voters have no majority right now
-    #[arg(long = "unsafe", alias = "unsafe-majority")]
-    unsafe_majority: bool,
     /// Also remove its registration as a controller (Kafka 4.4)
     #[arg(long)]
     unregister: bool,
@@ -89,7 +86,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
         vec![Change::RemoveVoter { id, directory, is_leader: Some(id) == quorum.leader, after: remaining }];
     changes.extend(args.unregister.then_some(Change::UnregisterController(id)));
     let action = Some(format!("remove voter {id}"));
-    let intent = Intent { changes, action, is_unsafe: args.unsafe_majority, ..Intent::default() };
+    let intent = Intent { changes, action, ..Intent::default() };
     let reviewed = change::review(context, intent).await?;
     change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await.map_err(super::explained)?;
     context.show(&report)

@@ -4,8 +4,11 @@ use kr_client::admin::{CLIENT_KEYS, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues
 use kr_client::undo::QuotaBefore;
 use kr_maps::CollectMap;
 use kr_ops::cluster::quotas::dev_cluster_enforces;
+use kr_ops::finding::{Correction, Finding, Mistake};
+use kr_ops::review::mistaken_entity;
 use kr_ops::send::Target;
 use kr_text::size::parse_bytes;
+use kr_text::spelling::nearest;
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::change::resource_configs::pairs::refuse_conflicts;
@@ -114,14 +117,14 @@ pub async fn set(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     let known = client.list_quotas().await?.remove(&entity).unwrap_or_default();
     match dev_cluster_enforces(&client).await {
         Some(_) if edits.contains_key(IP_KEY) => {
-            context.warn(&format!("warning: `kr dev` stores {IP_KEY} but does not enforce it"));
+            context.note(format!("`kr dev` stores {IP_KEY} but does not enforce it"));
         }
-        Some(false) => context.warn(
-            "warning: this cluster stores quotas but does not enforce them: start it with `kr dev up --enforce-quotas`",
+        Some(false) => context.note(
+            "this cluster stores quotas but does not enforce them: start it with `kr dev up --enforce-quotas`",
         ),
         Some(true) | None => {}
     }
-    apply(context, &entity, &known, &edits, args.change).await
+    apply(context, &entity, rows(&entity, &known, &edits), Vec::new(), args.change).await
 }
 
 /// Runs `kr quota unset`.
@@ -129,31 +132,49 @@ pub async fn unset(args: &UnsetArgs, context: &mut Context) -> Result<Exit, CliE
     let entity = args.entity.entity()?;
     let known = context.client_to_change().await?.list_quotas().await?.remove(&entity).unwrap_or_default();
     let keys: Vec<String> = if args.all { known.keys().cloned().collect() } else { args.keys.clone() };
-    let is_quota = |key: &str| known.contains_key(key) || CLIENT_KEYS.contains(&key) || key == IP_KEY;
-    for key in keys.iter().filter(|key| !is_quota(key)) {
-        context.warn(&format!("warning: {key} is not a known quota; see `kr quota list`"));
+    let mut findings: Vec<Finding> = keys.iter().filter_map(|key| unknown_quota(key, &known)).collect();
+    if known.is_empty() {
+        findings.extend(mistaken_entity(&entity));
     }
+
     // Quotas that are not set need no removal.
     let edits = keys.into_iter().filter(|key| known.contains_key(key)).map(|key| (key, None)).collect_map();
-    apply(context, &entity, &known, &edits, args.change).await
+    apply(context, &entity, rows(&entity, &known, &edits), findings, args.change).await
 }
 
-async fn apply(
-    context: &mut Context,
-    entity: &QuotaEntity,
-    known: &QuotaValues,
-    edits: &QuotaEdits,
-    change: ChangeArgs,
-) -> Result<Exit, CliError> {
+/// Returns a finding if a key is no quota. It is a mistake if it resembles one.
+fn unknown_quota(key: &str, known: &QuotaValues) -> Option<Finding> {
+    let quotas: Vec<&str> = known.keys().map(String::as_str).chain(CLIENT_KEYS).chain([IP_KEY]).collect();
+    if quotas.contains(&key) {
+        return None;
+    }
+
+    let text = format!("{key} is not a known quota");
+    Some(match nearest(key, quotas.into_iter()) {
+        Some(near) => Finding::mistake(Mistake::UnknownQuota, text).corrected(Correction::new(key, near)),
+        None => Finding::note(text).hint("see `kr quota list`"),
+    })
+}
+
+fn rows(entity: &QuotaEntity, known: &QuotaValues, edits: &QuotaEdits) -> Vec<QuotaChangeRow> {
     let row = |(key, value): (&String, &Option<f64>)| QuotaChangeRow {
         entity: entity::parts(entity),
         key: key.clone(),
         before: known.get(key).copied(),
         after: *value,
     };
-    let rows: Vec<QuotaChangeRow> = edits.iter().map(row).collect();
+    edits.iter().map(row).collect()
+}
+
+async fn apply(
+    context: &mut Context,
+    entity: &QuotaEntity,
+    rows: Vec<QuotaChangeRow>,
+    findings: Vec<Finding>,
+    change: ChangeArgs,
+) -> Result<Exit, CliError> {
     let quotas = changed_quotas(entity, &rows);
-    let reviewed = change::review(context, Change::SetQuotas(quotas).into()).await?;
+    let reviewed = change::review(context, Intent { findings, ..Change::SetQuotas(quotas).into() }).await?;
     change::send_rows(context, &reviewed, &change, Report::of(rows), |_| Target::Quota(entity.clone())).await
 }
 

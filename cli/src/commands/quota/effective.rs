@@ -84,8 +84,7 @@ pub async fn run(args: &EffectiveArgs, context: &mut Context) -> Result<Exit, Cl
     let quotas = context.client().await?.list_quotas().await?;
     let has_default_user = quotas.keys().any(|entity| entity.0.get("user") == Some(&None));
     if subject.user.is_none() && subject.client_id.is_some() && has_default_user {
-        context
-            .warn("warning: the default quotas for users take precedence, but are left out; add --user NAME");
+        context.warning("the default quotas for users take precedence, but are left out; add --user NAME");
     }
     let rows = effective(&quotas, subject).iter().map(EffectiveQuotaRow::of).collect();
     context.show(&Report::of(rows))

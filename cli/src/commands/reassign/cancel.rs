@@ -92,7 +92,7 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     .await?;
 
     for name in under_way.keys().filter(|name| finished.contains(&Target::Partition((*name).clone()))) {
-        context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
+        context.status(format!("{name}: the reassignment finished before it could be cancelled"));
     }
     if !args.stalled {
         let cancelled =
@@ -111,11 +111,11 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         let topics = plan.keys().map(|name| &*name.topic).collect();
         change::reassignment::end_earlier_throttles(&ReplicaMoves::default(), &topics, context).await?;
     } else if change::throttles::has_stale(context, &client).await {
-        context.note("replication is still throttled; see `kr throttle list`, and remove the throttle with `kr throttle clear --stale`");
+        context.status("replication is still throttled; see `kr throttle list`, and remove the throttle with `kr throttle clear --stale`");
     }
     let exit = context.show(&report)?;
     if let Some(id) = earlier_runs.larger_run(&under_way) {
-        context.note(&format!(
+        context.status(format!(
             "other reassignments of the same command are not reverted; if some have started, revert all with `kr undo {id}`"
         ));
     }
@@ -134,7 +134,7 @@ async fn keep_stalled(
     under_way.retain(|_, moving| moving.awaited(profile).iter().any(|id| !live.contains(id)));
     if running > under_way.len() {
         let others = counted(running - under_way.len(), "reassignment");
-        context.note(&format!(
+        context.status(format!(
             "leaving {others} whose new replicas are on live brokers; see `kr reassign status`"
         ));
     }

@@ -198,7 +198,8 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     check_selection(&client, command, &plan_cluster).await?;
 
     let request = command.request();
-    let Plan { mut moves, caveats } = make_plan(&plan_cluster, &request, context)?;
+    let (Plan { mut moves, caveats }, warnings) = make_plan(&plan_cluster, &request)?;
+    warnings.iter().for_each(|warning| context.warning(warning));
     warn_of_running_moves(&request, &plan_cluster, context);
 
     // Moves that an offline partition or a cordoned broker prevents leave the plan, and become failures.
@@ -226,9 +227,9 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
             Some(path) => {
                 let throttle = options.throttle.map(|rate| format!(" --throttle {}/s", exact_bytes(rate)));
                 let arguments = operand(path) + &throttle.unwrap_or_default();
-                context.note(&format!("execute it with `kr reassign run {arguments}`"));
+                context.status(format!("execute it with `kr reassign run {arguments}`"));
             }
-            None => context.note("save it with --out FILE"),
+            None => context.status("save it with --out FILE"),
         }
     }
     Ok(exit)
@@ -258,9 +259,7 @@ fn warn_of_running_moves(request: &PlanRequest, plan_cluster: &PlanCluster, cont
         plan_cluster.reassignments.under_way.keys().filter(|name| request.selects(&name.topic)).count();
     if moving > 0 {
         let partitions = counted(moving, "partition");
-        context.warn(&format!(
-            "warning: {partitions} being reassigned: the plan starts from the target replicas"
-        ));
+        context.warning(format!("{partitions} being reassigned: the plan starts from the target replicas"));
     }
 }
 
@@ -293,6 +292,6 @@ fn check_topics(options: &PlanOptions, plan_cluster: &PlanCluster) -> Result<(),
 
 fn note_caveats(caveats: &[Caveat], context: &mut Context) {
     for caveat in caveats {
-        context.note(&caveat.to_string());
+        context.status(caveat.to_string());
     }
 }

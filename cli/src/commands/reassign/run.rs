@@ -55,9 +55,6 @@ pub struct RunArgs {
     /// Time between two checks
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration)]
     interval: Duration,
-    /// Run a plan that is out of date, that does not fit on a disk, or that endangers the records of an offline partition
-    #[arg(long = "unsafe")]
-    is_unsafe: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -145,8 +142,8 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let under_way = client.list_reassignments(None).await?;
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
     for (broker, left) in left_behind(&moves, &wanted, &plan_cluster) {
-        context.note(&format!(
-            "note: broker {broker} still hosts {} outside this plan, such as {}; to empty it, use `kr reassign plan drain {broker}` afterwards",
+        context.note(format!(
+            "broker {broker} still hosts {} outside this plan, such as {}; to empty it, use `kr reassign plan drain {broker}` afterwards",
             counted(left.len(), "replica"),
             left[0]
         ));
@@ -164,9 +161,7 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     if moves.is_empty() {
         finish_earlier_run(&mut step, &args.change, context).await?;
     }
-    let reviewed =
-        change::review(context, Intent { is_unsafe: args.is_unsafe, ..Change::MoveReplicas(step).into() })
-            .await?;
+    let reviewed = change::review(context, Intent::from(Change::MoveReplicas(step))).await?;
 
     let outcome = if args.change.dry_run {
         "would be moved"
@@ -192,10 +187,7 @@ async fn finish_earlier_run(
     // Someone may have moved the leaders on purpose since the plan ended.
     let can_agree = args.confirm.yes || args.dry_run || context.io.is_interactive();
     if !can_agree && !step.elections.is_empty() {
-        context.warn(&format!(
-            "warning: {}",
-            not_elected(&step.elections, "a finished plan elects only with --yes")
-        ));
+        context.note(not_elected(&step.elections, "a finished plan elects only with --yes"));
         step.elections.clear();
     }
 

@@ -42,9 +42,9 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
 
     // Only `--watch` repeats the check often enough for a verdict.
     if let Some(shortfall) = context.throttle_alarm.check(&client, under_way.keys()).await.cloned() {
-        context.warn(&format!("warning: {}", shortfall.title()));
+        context.warning(shortfall.title());
         for step in shortfall.advice() {
-            context.warn(&format!("hint: {step}"));
+            context.hint(step);
         }
     }
     context.show(&Report { items, failures, applied: None })

@@ -214,8 +214,7 @@ async fn check_against_subject(
             return Err(error.hint(format!("to compare with the file, write ./{subject}")));
         }
         let suggestion = similar_subject(&registry, subject).await.map(|similar| format!("; {similar}"));
-        context
-            .warn(&format!("warning: there is no subject \"{subject}\"{}", suggestion.unwrap_or_default()));
+        context.note(format!("there is no subject \"{subject}\"{}", suggestion.unwrap_or_default()));
     }
     Ok(CheckResult::of_subject(&new.label, subject, check))
 }

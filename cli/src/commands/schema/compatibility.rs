@@ -165,13 +165,13 @@ pub async fn run(command: CompatibilityCommand, context: &mut Context) -> Result
     }
 }
 
-/// Warns about a subject without versions. It can have a level, but its name is more likely mistyped.
-async fn warn_if_missing(registry: &Registry, subject: Option<&str>, context: &mut Context) {
+/// Notes a subject without versions. It can have a level before its first version, but its name may be mistyped.
+async fn note_if_missing(registry: &Registry, subject: Option<&str>, context: &mut Context) {
     if let Some(subject) = subject
         && registry.versions(subject, Deleted::Hidden).await.is_ok_and(|versions| versions.is_empty())
     {
         let near = similar_subject(registry, subject).await.map(|near| format!("; {near}"));
-        context.warn(&format!("warning: subject \"{subject}\" has no versions{}", near.unwrap_or_default()));
+        context.note(format!("subject \"{subject}\" has no versions{}", near.unwrap_or_default()));
     }
 }
 
@@ -181,7 +181,7 @@ async fn get(subject: Option<String>, context: &mut Context) -> Result<Exit, Cli
         Some(level) => (level, subject.is_none()),
         None => (registry.inherited_level(subject.as_deref()).await?, true),
     };
-    warn_if_missing(&registry, subject.as_deref(), context).await;
+    note_if_missing(&registry, subject.as_deref(), context).await;
     context.show(&Report::of(vec![LevelRow { subject, level: level.name(), is_default }]))
 }
 
@@ -195,14 +195,14 @@ async fn set(
     let registry = context.required_registry()?;
     let before = registry.own_level(subject.as_deref()).await?.map(Level::name);
     let after = level.map(Level::name);
-    warn_if_missing(&registry, subject.as_deref(), context).await;
+    note_if_missing(&registry, subject.as_deref(), context).await;
 
     let target = subject.as_deref().unwrap_or(DEFAULT).to_owned();
     let planned =
         CompatibilityLevel { target, before: before.map(str::to_owned), after: after.map(str::to_owned) };
     let mut intent = Intent::from(Change::SetCompatibility(vec![planned]));
     if let (Some(subject), Some(_), None) = (&subject, before, after) {
-        intent.side_effects.extend(loss_of_others(&registry, subject).await?);
+        intent.findings.extend(loss_of_others(&registry, subject).await?);
     }
     let reviewed = change::review(context, intent).await?;
 
@@ -214,8 +214,8 @@ async fn set(
             && let Ok(kept) = registry.level(subject).await
             && kept != Level::None
         {
-            context.warn(&format!(
-                "warning: the registry has accepted NONE, but reports {} for \"{subject}\"",
+            context.incomplete(format!(
+                "the registry has accepted NONE, but reports {} for \"{subject}\"",
                 kept.name()
             ));
         }

@@ -241,7 +241,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     };
     let mut intent = Intent::from(Change::DeleteSchemas(report.items.iter().map(deleted).collect()));
     for subject in emptied_subjects(&report.items) {
-        intent.side_effects.extend(loss_of_others(&registry, subject).await?);
+        intent.findings.extend(loss_of_others(&registry, subject).await?);
     }
     let reviewed = change::review(context, intent).await?;
 

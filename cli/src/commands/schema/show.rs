@@ -120,6 +120,11 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
     if args.text && (context.view.format != Format::Table || context.watched.is_some()) {
         return Err(CliError::usage("--text does not work with -o or --watch"));
     }
+    if args.text && context.view.arranges_table() {
+        return Err(CliError::usage(
+            "--text prints no table, so it does not work with --columns or --sort-by",
+        ));
+    }
 
     let name = resolve(&args.schema, context).await?;
     args.files.check([&name])?;
@@ -168,7 +173,7 @@ pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErro
             item.id = Some(id);
             match context.required_registry()?.versions_of_id(id).await {
                 Ok(names) => item.used_by = Some(names.iter().map(VersionName::to_string).collect()),
-                Err(error) => context.warn(&format!("warning: {error}")),
+                Err(error) => context.warning(error),
             }
         }
         Origin::Id(guid) => item.guid = Some(guid.to_string()),

@@ -91,7 +91,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         Some(token) => Some(token.max_ms.saturating_sub(token.issued_ms)),
         None => broker_number(&client, MAX_LIFETIME).await,
     };
-    warn_if_capped(lifetime, allowed, context);
+    note_if_capped(lifetime, allowed, context);
 
     report.items.push(TokenCreateRow {
         token: token.as_ref().map(TokenRow::of),
@@ -100,12 +100,11 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     context.show(&report)
 }
 
-/// Warns if the brokers allow less than the requested lifetime. Both are in milliseconds.
-fn warn_if_capped(requested: Option<i64>, allowed: Option<i64>, context: &mut Context) {
+/// Notes if the brokers allow less than the requested lifetime. Both are in milliseconds.
+fn note_if_capped(requested: Option<i64>, allowed: Option<i64>, context: &mut Context) {
     if let Some((requested, allowed)) = requested.zip(allowed)
         && allowed < requested
     {
-        context
-            .warn(&format!("warning: the lifetime is shorter than requested: {MAX_LIFETIME} is {allowed}"));
+        context.note(format!("the lifetime is shorter than requested: {MAX_LIFETIME} is {allowed}"));
     }
 }

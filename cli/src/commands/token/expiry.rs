@@ -12,7 +12,7 @@ use kr_client::admin::{DelegationToken, Listing};
 use kr_client::{Error, ErrorCode};
 use kr_maps::CollectMap;
 use kr_ops::change::Token;
-use kr_ops::observer::warn_each;
+use kr_ops::finding::{Finding, Loss};
 use kr_ops::topic::measure::broker_number;
 use kr_text::duration::{parse_duration, parse_milliseconds};
 use kr_text::local_time::show_time;
@@ -139,20 +139,21 @@ async fn run(
         ExpiryChange::Renew(period) => Change::RenewTokens(all, period),
         ExpiryChange::Expire(after) => Change::ExpireTokens(all, after),
     };
-    let reviewed = change::review(context, step.into()).await?;
+    let findings =
+        found.iter().filter_map(|token| expiry.extension(token, Timestamp::now().as_millisecond())).collect();
+    let reviewed = change::review(context, Intent { findings, ..step.into() }).await?;
 
     let now_ms = Timestamp::now().as_millisecond();
-    warn_each(context, found.iter().filter_map(|token| expiry.extension(token, now_ms)));
-    let mut warnings = Vec::new();
+    let mut notes = Vec::new();
     change::send(context, &reviewed, &change, &mut report, |report, sent| {
         for token in &found {
             let Some(&expires_ms) = sent.expiries_ms.get(&token.id) else { continue };
-            warnings.extend(expiry.warning(token, now_ms, expires_ms));
+            notes.extend(expiry.early_expiry(token, now_ms, expires_ms).map(Finding::note));
             report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
         }
     })
     .await?;
-    warn_each(context, warnings);
+    context.print_findings(&notes);
 
     if change.dry_run {
         predict(&client, &found, expiry, &mut report, context).await;
@@ -167,19 +168,20 @@ impl SelectedToken {
 }
 
 impl ExpiryChange {
-    /// Returns a warning if `kr token expire` would make a token valid for longer.
-    fn extension(self, token: &SelectedToken, now_ms: i64) -> Option<String> {
+    /// Returns a consequence if `kr token expire` would make a token valid for longer.
+    fn extension(self, token: &SelectedToken, now_ms: i64) -> Option<Finding> {
         let Self::Expire(Some(after)) = self else { return None };
         let (before_ms, max_ms) = token.times_ms?;
         let expires_ms = now_ms.saturating_add(after).min(max_ms);
         (expires_ms - CLOCK_SKEW_MS > before_ms).then(|| {
             let (before, after) = (show_time(before_ms), show_time(expires_ms));
-            format!("this extends the lifetime of {} from {before} to {after}", token.name())
+            let text = format!("this extends the lifetime of {} from {before} to {after}", token.name());
+            Finding::consequence(Loss::Protection, text)
         })
     }
 
-    /// Returns a warning if the new expiry time is earlier than requested, or if a renewal shortens the lifetime.
-    fn warning(self, token: &SelectedToken, now_ms: i64, expires_ms: i64) -> Option<String> {
+    /// Returns a note if the new expiry time is earlier than requested, or if a renewal shortens the lifetime.
+    fn early_expiry(self, token: &SelectedToken, now_ms: i64, expires_ms: i64) -> Option<String> {
         let (Self::Renew(period) | Self::Expire(period)) = self;
         let name = token.name();
         let at = show_time(expires_ms);
@@ -226,7 +228,9 @@ async fn predict(
             continue;
         }
         let expected_ms = period.map(|period| now_ms.saturating_add(period).min(max_ms));
-        warn_each(context, expected_ms.and_then(|ms| expiry.warning(token, now_ms, ms)));
+        if let Some(note) = expected_ms.and_then(|ms| expiry.early_expiry(token, now_ms, ms)) {
+            context.note(note);
+        }
         report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: None });
     }
 }
@@ -298,34 +302,32 @@ mod tests {
 
     const DAY_MS: i64 = 86_400_000;
 
-    /// Returns the warning for a token that expires in one day and in seven at the latest.
-    fn warning(expiry: ExpiryChange, expires_ms: i64) -> String {
+    /// Returns the note for a token that expires in one day and in seven at the latest.
+    fn note(expiry: ExpiryChange, expires_ms: i64) -> String {
         let token = SelectedToken {
             id: Some("t".to_owned()),
             hmac: Bytes::new(),
             times_ms: Some((DAY_MS, 7 * DAY_MS)),
         };
-        expiry.warning(&token, 0, expires_ms).unwrap_or_default()
+        expiry.early_expiry(&token, 0, expires_ms).unwrap_or_default()
     }
 
     #[test]
     fn capped_period_is_reported_with_its_limit() {
         let renew = |days: i64| ExpiryChange::Renew(Some(days * DAY_MS));
         assert!(
-            warning(renew(3), DAY_MS).ends_with("limited by delegation.token.expiry.time.ms of the brokers")
+            note(renew(3), DAY_MS).ends_with("limited by delegation.token.expiry.time.ms of the brokers")
         );
-        assert!(warning(renew(9), 7 * DAY_MS).ends_with("limited by its maximum lifetime"));
-        assert_eq!(warning(renew(3), 3 * DAY_MS - 5), "");
-        assert_eq!(warning(ExpiryChange::Renew(None), DAY_MS), "");
+        assert!(note(renew(9), 7 * DAY_MS).ends_with("limited by its maximum lifetime"));
+        assert_eq!(note(renew(3), 3 * DAY_MS - 5), "");
+        assert_eq!(note(ExpiryChange::Renew(None), DAY_MS), "");
     }
 
     #[test]
     fn renewal_that_shortens_the_lifetime_is_reported() {
-        assert!(
-            warning(ExpiryChange::Renew(Some(1000)), 1000).ends_with("earlier than without this renewal")
-        );
-        assert!(warning(ExpiryChange::Renew(None), 1000).ends_with("earlier than without this renewal"));
-        assert_eq!(warning(ExpiryChange::Expire(Some(1000)), 1000), "");
+        assert!(note(ExpiryChange::Renew(Some(1000)), 1000).ends_with("earlier than without this renewal"));
+        assert!(note(ExpiryChange::Renew(None), 1000).ends_with("earlier than without this renewal"));
+        assert_eq!(note(ExpiryChange::Expire(Some(1000)), 1000), "");
     }
 
     #[test]

@@ -334,7 +334,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     if args.size || context.view.asks_for(SIZE_NAMES) {
         let (bytes, failed) = ReplicaBytes::of(&client, &topics).await;
         for (broker, error) in failed {
-            context.warn(&format!("warning: no sizes from broker {broker}: {}", with_causes(&error)));
+            context.warning(format!("no sizes from broker {broker}: {}", with_causes(&error)));
         }
         found.bytes = Some(bytes);
     }
@@ -362,12 +362,10 @@ fn warn_of_unknown_use(activities: &Activities, context: &mut Context) {
     if !activities.users.only_hides_groups
         && let Some(failure) = activities.users.unknown_groups.first()
     {
-        context.warn(&format!("warning: other groups may read these topics too: {}", failure.message));
+        context.warning(format!("other groups may read these topics too: {}", failure.message));
     }
     if activities.last_writes.values().any(|last_write| *last_write == LastWrite::Unsupported) {
-        context.warn(
-            "warning: showing the time of the last write needs Kafka 3.0 or newer; --unused still works",
-        );
+        context.warning("showing the time of the last write needs Kafka 3.0 or newer; --unused still works");
     }
 }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use kr_client::cluster_view::Topic;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionOptions;
-use kr_ops::reassign::plan::{Move, PlanRequest, Strategy};
+use kr_ops::reassign::plan::{Caveat, Move, PlanRequest, Strategy};
 use kr_ops::reassign::plan_cluster;
 use kr_ops::send::Target;
 use kr_text::list::comma_separated;
@@ -53,9 +53,6 @@ pub struct SetRfArgs {
     /// Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
     #[arg(long, value_name = "BYTES/S", value_parser = parse_bytes)]
     throttle: Option<u64>,
-    /// Change the replicas even if a disk has too little space, or if that endangers the records of an offline partition
-    #[arg(long = "unsafe")]
-    is_unsafe: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -127,8 +124,9 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         measure: args.by.into(),
         ..Strategy::SetReplicationFactor(factor).into()
     };
+    let (plan, caveats) = make_plan(&plan_cluster, &request)?;
     let mut planned = ReplicaMoves {
-        moves: make_plan(&plan_cluster, &request, context)?.moves,
+        moves: plan.moves,
         how: ExecutionOptions::with(args.throttle),
         ..ReplicaMoves::default()
     };
@@ -149,7 +147,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
     let intent = Intent {
         action: Some(format!("give {} {}", counted(moves.len(), "partition"), counted(factor, "replica"))),
         targets: Some(Vec::from_iter(changed_topics)),
-        is_unsafe: args.is_unsafe,
+        findings: caveats.iter().map(Caveat::finding).collect(),
         ..Change::MoveReplicas(planned).into()
     };
     let reviewed = change::review(context, intent).await?;
@@ -168,7 +166,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let adds_replicas = report.items.iter().any(|row| row.to.len() > row.from.len());
     if !is_dry_run && args.throttle.is_none() && adds_replicas {
-        context.note("new replicas are being copied; follow the progress with `kr reassign status`");
+        context.status("new replicas are being copied; follow the progress with `kr reassign status`");
     }
     context.show(&report)
 }

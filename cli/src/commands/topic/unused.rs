@@ -40,7 +40,7 @@ pub(super) async fn select(
     ] {
         let names = topics_with(verdict);
         if !names.is_empty() {
-            context.note(&format!(
+            context.status(format!(
                 "not listed, because it {reason}: {}",
                 first_few_with(&names, NAMED_MAX, ",")
             ));
@@ -69,8 +69,8 @@ pub(super) async fn select(
         let users = &activities.users;
         let reason = if users.unknown_groups.is_empty() { "connectors may use" } else { "groups may read" };
         let quiet = counted(unjudged, "quiet topic");
-        context.warn(&format!("warning: {quiet} not listed, because unknown {reason} them"));
-        context.warn("hint: `kr topic list --usage --sort-by last_write` shows what is known");
+        context.warning(format!("{quiet} not listed, because unknown {reason} them"));
+        context.hint("`kr topic list --usage --sort-by last_write` shows what is known");
         failures.extend(users.unknown_groups.iter().chain(users.unknown_connectors()).cloned());
     }
 
@@ -91,12 +91,12 @@ fn note_limits(topics: &[&Topic], activities: &Activities, workers: &Workers, co
     if topics.is_empty() {
         return;
     }
-    context.note("these topics may still be in use: Kafka does not track consumers without a group, and producers choose their timestamps");
+    context.status("these topics may still be in use: Kafka does not track consumers without a group, and producers choose their timestamps");
 
     if matches!(workers, Workers::NotConfigured) {
-        context.note("connectors were not checked: if you run Kafka Connect, add --connect-url URL");
+        context.status("connectors were not checked: if you run Kafka Connect, add --connect-url URL");
     }
     if topics.iter().any(|topic| activities.last_writes.get(&topic.name) == Some(&LastWrite::Never)) {
-        context.note("a topic that never had a record may be new rather than unused");
+        context.status("a topic that never had a record may be new rather than unused");
     }
 }

@@ -39,7 +39,7 @@ pub(super) fn open_recording(
     let recording =
         recording::read(file).map_err(|error| CliError::usage("specify a recording").caused_by(error))?;
     if recording.torn_bytes > 0 {
-        context.note(&format!(
+        context.status(format!(
             "the last {} bytes of the recording are damaged and were ignored",
             recording.torn_bytes
         ));

@@ -27,9 +27,6 @@ pub struct AbortArgs {
     /// First offset of the transaction, see `kr topic producers`
     #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(i64).range(0..))]
     start_offset: i64,
-    /// Abort the transaction even if its coordinator is going to end it, or may be
-    #[arg(long = "unsafe", alias = "even-alive")]
-    even_alive: bool,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -91,8 +88,7 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         )
     })?;
 
-    let intent =
-        Intent { is_unsafe: args.even_alive, ..Change::AbortTransactions(vec![open.clone()]).into() };
+    let intent = Intent::from(Change::AbortTransactions(vec![open.clone()]));
     let reviewed = change::review(context, intent).await?;
     let row = AbortRow {
         topic: topic_partition.topic.to_string(),

@@ -1,6 +1,6 @@
 //! `kr undo`: compares the current state with the journal, and undoes a change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::journal::JournalEntry;
@@ -12,17 +12,15 @@ use kr_ops::topic::connectors::Workers;
 use kr_ops::undo::connector_secrets::SuppliedSecrets;
 use kr_ops::undo::connectors::ConnectorUndo;
 use kr_ops::undo::entry::{
-    check_cluster, check_unchanged, find_change, is_followed_by_other_command, skipped_command, undo_data_of,
+    changed_since, check_cluster, find_change, is_followed_by_other_command, skipped_command, undo_data_of,
 };
 use kr_ops::undo::leftovers::{self, Leftovers};
-use kr_ops::undo::undo_plan::UndoPlan;
 use kr_ops::undo::value::RestoredValue;
 use kr_ops::undo::{connectors, intent, parts, registry, registry_checks, replaced};
 use kr_registry::Registry;
 use kr_text::size::parse_bytes;
 
 use super::secrets;
-use crate::change::confirm::with_place;
 use crate::change::journal::{self, entries};
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
@@ -43,9 +41,6 @@ pub struct ApplyArgs {
     /// Id of the change or its first characters, or `last` [default: the last change, after confirmation]
     #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
     pub(super) id: Option<String>,
-    /// Undo the change even if someone has changed the same thing since, or if that fills a disk or locks out this user or the brokers
-    #[arg(long = "unsafe", alias = "anyway")]
-    anyway: bool,
     /// Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     #[arg(long = "secret", value_name = "CONNECTOR:KEY=REF", add = Names::FreeText)]
     secrets: Vec<String>,
@@ -62,8 +57,8 @@ pub struct ApplyArgs {
 impl ApplyArgs {
     /// Returns true if the command line has none of these arguments.
     pub(super) fn is_empty(&self) -> bool {
-        let Self { id, anyway, secrets, change, .. } = self;
-        let has_option = *anyway || !secrets.is_empty() || self.chooses_rate();
+        let Self { id, secrets, change, .. } = self;
+        let has_option = !secrets.is_empty() || self.chooses_rate();
         id.is_none() && !has_option && !change.dry_run && !change.confirm.yes
     }
 
@@ -121,20 +116,14 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
-    let parts = read_parts(&client, &entry, &undo, context).await?;
+    let mut parts = parts::read(&client, &undo).await?;
+    for reason in replaced::mark(&client, &entry, &entries(context)?, &mut parts).await? {
+        context.note(reason);
+    }
+    for finding in parts.iter().flat_map(|(_, plan)| &plan.findings) {
+        context.note(&finding.text);
+    }
     print(Report::of(parts::values(&parts)), context)
-}
-
-/// Compares the values and the identities in the cluster with those that a change has left.
-async fn read_parts(
-    client: &Client,
-    entry: &JournalEntry,
-    undo: &UndoData,
-    context: &mut Context,
-) -> Result<Vec<(UndoData, UndoPlan)>, CliError> {
-    let mut parts = parts::read(client, undo).await?;
-    replaced::mark(client, entry, &entries(context)?, &mut parts, context).await?;
-    Ok(parts)
 }
 
 /// Runs `kr undo`: restores the values that a change in the journal has replaced.
@@ -169,7 +158,7 @@ pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, C
     }
 }
 
-/// Finds a change in the journal. If that skips a command without effect, it warns, or refuses to undo the change unseen.
+/// Finds a change in the journal. If that skips a command without effect, it says so, or refuses to undo the change unseen.
 fn find_change_to_undo(args: &mut ApplyArgs, context: &mut Context) -> Result<JournalEntry, CliError> {
     let id = args.id.as_deref().unwrap_or("last");
     let (entries, idle) = journal::read(context)?;
@@ -186,8 +175,7 @@ fn find_change_to_undo(args: &mut ApplyArgs, context: &mut Context) -> Result<Jo
     let outcome = if skipped.has_failed { "failed" } else { "had no effect" };
     let reason = format!("the last change {outcome} ({})", skipped.name);
     require_id_or_question(args, &entry, &reason, context)?;
-    context
-        .warn(&format!("warning: {reason}, so an earlier change is undone instead ({})", entry.begun.action));
+    context.statement(format!("{reason}, so an earlier change is undone instead ({})", entry.begun.action));
     Ok(entry)
 }
 
@@ -201,21 +189,18 @@ async fn apply_to_cluster(
     check_cluster(entry, cluster_identity(&context.client().await?, &context.environment))?;
     let client = context.client_to_change().await?;
     refuse_waiting_run(&client, args, entry, context).await?;
-    let parts = read_parts(&client, entry, undo, context).await?;
+    let mut parts = parts::read(&client, undo).await?;
+    let reasons = replaced::mark(&client, entry, &entries(context)?, &mut parts).await?;
     let mut report =
         Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
-    if !args.anyway {
-        check_unchanged(entry, &report.items).map_err(|error| with_place(error, context, &[]))?;
-    }
 
-    let Leftovers { permanent: irreversible, replaced_topics } =
-        leftovers::read(&client, entry, undo, context).await?;
+    let Leftovers { permanent: irreversible, replaced_topics, findings } =
+        leftovers::read(&client, entry, undo).await?;
     let deletes_topics = parts.iter().any(|(part, _)| matches!(part, UndoData::DeleteTopics { .. }));
     let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
-    let intent = Intent {
-        is_unsafe: args.anyway,
-        ..intent::of_parts(&client, &workers, entry, &parts, context).await?
-    };
+    let mut intent = intent::of_parts(&client, &workers, entry, &parts, context).await?;
+    intent.findings.extend(changed_since(entry, &report.items, &reasons));
+    intent.findings.extend(findings);
     let copies_replicas = intent.changes.iter().any(|change| match change {
         Change::MoveReplicas(step) => {
             step.how.only_starts && step.moves.iter().any(|one| one.adding().next().is_some())
@@ -233,11 +218,11 @@ async fn apply_to_cluster(
     })
     .await?;
 
-    parts::warn_of_unsent(&entry.id, &parts, &sent, context);
+    parts::report_unsent(&entry.id, &parts, &sent, context);
     if args.change.dry_run {
         parts::reject_active_groups(&client, undo, &mut report).await;
     } else if copies_replicas && !report.items.is_empty() {
-        context.note("replicas are being copied; follow the progress with `kr reassign status`");
+        context.status("replicas are being copied; follow the progress with `kr reassign status`");
     }
     report.failures.extend(irreversible);
     print(report, context)
@@ -283,7 +268,7 @@ fn require_id_or_question(
 
     let message =
         format!("did not undo \"{}\": {reason}, so specify the id of the change", entry.begun.action);
-    let unsafe_option = if args.anyway { " --unsafe" } else { "" };
+    let unsafe_option = context.overrides.option().map(|option| format!(" {option}")).unwrap_or_default();
     Err(CliError::new(Kind::Refused, message)
         .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id)))
 }
@@ -313,14 +298,12 @@ async fn apply_to_registry(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let items = registry::values(selected, changes).await?;
-    if !args.anyway {
-        check_unchanged(entry, &items)?;
-    }
+    let mut findings = Vec::from_iter(changed_since(entry, &items, &BTreeSet::new()));
     let irreversible = registry::leftovers(selected, entry, changes).await?;
     registry_checks::require_restorable(selected, &entry.id, changes).await?;
-    let side_effects = registry_checks::side_effects(selected, changes).await?;
+    findings.extend(registry_checks::side_effects(selected, changes).await?);
     let reviewed =
-        change::review(context, Intent { side_effects, ..intent::of_registry(entry, changes) }).await?;
+        change::review(context, Intent { findings, ..intent::of_registry(entry, changes) }).await?;
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
     change::carry_out(context, &reviewed, &args.change, &mut report, async |_, report| {
         registry::send(selected, changes, report).await.map(|()| None)
@@ -354,14 +337,13 @@ async fn apply_to_connectors(
     let supplied = secrets::resolve(&args.secrets, changes, context)?;
     let ConnectorUndo { values: items, steps, mut incomplete } =
         connectors::plan(connect, &entry.id, changes, &supplied).await?;
-    if !args.anyway {
-        check_unchanged(entry, &items)?;
-    }
-
     let actions = steps.actions.clone();
+    let findings = Vec::from_iter(changed_since(entry, &items, &BTreeSet::new()));
+    let reviewed =
+        change::review(context, Intent { findings, ..intent::of_connectors(entry, steps) }).await?;
+
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
     if !actions.is_empty() {
-        let reviewed = change::review(context, intent::of_connectors(entry, steps)).await?;
         change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
             let is_of =
                 |value: &RestoredValue, name: &str| value.object == Target::Connector(name.to_owned());

@@ -7,7 +7,6 @@ use kr_kafka::scram::ScramMechanism;
 use kr_ops::send::Target;
 
 use super::Mechanism;
-use crate::args::LockoutArgs;
 use crate::commands::prelude::*;
 
 declare!("user delete", selects: Cluster, needs: []);
@@ -21,8 +20,6 @@ pub struct DeleteArgs {
     /// Only delete credentials of this mechanism [default: all]
     #[arg(long = "mechanism", value_enum, value_delimiter = ',')]
     mechanisms: Vec<Mechanism>,
-    #[command(flatten)]
-    lockout: LockoutArgs,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -85,8 +82,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let credentials = report.items.iter().map(|row| (row.name.clone(), row.what)).collect();
-    let intent =
-        Intent { is_unsafe: args.lockout.is_unsafe, ..Change::DeleteCredentials(credentials).into() };
+    let intent = Intent::from(Change::DeleteCredentials(credentials));
     let reviewed = change::review(context, intent).await?;
     change::send_rows(context, &reviewed, &args.change, report, |row| Target::User(row.name.clone())).await
 }

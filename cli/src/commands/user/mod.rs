@@ -28,7 +28,7 @@ pub enum UserCommand {
     /// Set the password of a user
     ///
     /// Creates the user if needed, and asks for the password unless you use --generate or --password-stdin.
-    /// Only a salted hash is sent to the cluster. Credentials of other mechanisms keep their old password.
+    /// Only a salted hash is sent to the cluster. The password is set for every mechanism of the user.
     /// Grant access with `kr acl add`.
     #[command(aliases = ["add", "create"])]
     Set(set::SetArgs),

@@ -1,6 +1,8 @@
 //! `kr user set`: salts a password locally and sends only the hash to the cluster. Passwords are not accepted as
 //! arguments.
 
+use std::collections::BTreeSet;
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kr_client::ErrorCode;
@@ -8,6 +10,7 @@ use kr_client::admin::ScramCredential;
 use kr_client::options::Secret;
 use kr_kafka::scram::ScramMechanism;
 use kr_ops::change::{NewCredential, Password};
+use kr_ops::manifest::plan::DEFAULT_ITERATIONS;
 
 use super::Mechanism;
 use crate::commands::prelude::*;
@@ -31,13 +34,13 @@ pub struct SetArgs {
     /// User name, without `User:`
     #[arg(value_name = "NAME", add = Names::USERS, add = Dash::PipedNames)]
     name: String,
-    /// SCRAM mechanism; may be repeated
-    #[arg(long = "mechanism", value_enum, value_delimiter = ',', default_value = "scram-sha-512")]
+    /// SCRAM mechanism, besides those that the user has; may be repeated [default: scram-sha-512 for a new user]
+    #[arg(long = "mechanism", value_enum, value_delimiter = ',')]
     mechanisms: Vec<Mechanism>,
-    /// Number of hash iterations
-    #[arg(long, value_name = "N", default_value = "4096")]
+    /// Number of hash iterations [default: the current number, or 4096]
+    #[arg(long, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u32).range(4096..=16384))]
-    iterations: u32,
+    iterations: Option<u32>,
     /// Read the password from the first line of standard input
     #[arg(long, conflicts_with = "generate")]
     password_stdin: bool,
@@ -87,37 +90,17 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     let client = context.client().await?;
     let known = existing_credentials(&client, &args.name).await?;
 
-    let mut mechanisms: Vec<ScramMechanism> = args.mechanisms.iter().map(|m| (*m).into()).collect();
-    mechanisms.sort();
-    mechanisms.dedup();
-    let row = |mechanism: &ScramMechanism| UserSetRow {
+    let credentials = new_credentials(args, &known, &password, context.is_script);
+    let row = |credential: &NewCredential| UserSetRow {
         name: args.name.clone(),
-        mechanism: mechanism.name(),
-        iterations: args.iterations,
-        replaced: known.iter().any(|credential| credential.mechanism == *mechanism),
+        mechanism: credential.mechanism.name(),
+        iterations: credential.iterations,
+        replaced: credential.replaces,
         password: (args.generate && !args.change.dry_run).then(|| password.clone()),
     };
-    let rows: Vec<UserSetRow> = mechanisms.iter().map(row).collect();
-
-    let credential = |(mechanism, row): (&ScramMechanism, &UserSetRow)| NewCredential {
-        user: args.name.clone(),
-        mechanism: *mechanism,
-        replaces: row.replaced,
-        iterations: args.iterations,
-        password: Password::Known(Secret::new(password.clone())),
-    };
-    let credentials = mechanisms.iter().zip(&rows).map(credential).collect();
-    let mut report = Report::of(rows);
+    let mut report = Report::of(credentials.iter().map(row).collect());
     // A generated password is shown only once.
     context.check_view(&report)?;
-    for kept in known.iter().filter(|credential| !mechanisms.contains(&credential.mechanism)) {
-        let mechanism = kept.mechanism.name();
-        context.warn(&format!(
-            "warning: user \"{}\" can still log in with the old password for {mechanism}; to set both, use --mechanism \
-             scram-sha-256,scram-sha-512",
-            args.name
-        ));
-    }
 
     let reviewed = change::review(context, Change::SetCredentials(credentials).into()).await?;
     change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
@@ -133,9 +116,45 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
         && (shown.is_err() || !context.view.holds("password"))
     {
         // The password cannot be read later, so it is printed even with --quiet.
-        context.warn(&format!("the password of user \"{}\" is {generated}", args.name));
+        context.statement(format!("the password of user \"{}\" is {generated}", args.name));
     }
     shown
+}
+
+/// Returns the credentials to set: those of `--mechanism`, and the others of the user, so that no earlier password remains
+/// valid. Kafka's script sets only the mechanism that it names.
+fn new_credentials(
+    args: &SetArgs,
+    known: &[ScramCredential],
+    password: &str,
+    is_script: bool,
+) -> Vec<NewCredential> {
+    let named: BTreeSet<ScramMechanism> =
+        args.mechanisms.iter().map(|mechanism| (*mechanism).into()).collect();
+    let mut mechanisms = named.clone();
+    if !is_script {
+        mechanisms.extend(known.iter().map(|credential| credential.mechanism));
+    }
+    if mechanisms.is_empty() {
+        mechanisms.insert(ScramMechanism::Sha512);
+    }
+
+    let mut credentials = Vec::new();
+    for mechanism in mechanisms {
+        let before = known.iter().find(|credential| credential.mechanism == mechanism);
+        let current_iterations = before.map_or(DEFAULT_ITERATIONS, |before| before.iterations).unsigned_abs();
+        let is_selected = named.is_empty() || named.contains(&mechanism);
+        credentials.push(NewCredential {
+            user: args.name.clone(),
+            mechanism,
+            replaces: before.is_some(),
+            // Scripts often set the same password with one command for each mechanism.
+            may_be_unchanged: !is_selected && !args.generate,
+            iterations: args.iterations.filter(|_| is_selected).unwrap_or(current_iterations),
+            password: Password::Known(Secret::new(password.to_owned())),
+        });
+    }
+    credentials
 }
 
 /// Returns the credentials of a user; empty if there are none.

@@ -142,7 +142,7 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
         }
 
         if let Some(row) = rows.iter().find(|row| !row.holds) {
-            context.note(&format!("{}: {}", row.condition, row.seen));
+            context.status(format!("{}: {}", row.condition, row.seen));
         }
         tokio::time::sleep(args.interval).await;
     }

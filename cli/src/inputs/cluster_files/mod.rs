@@ -121,14 +121,14 @@ fn plain_password_errors(loaded: &Loaded) -> Vec<FileError> {
 /// Names the parts of the files that are not used.
 fn print_omissions(loaded: &Loaded, context: &mut Context) {
     for doubt in loaded.truncated.iter().chain(&loaded.mixed_clusters()) {
-        context.warn(&format!("warning: {doubt}"));
-        doubt.hint.iter().for_each(|hint| context.warn(&format!("hint: {hint}")));
+        context.note(doubt);
+        doubt.hint.iter().for_each(|hint| context.tip(hint));
     }
     let mut skipped = loaded.incomplete.iter().chain(&loaded.skipped);
-    skipped.by_ref().take(POSITIONS_MAX).for_each(|part| context.note(&format!("skipped {part}")));
+    skipped.by_ref().take(POSITIONS_MAX).for_each(|part| context.status(format!("skipped {part}")));
     let more = skipped.count();
     if more > 0 {
-        context.note(&format!("skipped {more} more"));
+        context.status(format!("skipped {more} more"));
     }
 }
 
@@ -168,14 +168,13 @@ pub fn load_sections(
     }
     for section in manifest.scope.included.keys().filter(|section| !manifest.has(**section)) {
         let name = section.name();
-        let text = format!(
+        context.note(format!(
             "{name} have a scope but no list, so they are not managed; an empty list is `{name}: []`"
-        );
-        if prunes { context.warn(&format!("warning: {text}")) } else { context.note(&text) }
+        ));
     }
 
     if !manifest.records.is_empty() || !manifest.offsets.is_empty() {
-        context.note("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
+        context.status("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
     }
     Ok(loaded)
 }
@@ -214,8 +213,8 @@ fn report(errors: Vec<FileError>, context: &mut Context) -> CliError {
         Err(errors) => errors,
     };
     for error in errors.iter().take(POSITIONS_MAX) {
-        context.warn(&format!("error: {error}"));
-        error.hint.iter().for_each(|hint| context.warn(&format!("hint: {hint}")));
+        context.error(error);
+        error.hint.iter().for_each(|hint| context.hint(hint));
     }
     let shown = if errors.len() > POSITIONS_MAX {
         format!("; the first {POSITIONS_MAX} are shown")

@@ -3,7 +3,7 @@
 use kr_client::options::Secret;
 use kr_ops::change::{Change, Intent, NewCredential, Password};
 use kr_ops::error::Kind;
-use kr_ops::manifest::password_variable;
+use kr_ops::manifest::{Loaded, password_variable};
 use kr_ops::passwords::PasswordSource;
 use kr_ops::passwords::Passwords;
 use kr_ops::review::check_password;
@@ -13,10 +13,21 @@ use crate::config::SecretResolver;
 use crate::config::secrets::SecretReference;
 use crate::context::Context;
 use crate::error::CliError;
+use kr_ops::finding::Mistake;
 
 fn reference(source: &PasswordSource, user: &str) -> SecretReference {
     let declared = source.reference.as_deref().and_then(SecretReference::parse);
     declared.unwrap_or_else(|| SecretReference::Variable(password_variable(user)))
+}
+
+/// Returns the users whose password the files give, by a reference or by the user's environment variable.
+pub fn given(loaded: &Loaded, context: &Context) -> Vec<String> {
+    let has_variable = |user: &str| context.environment.var(&password_variable(user)).is_some();
+    let users = loaded.manifest.users.iter().flatten();
+    users
+        .filter(|(name, user)| user.password.is_some() || has_variable(name))
+        .map(|(name, _)| name.clone())
+        .collect()
 }
 
 /// Returns true if resolving the password neither runs a program nor asks, so that a dry run may do it.
@@ -38,7 +49,7 @@ pub fn resolve_deferred(
             if !passwords.contains_key(user) {
                 passwords.insert(user.clone(), resolve(source, user, context)?);
             }
-            if !intent.is_unsafe {
+            if !intent.overrides.contains(Mistake::Lockout) {
                 check_password(caller, user, *mechanism, &passwords[user])?;
             }
         }

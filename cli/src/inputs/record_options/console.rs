@@ -118,7 +118,7 @@ impl ConsoleProperties {
     }
 
     fn warn(&mut self, key: &str, SourcedValue { value, source }: &SourcedValue<String>, reason: &str) {
-        self.warnings.push(format!("warning: ignoring {key}={value}, set by {source}: {reason}"));
+        self.warnings.push(format!("ignoring {key}={value}, set by {source}: {reason}"));
     }
 
     /// Takes a property that is a whole number.
@@ -134,17 +134,15 @@ impl ConsoleProperties {
         }
 
         for warning in &self.warnings {
-            context.note(warning);
+            context.warning(warning);
         }
         for (key, _) in &self.unused {
             if LineSyntax::PROPERTIES.contains(&key.as_str()) {
-                context.warn(&format!(
-                    "warning: {key} has no effect here: it is a property of the console producer"
-                ));
+                context
+                    .warning(format!("{key} has no effect here: it is a property of the console producer"));
             } else if Formatter::PROPERTIES.contains(&key.as_str()) {
-                context.warn(&format!(
-                    "warning: {key} has no effect here: it is a property of the console consumer"
-                ));
+                context
+                    .warning(format!("{key} has no effect here: it is a property of the console consumer"));
             } else {
                 return Err(self.unsupported(key));
             }

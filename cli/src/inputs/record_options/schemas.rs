@@ -202,7 +202,7 @@ impl RecordSchemaArgs {
             context.registry()?
         } else if flags.is_implied && !flags.raw {
             context.registry().unwrap_or_else(|error| {
-                context.warn(&format!("warning: records are not decoded: {}", with_causes(&error)));
+                context.warning(format!("records are not decoded: {}", with_causes(&error)));
                 None
             })
         } else {
@@ -268,11 +268,13 @@ pub fn check_messages(format: &TopicFormat) -> Result<(), CliError> {
 pub fn note_unknown_binary(topic: &str, context: &mut Context) {
     let has_files = !context.config.topic_formats.of(topic).proto_files.is_empty();
     let option = if has_files { "--value-message NAME" } else { "--value-schema FILE" };
-    context.note(&format!("hint: values are binary and have no schema id; decode them with {option}, or with --value-schema SUBJECT"));
+    context.tip(format!(
+        "values are binary and have no schema id; decode them with {option}, or with --value-schema SUBJECT"
+    ));
     if let Some(command) = context.config.expectations.context.clone() {
         let topic = kr_text::shell::option("--topic", topic);
-        context.note(&format!(
-            "hint: to store this format, run `{} {topic} {option}`{}",
+        context.tip(format!(
+            "to store this format, run `{} {topic} {option}`{}",
             command.start, command.afterwards
         ));
     }

@@ -108,7 +108,11 @@ pub fn clock_warning(offset: Option<&str>) -> Option<String> {
     let text = offset.filter(|text| time_of_day(text).is_some())?;
     let (from, until) = text.split_once(':')?;
     let (from, until): (u8, u8) = (from.parse().ok()?, until.parse().ok()?);
-    (from <= until).then(|| format!("warning: -o {text} means the offsets from {from} to before {until}; for the time of day, use -o @{text}"))
+    (from <= until).then(|| {
+        format!(
+            "-o {text} means the offsets from {from} to before {until}; for the time of day, use -o @{text}"
+        )
+    })
 }
 
 /// Parses `-o POSITION`.

@@ -192,7 +192,7 @@ fn leave_out_system_topics(topics: &mut Vec<Topic>, patterns: &[NamePattern], co
     let spared = topics.extract_if(.., |topic| system_owner(&topic.name).is_some() && !is_named(&topic.name));
     let names = comma_separated(spared.map(|topic| topic.name));
     if !names.is_empty() {
-        context.note(&format!(
+        context.status(format!(
             "left out the topics of Kafka and its tools ({names}); to include them, add --include-internal"
         ));
     }
@@ -206,7 +206,7 @@ fn print_matched_topics(context: &mut Context, topics: &[Topic]) {
         1 => format!("matched 1 topic: {names}"),
         count => format!("matched {count} topics: {names}"),
     };
-    context.note(&line);
+    context.status(&line);
 }
 
 /// Parses the ids of topics.

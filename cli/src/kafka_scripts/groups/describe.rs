@@ -63,7 +63,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     for group in groups {
         if group.members.is_empty() {
             call.context.io.print_stderr("");
-            call.context.warn(&format!("Consumer group '{}' has no active members.", group.group));
+            call.context.statement(format!("Consumer group '{}' has no active members.", group.group));
         }
         if section == "offsets" && group.offsets.is_empty() {
             continue;

@@ -49,7 +49,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let is_terminal = call.context.io.stdout_is_terminal;
     let reset = Reset::take(call).await?;
     if !reset.executes && !call.consent.is_dry_run {
-        call.context.warn("warning: without --execute, the offsets are not changed");
+        call.context.statement("without --execute, the offsets are not changed");
     }
     // After `kr`, a dry run shows the review that `--execute` asks about. Kafka's own script prints only the table.
     call.context.global.quiet |= call.is_link || reset.executes;
@@ -65,8 +65,11 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     if !changes.is_empty() {
         let intent = commit::intent("reset the offsets of", Change::SetOffsets, &changes);
         let reviewed = change::review(&mut call.context, intent).await?;
-        let args =
-            ChangeArgs { dry_run: !reset.executes, confirm: ConfirmArgs { yes: true }, always_asks: false };
+        let args = ChangeArgs {
+            dry_run: !reset.executes,
+            confirm: ConfirmArgs { yes: true },
+            ..ChangeArgs::default()
+        };
         change::send(&mut call.context, &reviewed, &args, &mut report, |report, sent| {
             report.items = commit::rows(&changes, sent);
         })
@@ -221,7 +224,7 @@ impl Reset {
         }
 
         // A lookup by time gives the end of the log only if no record is that recent.
-        let is_by_time = matches!(self.source, Source::Position(Target::Timestamp(_)));
+        let is_by_time = matches!(self.source, Source::Position(Target::BrokerTimestamp(_)));
         for OffsetChange { partition, topic, .. } in
             rows.iter().filter(|row| is_by_time && row.new == row.end)
         {
@@ -298,7 +301,7 @@ fn position(options: &mut ScriptOptions) -> Result<Target, CliError> {
 }
 
 fn at_time(text: &str) -> Option<Target> {
-    parse_time(text, Timestamp::now()).ok().map(Target::Timestamp)
+    parse_time(text, Timestamp::now()).ok().map(Target::BrokerTimestamp)
 }
 
 /// Quotes a name where Kafka's tool does, and after a brace, with which `kr` would take the file for JSON.

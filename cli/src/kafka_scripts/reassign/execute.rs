@@ -46,9 +46,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let mut how =
         ExecutionOptions { throttle, directory_throttle, only_starts: true, ..ExecutionOptions::default() };
     if directory_throttle.is_some() && requested::directories(&wanted).next().is_none() {
-        call.context.warn(
-            "warning: --replica-alter-log-dirs-throttle has no effect: the plan names no log directories",
-        );
+        call.context
+            .note("--replica-alter-log-dirs-throttle has no effect: the plan names no log directories");
         how.directory_throttle = None;
     }
     requested::check_directories(&client, &wanted, how.directory_throttle).await?;

@@ -50,10 +50,11 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     for strategy in [Strategy::Drain { from: others }, Strategy::Rebalance] {
         let request =
             PlanRequest { topics: Some(topics.clone()), targets: brokers.clone(), ..strategy.into() };
-        let plan = make_plan(&cluster, &request, &mut call.context).map_err(|mut error| {
+        let (plan, warnings) = make_plan(&cluster, &request).map_err(|mut error| {
             error.hints.clear();
             error.hint("compare --broker-list with `kr broker list`")
         })?;
+        warnings.iter().for_each(|warning| call.context.warning(warning));
         for Move { partition, to, .. } in plan.moves {
             cluster.partitions.entry(partition).and_modify(|state| state.replicas = to);
         }

@@ -27,7 +27,7 @@ use crate::inputs::files::read_text;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= zookeeper= generate execute verify \
     cancel list reassignment-json-file= topics-to-move-json-file= broker-list= disable-rack-aware additional throttle= \
-    replica-alter-log-dirs-throttle= disallow-replication-factor-change preserve-throttles timeout= yes y unsafe dry-run";
+    replica-alter-log-dirs-throttle= disallow-replication-factor-change preserve-throttles timeout= yes y unsafe? dry-run";
 
 /// Content of a reassignment file.
 type Assignment = BTreeMap<TopicPartition, RequestedReplicas>;
@@ -93,14 +93,17 @@ fn plural(count: usize) -> &'static str {
 
 /// Reviews a change. As in Kafka, throttles stay until `--verify` or `--cancel` clears them in a step of its own.
 async fn review(call: &mut Call, change: Change) -> Result<Reviewed, CliError> {
-    let intent =
-        Intent { is_unsafe: call.consent.overrides_refusals, keeps_throttles: true, ..change.into() };
+    let intent = Intent { keeps_throttles: true, ..change.into() };
     change::review(&mut call.context, intent).await
 }
 
 /// Returns the consent to a change. The option that selects the action counts as confirmation.
 fn change_args(call: &Call) -> ChangeArgs {
-    ChangeArgs { dry_run: call.consent.is_dry_run, confirm: ConfirmArgs { yes: true }, always_asks: false }
+    ChangeArgs {
+        dry_run: call.consent.is_dry_run,
+        confirm: ConfirmArgs { yes: true },
+        ..ChangeArgs::default()
+    }
 }
 
 /// Sends a change, and returns its failures.

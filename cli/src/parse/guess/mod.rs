@@ -29,7 +29,7 @@ use crate::syntax::split_line::{SplitLine, needs_verb};
 pub(crate) use parsed::{has_foreign_value, is_guess};
 use rules::Rewritten;
 pub(crate) use scripts::{is_only_run, script_flag_hint};
-pub(crate) use secrets::shown_line;
+pub(crate) use secrets::{runnable_line, shown_line};
 use tools::{Refusal, ToolLine};
 
 /// Maximum number of steps of a translation.

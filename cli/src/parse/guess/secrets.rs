@@ -20,6 +20,13 @@ pub(crate) fn shown_line(words: &[String]) -> String {
     line
 }
 
+/// Like [`shown_line`], for a line to paste. Returns `None` if it has a secret, because the placeholder would be used as one.
+pub(crate) fn runnable_line(words: &[String]) -> Option<String> {
+    let line = shown_line(words);
+    let quoted: String = words.iter().map(|word| format!(" {}", shell::word(word))).collect();
+    (line == format!("kr{quoted}")).then_some(line)
+}
+
 /// Quotes a word, and hides the secrets of a property, a command or a URL.
 pub(super) fn shown_word(word: &str) -> String {
     let pair = word.strip_prefix("--property=").or_else(|| word.strip_prefix("-X")).unwrap_or(word);

@@ -90,14 +90,15 @@ fn earlier_runs_and_the_intact_part_of_a_damaged_archive_are_restored() {
 }
 
 #[test]
-fn restore_asks_only_if_retention_would_delete_all_of_it_and_fills_an_emptied_topic() {
+fn restore_asks_if_retention_would_delete_records_and_fills_an_emptied_topic() {
     let clusters = Clusters::with_orders("");
     clusters.send("orders -c old -p 1 -J", r#"{"value":"old","timestamp":1000}"#);
     clusters.done("copy orders -c old --to-archive a.kra");
     let restore = "copy --from-archive a.kra -c new";
     let short = format!("{restore} --as short -C retention.ms=86400000 --no-groups");
     clusters.says(&format!("{short} -p 1"), 6, &["will soon delete", "--yes"]);
-    clusters.says(&short, 0, &["will soon delete"]);
+    clusters.says(&short, 6, &["will soon delete", "--yes"]);
+    clusters.says(&format!("{short} --yes"), 0, &["will soon delete"]);
 
     clusters.done(restore);
     clusters.done("topic trim orders -c new --to end --yes");

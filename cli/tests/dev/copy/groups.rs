@@ -56,7 +56,7 @@ fn group_skips_records_of_the_target_only_after_a_review_with_their_number() {
     let clusters = Clusters::with_orders("");
     let append = format!("{COPY} --append");
     let offset = || clusters.done("offset export billing -c new");
-    clusters.done("topic create orders -c new -p 2");
+    clusters.done("topic create orders -c new -p 2 -C retention.ms=-1");
     clusters.produce("orders -c new -p 0", 100..110);
     clusters.done("group create billing -c new -t orders:0 --to 4 --yes");
 
@@ -138,7 +138,7 @@ fn consumer_that_reaches_an_offset_of_an_earlier_run_is_not_rewound() {
 #[test]
 fn group_with_an_offset_in_another_partition_skips_records_only_after_a_confirmation() {
     let clusters = Clusters::with_orders("");
-    clusters.done("topic create orders -c new -p 2");
+    clusters.done("topic create orders -c new -p 2 -C retention.ms=-1");
     clusters.produce("orders -c new -p 0", 100..104);
     clusters.done("group create billing -c new -t orders:1 --to 0 --yes");
     clusters.says(&format!("{COPY} --append"), 6, &["past 4 unread records"]);

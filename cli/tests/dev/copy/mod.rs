@@ -147,7 +147,7 @@ fn second_run_copies_what_is_new_and_does_not_rewind_a_group() {
 #[test]
 fn target_with_other_records_needs_append() {
     let clusters = Clusters::with_orders("");
-    clusters.done("topic create orders -c new -p 2");
+    clusters.done("topic create orders -c new -p 2 -C retention.ms=-1");
     clusters.produce("orders -c new -p 0", 100..102);
     clusters.says(
         "copy orders --from old --to new",
@@ -194,7 +194,7 @@ fn deleted_and_changed_records_are_reported() {
     let clusters = Clusters::with_orders("");
     let copy = "copy orders --from old --to new --no-groups";
     clusters.says(
-        &format!("{copy} --until 4 -C retention.ms=3600000"),
+        &format!("{copy} --until 4 -C retention.ms=3600000 --yes"),
         0,
         &["earlier than the source (retention.ms=3600000)"],
     );
@@ -222,7 +222,7 @@ fn undo_removes_the_topic_of_a_copy() {
     clusters.done("copy orders --from old --to new");
     let id = clusters.item("journal --limit 1")["id"].as_str().unwrap().to_owned();
     clusters.produce("orders -c new", 0..1);
-    clusters.says(&format!("undo apply {id} -c new --yes"), 6, &["because of later changes"]);
+    clusters.says(&format!("undo apply {id} -c new --yes"), 6, &["overwrites later changes"]);
     clusters.done(&format!("undo apply {id} -c new --yes --unsafe"));
     assert_eq!(clusters.done("topic list -c new -o name"), "");
 }

@@ -63,7 +63,8 @@ fn existing_target_stops_replacing_timestamps_with_yes() {
     clusters.done(&format!("{NIGHT} -C {APPEND_TIME}"));
 
     clusters.produce("audit -c old", 1..2);
-    clusters.says("copy audit --from old --to new --verify", 3, &["has replaced the timestamps"]);
+    clusters.says("copy audit --from old --to new --verify", 6, &["replaces the timestamps"]);
+    clusters.says(&format!("{NIGHT} -C {APPEND_TIME}"), 0, &["replaces the timestamps"]);
 
     clusters.produce("audit -c old", 2..3);
     clusters.says(NIGHT, 0, &["CreateTime keeps", "timestamps of earlier records"]);

@@ -19,7 +19,7 @@ fn rejected_record_stops_its_partition_until_the_command_of_the_hint_has_run() {
             &format!("{topic} -c old -J"),
             [r#"{"key":"a","value":"1"}"#, record, r#"{"key":"c","value":"3"}"#].join("\n"),
         );
-        let copy = format!("copy {topic} --from old --to new {options}");
+        let copy = format!("copy {topic} --from old --to new {options} --yes");
         let message = text(&clusters.kr(&copy).stderr);
         assert!(message.contains("stopped at offset 1 "), "{message}");
         assert_eq!(clusters.values(&format!("{topic} -c new")), "1");
@@ -38,7 +38,7 @@ fn topics_can_be_left_out_and_a_rejected_topic_gets_a_hint() {
     clusters.says(&format!("{copy} --dry-run"), 0, &["_confluent-command; --exclude"]);
     clusters.done("dev fault add --name new --from kr --api CreateTopics --error POLICY_VIOLATION --once");
     clusters.says(&format!("{copy} --exclude _*"), 1, &["--exclude-config: retention.ms"]);
-    clusters.done(&format!("{copy} --exclude _* --exclude-config retention.ms --verify"));
+    clusters.done(&format!("{copy} --exclude _* --exclude-config retention.ms --verify --yes"));
     assert_eq!(clusters.done("topic list -c new -o name"), "orders\n");
 }
 

@@ -120,7 +120,7 @@ fn dry_run_of_an_undo_fails_like_the_undo() {
     assert!(ran.code == 6 && ran.stderr.contains("1 member is active"), "{}", ran.page());
     desk.commit("billing", "orders", 0, 2);
     let ran = desk.line("undo apply last --dry-run");
-    assert!(ran.code == 6 && ran.stderr.contains("because of later changes"), "{}", ran.page());
+    assert!(ran.code == 6 && ran.stderr.contains("overwrites later changes"), "{}", ran.page());
 }
 
 #[test]

@@ -59,7 +59,7 @@ fn warning_about_an_empty_broker_names_the_option_that_keeps_it_empty() {
         assert!(ran.stderr.contains("if they were drained, use --exclude-broker 2,3"), "{}", ran.page());
 
         let ran = fixture.line(&format!("{command} --exclude-brokers 3"));
-        assert!(ran.stderr.contains("warning: broker 2 is empty and gets replicas"), "{}", ran.page());
+        assert!(ran.stderr.contains("broker 2 is empty and gets replicas"), "{}", ran.page());
     }
 }
 

@@ -65,6 +65,7 @@ fn planned_leader_out_of_sync_does_not_prevent_the_other_elections() {
     let (fixture, run) = moved_without_election("");
     fixture.cluster.state().partition("orders", 0).isr = vec![2, 3];
 
-    assert_only_warns(&fixture, &format!("{run} --yes"));
+    let ran = fixture.line(&format!("{run} --yes -q"));
+    assert!(ran.code == 1 && ran.stderr.contains(ADVICE), "{}", ran.page());
     assert_eq!(leaders(&fixture), [2, 1, 2]);
 }

@@ -79,7 +79,7 @@ fn every_way_to_raise_min_isr_above_the_replicas_warns() {
     check("config set topic/orders min.insync.replicas=4");
     check("broker config set --default min.insync.replicas=4");
     for value in [4, 2] {
-        assert_eq!(desk.line(&format!("topic config set orders min.insync.replicas={value}")).code, 0);
+        assert_eq!(desk.line(&format!("topic config set orders min.insync.replicas={value} --yes")).code, 0);
     }
     check("undo apply last");
     assert!(
@@ -100,6 +100,10 @@ fn dry_run_of_a_shorter_retention_names_the_loss() {
     let desk = Fixture::with("");
     desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     assert_eq!(desk.line("topic config set orders retention.ms=900").stderr, "");
+    let harmless = desk.line("topic config set orders retention.ms=5 --dry-run");
+    assert!(!harmless.stderr.contains("deleted") && harmless.stderr.contains("--yes"), "{}", harmless.page());
+
+    desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
     for line in [
         "topic config set orders retention.ms=5",
         "config unset topic/orders retention.ms",

@@ -26,9 +26,9 @@ fn requests(count: usize, lines: &[&str]) -> usize {
 fn number_of_requests_does_not_grow_with_the_objects() {
     for lines in [
         &["topic delete t.* --regex --yes"][..],
-        &["topic config set t.* --regex segment.ms=5"],
+        &["topic config set t.* --regex segment.ms=5 --yes"],
         &["topic describe t.* --regex --section groups,producers"],
-        &["topic set-rf t0 2 MORE --yes", "topic set-rf t0 3 MORE --throttle 1MiB/s"],
+        &["topic set-rf t0 2 MORE --yes", "topic set-rf t0 3 MORE --throttle 1MiB/s --yes"],
         &["topic create NEW", "undo apply last --yes"],
         &["group reset --all-groups --all-topics --to -1h --dry-run"],
         &["group delete --all-groups --yes", "undo apply last --dry-run"],

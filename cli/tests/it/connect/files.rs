@@ -3,14 +3,14 @@
 use super::Project;
 
 #[test]
-fn setting_outside_the_config_is_named() {
+fn setting_outside_the_config_is_refused() {
     let project = Project::new();
     project
         .write("a.json", r#"{"name": "a", "topics": "x", "config": {"connector.class": "FileStreamSink"}}"#);
-    project.expect("connect apply ~/a.json --dry-run", 0, "\"topics\" is ignored");
+    project.expect("connect apply ~/a.json --dry-run", 2, "\"topics\" is outside \"config\"");
 
     project.write("a.json", &project.run("connect describe archive -o json").stdout);
-    assert!(!project.run("connect apply ~/a.json --dry-run").stderr.contains("ignored"));
+    project.expect("connect apply ~/a.json --dry-run", 0, "unchanged");
 }
 
 #[test]
@@ -24,9 +24,9 @@ fn file_named_yaml_is_accepted_only_if_it_is_json() {
 }
 
 #[test]
-fn initial_state_in_the_config_is_named() {
+fn initial_state_in_the_config_applies() {
     let project = Project::new();
     project
         .write("a.json", r#"{"name": "a", "connector.class": "FileStreamSink", "initial_state": "STOPPED"}"#);
-    project.expect("connect apply ~/a.json --dry-run", 0, "starts running");
+    project.expect("connect apply ~/a.json", 0, "created  stopped");
 }

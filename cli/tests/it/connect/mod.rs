@@ -334,14 +334,15 @@ fn offsets_are_reset_only_after_a_stop() {
 }
 
 #[test]
-fn resume_of_all_warns_of_a_stopped_connector() {
+fn resume_of_all_leaves_a_stopped_connector() {
     let project = Project::new();
     project.expect("connect pause mirror", 0, "paused");
     project.expect("connect resume --all", 0, "mirror     resumed  running");
 
     project.expect("connect stop mirror", 0, "stopped");
-    project.expect("connect resume --all", 0, "also starts connector \"mirror\"");
-    project.expect("connect list mirror", 0, "running");
+    project.expect("connect resume --all", 0, "\"mirror\" stays stopped");
+    project.expect("connect list mirror", 0, "stopped");
+    project.expect("connect resume mirror", 0, "running");
 }
 
 #[test]

@@ -27,10 +27,9 @@ fn suggested<'a>(ran: &'a Ran, start: &str) -> Option<&'a str> {
 #[test]
 fn committed_offset_that_wins_over_an_option_causes_a_warning() {
     for (line, option) in [
-        ("consume t -g g -o start", "-o"),
+        ("consume t -g g -o 0", "-o"),
         ("consume t -g g -o end --commit -q", "-o"),
-        ("consume t -X group.id=g --from-beginning", "--from-beginning"),
-        ("tail t -g g -o start -n 1", "-o"),
+        ("tail t -g g -o 0 -n 1", "-o"),
     ] {
         let ran = run(&cluster_with_commit(), line);
         let warning = format!(
@@ -42,9 +41,11 @@ fn committed_offset_that_wins_over_an_option_causes_a_warning() {
 }
 
 #[test]
-fn no_warning_is_printed_without_a_start_or_a_committed_offset() {
+fn no_warning_is_printed_for_the_log_start_or_without_a_committed_offset() {
     for line in [
         "consume t -g g",
+        "consume t -g g -o start",
+        "consume t -X group.id=g --from-beginning",
         "tail t -g g -n 1",
         "consume t -g g -X auto.offset.reset=earliest",
         "consume t -g new -o start --commit",
@@ -58,10 +59,10 @@ fn no_warning_is_printed_without_a_start_or_a_committed_offset() {
 #[test]
 fn suggested_commands_start_at_the_requested_position() {
     for (position, expected, has_reset) in [
-        ("start", "one\ntwo\nthree\n", true),
+        ("0", "one\ntwo\nthree\n", true),
         ("end", "", true),
         ("1", "two\nthree\n", true),
-        ("@1800000000123", "", true),
+        ("@1710000000123", "", true),
         ("-2", "two\nthree\n", false),
     ] {
         let cluster = cluster_with_commit();

@@ -81,8 +81,11 @@ impl Cluster {
         timeout: Duration,
     ) -> Result<ChangedNode, NodeChangeError> {
         let _only_change = self.inner.reshaping.lock().await;
-        let unchanged =
-            |node: &NodeState| ChangedNode { node: NodeView::of(node, "unchanged", None), notes: Vec::new() };
+        let unchanged = |node: &NodeState| ChangedNode {
+            node: NodeView::of(node, "unchanged", None),
+            notes: Vec::new(),
+            warnings: Vec::new(),
+        };
 
         match change {
             NodeChange::Add(new) => {
@@ -165,8 +168,12 @@ impl Cluster {
         let mut factors = self.inner.replication.clone();
         factors.extend(state.properties.clone());
         let shortage = too_few_brokers(&factors, state.brokers().count())
-            .map(|warning| format!("warning: {warning}; the defaults adapt when the cluster is restarted"));
-        Ok(ChangedNode { node: NodeView::of(node, "removed", None), notes: shortage.into_iter().collect() })
+            .map(|warning| format!("{warning}; the defaults adapt when the cluster is restarted"));
+        Ok(ChangedNode {
+            node: NodeView::of(node, "removed", None),
+            notes: Vec::new(),
+            warnings: shortage.into_iter().collect(),
+        })
     }
 
     /// Removes the registrations of a stopped node. Fails if it has got replicas or a vote in the meantime.
@@ -218,7 +225,9 @@ impl Cluster {
         self.ask(|reply| Command::ReplaceDisk(id, reply)).await.transpose()?;
         self.act_on(Action::Start, [id].into()).await;
         let note = match self.ready(timeout).await {
-            Err(error) if force => Some(format!("warning: {error}")),
+            Err(error) if force => {
+                return Ok(ChangedNode { warnings: vec![error.to_string()], ..self.changed(node, None).await });
+            }
             Err(error) => return Err(not_ready_after(&format!("the disk of node {id} was replaced"), &error)),
             Ok(()) => (voters.is_dynamic && voters.all.contains(&id)).then(|| {
                 format!("the quorum still has the old disk as voter {id}; replace it with `kr quorum remove {id}` and `kr quorum add {id}`")
@@ -295,6 +304,7 @@ impl Cluster {
         ChangedNode {
             node: view.unwrap_or_else(|| NodeView::of(node, "stopped", None)),
             notes: note.into_iter().collect(),
+            warnings: Vec::new(),
         }
     }
 }

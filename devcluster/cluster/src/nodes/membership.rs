@@ -65,8 +65,11 @@ pub enum NodeChange {
 pub struct ChangedNode {
     /// Node that was changed.
     pub node: NodeView,
-    /// Consequences and next steps, for the user.
+    /// Next steps, for the user.
     pub notes: Vec<String>,
+    /// Problems that the cluster has now. A cluster that an earlier release runs sends none.
+    #[serde(default)]
+    pub warnings: Vec<String>,
 }
 
 /// Reason why the nodes were not changed.

@@ -10,6 +10,7 @@ use kr_kafka::listener::Listener;
 use kr_kafka::properties::{PROTOCOL_MAP, Properties};
 
 use crate::error::InterchangeError;
+use kr_text::message::{Level, Message};
 
 const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";
@@ -77,7 +78,7 @@ pub(super) fn apply(
     settings: &mut Properties,
     brokers: u32,
     spec: &mut Spec,
-    notes: &mut Vec<String>,
+    notes: &mut Vec<Message>,
 ) -> Result<(), InterchangeError> {
     if settings.get(LISTENERS).is_none() {
         set_default_listener(settings, spec.secure);
@@ -132,17 +133,19 @@ fn set_default_listener(settings: &mut Properties, mode: Option<SecureMode>) {
 }
 
 /// Listens on every address if any listener is not local, because the cluster has one address for all listeners.
-fn set_listen_address(spec: &mut Spec, listeners: &[Listener<'_>], notes: &mut Vec<String>) {
+fn set_listen_address(spec: &mut Spec, listeners: &[Listener<'_>], notes: &mut Vec<Message>) {
     if listeners.iter().all(is_local) {
         return;
     }
 
     spec.listen = spec.listen.or(Some(Ipv4Addr::UNSPECIFIED.into()));
     for listener in listeners.iter().filter(|listener| is_local(listener)) {
-        notes.push(format!(
-            "warning: listener {} is reachable on every address, like the others",
-            listener.name
-        ));
+        notes.push(
+            Level::Warning.message(format!(
+                "listener {} is reachable on every address, like the others",
+                listener.name
+            )),
+        );
     }
 }
 

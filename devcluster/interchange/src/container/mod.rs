@@ -30,6 +30,7 @@ pub use self::storage::StorageFormat;
 use self::variables::skipped;
 use crate::error::InterchangeError;
 use crate::settings::{ForeignSettings, ZOOKEEPER_COMPATIBLE};
+use kr_text::message::{Level, Message};
 
 /// Settings that become options of the cluster, and not properties of its nodes.
 const OPTIONS: [&str; 10] = [
@@ -61,7 +62,7 @@ pub struct Container {
     topics: Vec<TopicSpec>,
     credentials: Vec<ScramCredential>,
     format: StorageFormat,
-    notes: Vec<String>,
+    notes: Vec<Message>,
 }
 
 /// Cluster that takes the place of a broker.
@@ -72,7 +73,7 @@ pub struct ContainerCluster {
     /// Settings that became properties, and the names of those that were skipped.
     pub settings: ForeignSettings,
     /// Differences from Apache Kafka that the user should know.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 impl Container {
@@ -139,8 +140,9 @@ impl Container {
         if may_move && root.is_symlink() {
             return volume::link(root, dir, &self.image, &mut self.notes);
         }
-        self.notes
-            .extend(dir.map(|dir| format!("the data is in {}, not in {}", root.display(), dir.display())));
+        self.notes.extend(dir.map(|dir| {
+            Level::Status.message(format!("the data is in {}, not in {}", root.display(), dir.display()))
+        }));
         Ok(())
     }
 
@@ -230,13 +232,13 @@ fn find_jaas_file(variables: &Variables, image: &Path) -> Option<PathBuf> {
 }
 
 /// Warns if wurstmeister's image would ask Docker, through its mounted socket, for the port to advertise.
-fn docker_port_warning(variables: &Variables, image: &Path) -> Option<String> {
+fn docker_port_warning(variables: &Variables, image: &Path) -> Option<Message> {
     const WARNING: &str =
-        "warning: Docker is not asked for the published port; if it differs, set KAFKA_ADVERTISED_PORT";
+        "Docker is not asked for the published port; if it differs, set KAFKA_ADVERTISED_PORT";
     let has_port =
         variables.keys().any(|name| name.ends_with("_LISTENERS") || name == "KAFKA_ADVERTISED_PORT");
     let has_only_host = !has_port && variables.contains_key("KAFKA_ADVERTISED_HOST_NAME");
-    (has_only_host && image.join("var/run/docker.sock").exists()).then(|| WARNING.to_owned())
+    (has_only_host && image.join("var/run/docker.sock").exists()).then(|| Level::Warning.message(WARNING))
 }
 
 /// Turns [`ZOOKEEPER_COMPATIBLE`] on for a broker that is configured for ZooKeeper, unless the user has set it.
@@ -250,7 +252,7 @@ fn imitate_zookeeper_mode(settings: &mut Properties) {
 /// Selects the settings that become properties of the nodes, and notes those that have no effect in a dev cluster.
 fn node_properties(
     mut settings: Properties,
-    notes: &mut Vec<String>,
+    notes: &mut Vec<Message>,
 ) -> Result<ForeignSettings, InterchangeError> {
     let login_keys = logins::remove_scram_logins(&mut settings);
     OPTIONS.iter().for_each(|key| settings.remove(key));
@@ -263,14 +265,14 @@ fn node_properties(
 }
 
 /// Raises a size that only Kafka 3 accepts to the minimum of Kafka 4, and returns a warning.
-fn raise_segment_size(settings: &mut Properties) -> Option<String> {
+fn raise_segment_size(settings: &mut Properties) -> Option<Message> {
     const KEY: &str = "log.segment.bytes";
     const MIN: u32 = 1 << 20;
     let given: u32 = settings.get(KEY)?.parse().ok().filter(|size| (1..MIN).contains(size))?;
     settings.set(KEY, &MIN.to_string(), None);
-    Some(format!(
-        "warning: {KEY} is {MIN} instead of {given}, as Kafka 4 requires; log.roll.ms also starts new segments"
-    ))
+    Some(Level::Warning.message(format!(
+        "{KEY} is {MIN} instead of {given}, as Kafka 4 requires; log.roll.ms also starts new segments"
+    )))
 }
 
 /// Returns the settings of the files, overridden by those of the variables.

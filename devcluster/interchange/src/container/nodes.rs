@@ -4,6 +4,7 @@ use kr_devcluster::{Spec, State};
 use kr_kafka::properties::Properties;
 
 use crate::error::{InterchangeError, named};
+use kr_text::message::{Level, Message};
 
 pub(super) fn log_dirs(settings: &Properties) -> Vec<&str> {
     settings.list(if settings.get("log.dirs").is_some() { "log.dirs" } else { "log.dir" })
@@ -14,7 +15,7 @@ pub(super) fn apply(
     settings: &Properties,
     existing: Option<&State>,
     spec: &mut Spec,
-    notes: &mut Vec<String>,
+    notes: &mut Vec<Message>,
 ) -> Result<u32, InterchangeError> {
     let configured_id = node_id(settings)?;
     let first_id = if spec.node_ids.is_empty() { configured_id } else { None };
@@ -39,7 +40,7 @@ pub(super) fn apply(
     }
     if let dirs @ 2.. = log_dirs(settings).len() {
         spec.log_dirs = spec.log_dirs.or(Some(dirs as u32));
-        notes.push("all log directories are inside the first one".to_owned());
+        notes.push(Level::Status.message("all log directories are inside the first one"));
     }
     Ok(count)
 }

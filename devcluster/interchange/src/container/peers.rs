@@ -14,6 +14,7 @@ use kr_text::env_file::Variables;
 
 use super::variables::is_for_kafka;
 use crate::error::InterchangeError;
+use kr_text::message::{Level, Message};
 
 const OFFSETS_FACTOR: &str = "offsets.topic.replication.factor";
 const QUORUM: [&str; 2] = ["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
@@ -82,19 +83,19 @@ pub(super) fn evidence(
 }
 
 /// Returns the note for a broker that other containers could join. It is a warning unless the broker appears to be alone.
-pub(super) fn note(settings: &Properties, declared: Option<u32>) -> Option<String> {
+pub(super) fn note(settings: &Properties, declared: Option<u32>) -> Option<Message> {
     let fact =
         format!("{} is not used: this container is a whole cluster in KRaft mode", coordinator(settings)?);
     if declared.is_some() {
-        return Some(fact);
+        return Some(Level::Status.message(fact));
     }
     let is_alone = number(settings, OFFSETS_FACTOR) == Some(1)
         && settings.node_id() == Some(1)
         && !is_numbered(settings);
-    let level = if is_alone { "" } else { "warning: " };
-    Some(format!(
-        "{level}{fact}, so other broker containers are separate clusters; if there are any, keep only one, with KR_DEV_OPTIONS=\"--nodes 3\""
-    ))
+    let level = if is_alone { Level::Status } else { Level::Warning };
+    Some(level.message(format!(
+        "{fact}, so other broker containers are separate clusters; if there are any, keep only one, with KR_DEV_OPTIONS=\"--nodes 3\""
+    )))
 }
 
 /// Returns the refusal, with a Compose service for the whole cluster that has the variables of this container.

@@ -4,11 +4,12 @@ use kr_devcluster::TopicSpec;
 use kr_kafka::configs::list;
 use kr_kafka::topic_name;
 use kr_text::env_file::Variables;
+use kr_text::message::{Level, Message};
 
 const VARIABLE: &str = "KAFKA_CREATE_TOPICS";
 
 /// Takes the variable, and returns its topics.
-pub(super) fn take(variables: &mut Variables, notes: &mut Vec<String>) -> Vec<TopicSpec> {
+pub(super) fn take(variables: &mut Variables, notes: &mut Vec<Message>) -> Vec<TopicSpec> {
     let Some(text) = variables.remove(VARIABLE) else { return Vec::new() };
     let separators = variables.remove("KAFKA_CREATE_TOPICS_SEPARATOR").unwrap_or_else(|| ",".to_owned());
     // Files spell a line break as the shell does, and often leave quotes in the value.
@@ -17,7 +18,9 @@ pub(super) fn take(variables: &mut Variables, notes: &mut Vec<String>) -> Vec<To
     for entry in text.split(|c| separators.contains(c)).map(str::trim).filter(|entry| !entry.is_empty()) {
         match parse(entry) {
             Some(topic) => topics.push(topic),
-            None => notes.push(format!("warning: {VARIABLE}: {entry:?} is skipped, because it is not NAME:PARTITIONS:REPLICAS[:POLICY]")),
+            None => notes.push(Level::Warning.message(format!(
+                "{VARIABLE}: {entry:?} is skipped, because it is not NAME:PARTITIONS:REPLICAS[:POLICY]"
+            ))),
         }
     }
     topics
@@ -32,12 +35,15 @@ fn parse(entry: &str) -> Option<TopicSpec> {
 }
 
 /// Adds the topics to those of the options, with no more replicas than there are brokers.
-pub(super) fn add(topics: Vec<TopicSpec>, brokers: u32, all: &mut Vec<TopicSpec>, notes: &mut Vec<String>) {
+pub(super) fn add(topics: Vec<TopicSpec>, brokers: u32, all: &mut Vec<TopicSpec>, notes: &mut Vec<Message>) {
     let most = i16::try_from(brokers).unwrap_or(i16::MAX);
     for mut topic in topics {
         if let Some(factor) = topic.replication_factor.take_if(|factor| *factor > most) {
             topic.replication_factor = Some(most);
-            notes.push(format!("warning: {VARIABLE}: the replication factor of {} is {most}, because there are not {factor} brokers", topic.name));
+            notes.push(Level::Warning.message(format!(
+                "{VARIABLE}: the replication factor of {} is {most}, because there are not {factor} brokers",
+                topic.name
+            )));
         }
         if all.iter().all(|other| other.name != topic.name) {
             all.push(topic);

@@ -4,6 +4,7 @@ use kr_kafka::properties::Properties;
 use kr_text::env_file::Variables;
 
 use super::logins::jaas_file;
+use kr_text::message::{Level, Message};
 
 /// Starts of the names that mean something to one of the images.
 const PREFIXES: [&str; 14] = [
@@ -30,7 +31,7 @@ pub(super) fn is_for_kafka(name: &str) -> bool {
 }
 
 /// Removes the empty variables, and returns a note that names them.
-pub(super) fn remove_empty(variables: &mut Variables) -> Option<String> {
+pub(super) fn remove_empty(variables: &mut Variables) -> Option<Message> {
     let empty = variables.iter().filter(|(name, value)| value.is_empty() && is_for_kafka(name));
     let note = skipped("they are empty", empty.map(|(name, _)| name.as_str()));
     variables.retain(|_, value| !value.is_empty());
@@ -38,7 +39,7 @@ pub(super) fn remove_empty(variables: &mut Variables) -> Option<String> {
 }
 
 /// Returns a note that names the variables which are neither settings nor were taken.
-pub(super) fn note_unused(settings: &Properties) -> Option<String> {
+pub(super) fn note_unused(settings: &Properties) -> Option<Message> {
     let options = settings.variables()?.get("KAFKA_OPTS").map_or("", String::as_str);
     let shown = |name| match name {
         "KAFKA_OPTS" if jaas_file(options).is_some() => {
@@ -50,7 +51,8 @@ pub(super) fn note_unused(settings: &Properties) -> Option<String> {
 }
 
 /// Formats a line of the list of skipped settings, unless there are no names.
-pub(super) fn skipped<'a>(reason: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
+pub(super) fn skipped<'a>(reason: &str, names: impl Iterator<Item = &'a str>) -> Option<Message> {
     let names: Vec<&str> = names.collect();
-    (!names.is_empty()).then(|| format!("  skipped because {reason}: {}", names.join(", ")))
+    (!names.is_empty())
+        .then(|| Level::Status.message(format!("  skipped because {reason}: {}", names.join(", "))))
 }

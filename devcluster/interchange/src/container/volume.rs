@@ -9,6 +9,7 @@ use kr_devcluster::ClusterDir;
 use kr_os::file::{is_writable, symlink};
 
 use crate::error::InterchangeError;
+use kr_text::message::{Level, Message};
 
 /// Link beside the directory of all clusters that points to the image's own volume.
 const DEFAULT_LINK: &str = "default";
@@ -29,7 +30,7 @@ pub(super) fn link(
     root: &Path,
     log_dir: Option<PathBuf>,
     image: &Path,
-    notes: &mut Vec<String>,
+    notes: &mut Vec<Message>,
 ) -> Result<(), InterchangeError> {
     let dir = match (root.with_file_name(DEFAULT_LINK).canonicalize(), log_dir) {
         (Ok(default), log_dir) => choose(default, log_dir, image, notes),
@@ -46,7 +47,7 @@ pub(super) fn link(
 }
 
 /// Returns the directory that the file intends, or the default one with a warning.
-fn choose(default: PathBuf, log_dir: Option<PathBuf>, image: &Path, notes: &mut Vec<String>) -> PathBuf {
+fn choose(default: PathBuf, log_dir: Option<PathBuf>, image: &Path, notes: &mut Vec<Message>) -> PathBuf {
     let is_explicit = log_dir.is_some();
     let Some(dir) = log_dir.or_else(|| mounted_directory(image)) else { return default };
     if dir.join("clusters").exists() || (is_explicit && dir.exists()) {
@@ -67,11 +68,11 @@ fn choose(default: PathBuf, log_dir: Option<PathBuf>, image: &Path, notes: &mut 
         return dir;
     };
 
-    notes.push(format!(
-        "warning: the data is in {}, not in {}: {obstacle}",
+    notes.push(Level::Warning.message(format!(
+        "the data is in {}, not in {}: {obstacle}",
         default.display(),
         dir.display()
-    ));
+    )));
     default
 }
 

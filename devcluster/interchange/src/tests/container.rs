@@ -3,6 +3,7 @@
 use std::fs;
 
 use kr_devcluster::{SecureMode, Spec};
+use kr_text::message::Message;
 use tempfile::TempDir;
 
 use crate::{Container, ContainerCluster, InterchangeError, StorageFormat, jaas_file};
@@ -36,8 +37,12 @@ fn plan(variables: &str, options: Spec) -> Result<Spec, String> {
     plan_in(&TempDir::new().unwrap(), variables, options).map(|cluster| cluster.spec)
 }
 
+fn printed(messages: &[Message]) -> String {
+    Vec::from_iter(messages.iter().map(Message::to_string)).join("\n")
+}
+
 fn notes(variables: &str) -> String {
-    plan_in(&TempDir::new().unwrap(), variables, dev()).unwrap().notes.join("\n")
+    printed(&plan_in(&TempDir::new().unwrap(), variables, dev()).unwrap().notes)
 }
 
 fn write(dir: &TempDir, path: &str, content: &str) {
@@ -110,7 +115,7 @@ fn listener_on_loopback_stays_local_unless_another_one_is_public() {
     assert_eq!(plan("KAFKA_LISTENERS=PLAINTEXT://localhost:9092", dev()).unwrap().listen, None);
     let mixed = format!("{KRAFT}\nKAFKA_LISTENERS=INNER://127.0.0.1:1,OUTER://:9092");
     let cluster = plan_in(&TempDir::new().unwrap(), &mixed, dev()).unwrap();
-    assert!(cluster.spec.listen.is_some() && cluster.notes.concat().contains("warning: listener INNER"));
+    assert!(cluster.spec.listen.is_some() && printed(&cluster.notes).contains("warning: listener INNER"));
 }
 
 #[test]
@@ -316,7 +321,7 @@ fn mounted_volume_of_another_image_gets_the_data_unless_it_is_in_use() {
     }
     let start = |mount: &str, expected: &str| {
         write(&dir, "proc/self/mounts", &format!("none {mount} ext4 rw 0 0\n"));
-        let notes = plan_in(&dir, "", dev()).unwrap().notes.concat();
+        let notes = printed(&plan_in(&dir, "", dev()).unwrap().notes);
         assert!(dir.path().join("data").canonicalize().unwrap().ends_with(expected), "{mount}");
         notes
     };

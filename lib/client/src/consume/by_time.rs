@@ -1,4 +1,4 @@
-//! Conversion of a time to the offset of a record, for reading and copying.
+//! Conversion of a time to the offset of a record, for reading, copying, trims and resets.
 //!
 //! The broker's search by time also finds aborted records and transaction markers. A marker has the time of its commit,
 //! which can be much later than the timestamps of the records after it. The broker cannot continue its search from
@@ -48,6 +48,44 @@ impl Client {
         found
     }
 
+    /// Like [`Client::offsets_by_time`], but continues the search after a transaction marker. A user who may not read the
+    /// topic gets the broker's result, which is never too late.
+    pub async fn records_by_time(&self, partitions: &[(TopicPartition, OffsetSpec)]) -> FoundOffsets {
+        let isolation = IsolationLevel::ReadUncommitted;
+        let mut found = self.offsets_by_time(partitions).await;
+
+        let mut times = BTreeMap::new();
+        for (partition, spec) in partitions {
+            if let OffsetSpec::Timestamp(time_ms) = spec
+                && found_offset(&found, partition).is_some()
+            {
+                times.insert(partition.clone(), *time_ms);
+            }
+        }
+
+        let ends = self.look_up_each(&times, |_| OffsetSpec::Latest, isolation).await;
+        let searches = times.into_iter().filter_map(|(partition, time_ms)| {
+            let offsets = found_offset(&found, &partition)?..found_offset(&ends, &partition)?;
+            Some((partition, TimeSearch { time_ms, offsets }))
+        });
+        let records = Box::pin(self.first_records_since(searches.collect_map(), isolation)).await;
+
+        for (partition, record) in records {
+            if record.as_ref().is_err_and(|error| error.code() == Some(ErrorCode::TOPIC_AUTHORIZATION_FAILED))
+            {
+                continue;
+            }
+            // Records after the end of the search may match.
+            let offset = record.map(|offset| offset.or(found_offset(&ends, &partition)));
+            found.insert(
+                partition,
+                offset.map(|offset| FoundOffset { offset, timestamp_ms: None, leader_epoch: None }),
+            );
+        }
+        found.extend(ends.into_iter().filter(|(_, end)| end.is_err()));
+        found
+    }
+
     /// Returns the searches that found nothing, although the highest timestamp of the partition matches. Brokers report
     /// that since Kafka 3.0.
     pub(super) async fn missed_searches(
@@ -78,8 +116,7 @@ impl Client {
         let starts = self.look_up_each(&times, |_| OffsetSpec::Earliest, isolation).await;
         let ends = self.look_up_each(&times, |_| OffsetSpec::Latest, isolation).await;
         let searches = times.into_iter().filter_map(|(partition, time_ms)| {
-            let offset_in = |found: &FoundOffsets| found.get(&partition)?.as_ref().ok()?.offset;
-            let offsets = offset_in(&starts)?..offset_in(&ends)?;
+            let offsets = found_offset(&starts, &partition)?..found_offset(&ends, &partition)?;
             let is_trimmed = offsets.start > Offset::ZERO;
             (is_trimmed && !offsets.is_empty()).then_some((partition, TimeSearch { time_ms, offsets }))
         });
@@ -141,6 +178,10 @@ impl Client {
         }
         found
     }
+}
+
+fn found_offset(found: &FoundOffsets, partition: &TopicPartition) -> Option<Offset> {
+    found.get(partition)?.as_ref().ok()?.offset
 }
 
 fn has_no_match(found: &FoundOffsets, partition: &TopicPartition) -> bool {

@@ -144,7 +144,7 @@ pub(super) async fn open(
     }
 
     let archive = Archive::salvage(file, &name, observer).await.map_err(|error| error.hint(HINT))?;
-    observer.note(format!("the previous backup is {name}"));
+    observer.status(format!("the previous backup is {name}"));
     warn_each(observer, archive.damage().into_iter().map(|failure| failure.message));
     Ok(archive)
 }

@@ -432,7 +432,7 @@ impl TargetSchemas {
     /// Reports the versions that were registered since the last call.
     pub fn report_versions(&mut self, observer: &mut dyn Observer) {
         warn_each(observer, std::mem::take(&mut self.warnings));
-        self.registered.drain(..).for_each(|version| observer.note(format!("registered {version}")));
+        self.registered.drain(..).for_each(|version| observer.status(format!("registered {version}")));
     }
 }
 

@@ -61,7 +61,7 @@ impl Source {
         tally.topics.values_mut().for_each(|topic| topic.is_listed = true);
 
         if let Some(archive) = self.archive() {
-            observer.note(archive.summary());
+            observer.status(archive.summary());
             for (partition, range) in self.contents.ranges() {
                 let stored = archive.stored(&partition, &range);
                 tally.count(&partition, (stored.records, stored.bytes));

@@ -55,7 +55,7 @@ impl Source {
         let limit = self.selection.transaction_wait;
         open.wait(limit.min(SILENT_WAIT)).await;
         if let Some(partition) = open.hidden.keys().next() {
-            observer.note(format!("waiting for an open transaction in {partition}"));
+            observer.status(format!("waiting for an open transaction in {partition}"));
         }
         open.wait(limit.saturating_sub(SILENT_WAIT)).await;
         if open.hidden.is_empty() {

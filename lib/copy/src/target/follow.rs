@@ -245,7 +245,7 @@ impl ClusterCopy {
                 if failed.contains(&Target::Topic(topic.name.clone())) {
                     lacking_partitions.push(name.clone());
                 } else {
-                    observer.note(format!("{} now has {count} partitions, like its source", topic.name));
+                    observer.status(format!("{} now has {count} partitions, like its source", topic.name));
                     topic.partitions = count;
                     is_altered = true;
                 }
@@ -253,7 +253,7 @@ impl ClusterCopy {
 
             if !failed.contains(&Target::Configs(ConfigTarget::Topic(topic.name.clone()))) {
                 for (key, value) in configs {
-                    observer.note(format!(
+                    observer.status(format!(
                         "{} now has {key}={value}, so that it keeps the records of its source",
                         topic.name
                     ));

@@ -138,7 +138,7 @@ impl ClusterCopy {
         // A restore is no such copy: it also restores the offsets.
         let is_within_cluster = options.is_same_cluster() && source.client().is_some();
         if is_within_cluster && !options.has_group_option && source.leave_out_groups() {
-            observer.note(
+            observer.status(
                 "left out the groups: within one cluster, they need --group or --all-groups".to_owned(),
             );
         }

@@ -50,7 +50,7 @@ impl ClusterCopy {
         }
 
         if !names.is_empty() {
-            observer.note(format!(
+            observer.status(format!(
                 "{TIMESTAMP_TYPE}={CREATE_TIME} keeps the timestamps in {}; before producers write there, switch back with \
                  `kr topic config set {} message.timestamp.type=LogAppendTime`",
                 counted(names.len(), "topic"),

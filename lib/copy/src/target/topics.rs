@@ -24,6 +24,7 @@ use super::follow::Following;
 use super::progress::{CopyIdentity, ProgressFile};
 use super::timestamps::create_time;
 use super::{ClusterCopy, TOPIC_PLACEHOLDER};
+use kr_ops::finding::Finding;
 
 /// Topic in the target.
 #[derive(Debug)]
@@ -246,7 +247,7 @@ impl ClusterCopy {
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
         let by_target = self.sources_by_target();
-        let mut warnings = Vec::new();
+        let mut notes = Vec::new();
         let brokers = i16::try_from(self.client.view().brokers().count()).unwrap_or(i16::MAX);
 
         while !sources.is_empty() {
@@ -259,7 +260,7 @@ impl ClusterCopy {
                     Ok(created) => {
                         self.add_retention_of_source(source, created.configs) || self.add_create_time(source)
                     }
-                    Err(error) => self.adapt_or_drop(source, &error, brokers, &mut warnings),
+                    Err(error) => self.adapt_or_drop(source, &error, brokers, &mut notes),
                 };
                 if is_changed {
                     sources.push(source.clone());
@@ -267,7 +268,7 @@ impl ClusterCopy {
             }
         }
 
-        warn_each(observer, warnings);
+        observer.report(notes.into_iter().map(Finding::note));
         Ok(())
     }
 
@@ -312,7 +313,7 @@ impl ClusterCopy {
         source: &str,
         error: &kr_client::Error,
         brokers: i16,
-        warnings: &mut Vec<String>,
+        notes: &mut Vec<String>,
     ) -> bool {
         let Some(TargetTopic { name, new: Some(new), .. }) = self.topics.get_mut(source) else {
             return false;
@@ -330,14 +331,13 @@ impl ClusterCopy {
         match error.code() {
             Some(ErrorCode::INVALID_CONFIG) if !foreign.is_empty() => {
                 new.configs.retain(|key, _| !foreign.contains(key));
-                warnings
-                    .push(format!("{name} does not get {}, which the target rejects", foreign.join(", ")));
+                notes.push(format!("{name} does not get {}, which the target rejects", foreign.join(", ")));
                 true
             }
             Some(ErrorCode::INVALID_REPLICATION_FACTOR) if may_lose_replicas => {
                 let usual = new.replication_factor.replace(brokers).unwrap_or_default();
                 let running = counted(brokers, "running broker");
-                warnings.push(format!(
+                notes.push(format!(
                     "{name} gets {brokers} instead of {usual} replicas, as the target has {running}"
                 ));
                 true

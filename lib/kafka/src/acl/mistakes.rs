@@ -66,7 +66,7 @@ fn principal_mistake(principal: &str) -> Option<String> {
     let Some((kind, name)) = principal.split_once(':') else {
         return Some(format!("a principal needs a type, as in User:{principal}"));
     };
-    let mistake = if kind != "User" && kind.trim().eq_ignore_ascii_case("user") {
+    let mistake = if resembles_user_type(kind) {
         "the type of a principal must be spelled User"
     } else if name.starts_with("User:") {
         "the type of the principal is given twice"
@@ -75,12 +75,20 @@ fn principal_mistake(principal: &str) -> Option<String> {
     } else if name.contains('*') && principal != "User:*" && !name.contains('=') {
         // The name of a certificate may contain a star: CN=*.example.com.
         "* is a wildcard only in the principal User:*"
+    } else if name.contains(',') && !name.contains('=') {
+        "a comma does not separate principals; give each its own option or entry"
     } else if name.starts_with("CN=") && name.replace("\\,", "").contains(", ") {
         "brokers write the name of a certificate without spaces after its commas"
     } else {
         return None;
     };
     Some(mistake.to_owned())
+}
+
+/// Returns true if the type of a principal is a misspelling of `User`, and not that of a custom principal builder.
+pub fn resembles_user_type(kind: &str) -> bool {
+    kind != "User"
+        && matches!(kind.trim().to_lowercase().as_str(), "user" | "users" | "usr" | "uesr" | "usre")
 }
 
 fn host_mistake(host: &str, knows_subnets: bool) -> Option<String> {
@@ -115,6 +123,8 @@ mod tests {
             (acl("deny a read t ::1"), "0:0:0:0:0:0:0:1"),
             (acl("deny app-* read t *"), "User:*"),
             (principal("user:a"), "spelled User"),
+            (principal("Users:a"), "spelled User"),
+            (principal("User:a,b"), "comma"),
             (principal("User: a"), "space"),
             (principal("User:CN=a, O=b"), "certificate"),
             (on(ResourceType::Group, "deny a read g* *"), "wildcard"),

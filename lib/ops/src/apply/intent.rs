@@ -103,6 +103,7 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
 
     // All changes of a batch have the same stage, so at most one of these lists is filled.
     for change in batch.changes.iter().cloned() {
+        let may_be_unchanged = change.may_change_nothing();
         match change {
             Change::AddAcl(acl) | Change::RemoveAcl(acl) => acls.push(acl),
             Change::CreateTopic { name, topic } => topics.push(new_topic(&name, &topic)),
@@ -122,6 +123,7 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
                     user,
                     mechanism,
                     replaces: before.is_some(),
+                    may_be_unchanged,
                     iterations: iterations.unsigned_abs(),
                 });
             }

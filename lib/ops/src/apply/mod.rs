@@ -22,19 +22,12 @@ use crate::manifest::plan::{Change, ChangePlan};
 use crate::manifest::{Object, Section};
 use crate::observer::Observer;
 
-/// Tells the user about what changes only on request: passwords, and the objects that `--prune` deletes.
-pub fn note_omissions(plan: &ChangePlan, observer: &mut dyn Observer) {
-    crate::observer::warn_each(observer, plan.scope_warnings.iter().cloned());
-    if plan.uncompared_passwords > 0 {
-        let users = counted(plan.uncompared_passwords, "user");
-        observer.note(format!(
-            "cannot compare the password of {users}; to set it anyway, run `kr apply FILE --reset-passwords`"
-        ));
-    }
+/// Tells the user about the objects that only `--prune` deletes.
+pub fn note_unpruned(plan: &ChangePlan, observer: &mut dyn Observer) {
     let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
     if !objects.is_empty() {
         let objects = count_objects(&objects);
-        observer.note(format!(
+        observer.status(format!(
             "on the cluster and in `scope`, but not in the files: {objects}; to delete, run `kr apply FILE --prune`"
         ));
     }

@@ -14,7 +14,8 @@ use kr_wire::api::ApiKey;
 use super::key_change::{KeyChange, TargetName, add_fallback, format_value, lacks_fallback};
 use super::unknown_key;
 use crate::error::{Kind, OpsError};
-use crate::observer::{Observer, warn_each};
+use crate::finding::Finding;
+use crate::observer::Observer;
 use crate::report::{Failure, Report};
 
 /// Values with the values that would apply without them.
@@ -35,15 +36,14 @@ pub async fn require_support(client: &Client) -> Result<(), OpsError> {
     .hint("use the console or the API of its provider"))
 }
 
-/// Adds the expected effect of each edit to the report, and warns about unknown keys. An edit of an unknown topic config
+/// Adds the expected effect of each edit to the report, and returns the findings about unknown keys. An edit of an unknown topic config
 /// that would change nothing is a failure, and so is one that would replace an inherited list. `name` formats a target for failures.
 pub async fn add_expected_effects(
     client: &Client,
     edits: Edits,
     name: TargetName,
     report: &mut Report<KeyChange>,
-    observer: &mut dyn Observer,
-) -> Result<(), OpsError> {
+) -> Result<Vec<Finding>, OpsError> {
     let targets: Vec<ConfigTarget> = edits.iter().map(|(target, _)| target.clone()).collect();
     let mut routes: Vec<Route<'_>> = targets.iter().map(ConfigTarget::route).collect();
     routes.dedup();
@@ -75,13 +75,13 @@ pub async fn add_expected_effects(
                     continue;
                 }
                 (ConfigTarget::Topic(_), false) => {
-                    unknown.push(unknown_key::warning(target, &edit.name, &configs))
+                    unknown.push(Finding::note(unknown_key::warning(target, &edit.name, &configs)))
                 }
                 // Brokers accept unknown configs for plugins.
                 (ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault, _)
                     if unknown_key::lacks_effect(edit, &configs) =>
                 {
-                    unknown.push(unknown_key::warning(target, &edit.name, &configs));
+                    unknown.push(unknown_key::of_broker(target, edit, &configs));
                 }
                 _ => {}
             }
@@ -89,8 +89,7 @@ pub async fn add_expected_effects(
         }
     }
 
-    warn_each(observer, unknown);
-    Ok(())
+    Ok(unknown)
 }
 
 fn inherited_list(name: String, change: &KeyChange, wanted: &str) -> Failure {
@@ -177,7 +176,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
         let configs: BTreeMap<ConfigTarget, Vec<ConfigEntry>> =
             described.into_iter().filter_map(|(target, configs)| Some((target, configs.ok()?))).collect_map();
         if configs.len() < targets.len() {
-            observer.warn("the change was accepted, but the new values cannot be read back".to_owned());
+            observer.note("the change was accepted, but the new values cannot be read back".to_owned());
             report.items.clone_from(&foreseen);
             return;
         }
@@ -195,7 +194,7 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
             return;
         }
         if !wait.pause().await {
-            observer.warn(format!("the change was accepted, but the cluster reports another value for {}: someone else changed it, \
+            observer.note(format!("the change was accepted, but the cluster reports another value for {}: someone else changed it, \
         or a broker is behind",
                 differing.join(", ")
             ));

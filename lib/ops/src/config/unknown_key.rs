@@ -9,7 +9,10 @@ use kr_kafka::throttle_keys::{DIRECTORY_RATE, RATES};
 use kr_text::shell;
 use kr_text::spelling::nearest;
 
+use crate::finding::{Correction, Finding, Mistake};
 use crate::report::Failure;
+
+const UNITS_OF_TIME: [&str; 4] = ["seconds", "minutes", "hours", "days"];
 
 /// Returns true if an edit of a broker config names a key that neither the broker nor Apache Kafka knows. `configs` are
 /// those that the cluster reports.
@@ -38,13 +41,32 @@ pub fn warning(target: &ConfigTarget, key: &str, configs: &[ConfigEntry]) -> Str
         return format!("no cluster-wide default is set for \"{key}\"");
     }
 
-    let fact = match target {
-        ConfigTarget::BrokerDefault => format!("the brokers have no config \"{key}\""),
-        _ => format!("{target} has no config \"{key}\""),
-    };
+    let fact = describe(target, key);
     match meant_key(target, key, configs) {
         Some(meant) => format!("{fact}; did you mean {meant}?"),
         None => fact,
+    }
+}
+
+/// Returns the finding for an edit that [`lacks_effect`]. A key that resembles no other may belong to a plugin.
+pub(super) fn of_broker(target: &ConfigTarget, edit: &ConfigEdit, configs: &[ConfigEntry]) -> Finding {
+    let is_stored = configs.iter().any(|config| config.name == edit.name);
+    // A repeated removal of a misspelled key is harmless, unless the real one stays.
+    let is_set =
+        |key: &str| configs.iter().any(|config| config.name == key && config.source == target.own_source());
+    match meant_key(target, &edit.name, configs) {
+        Some(meant) if !is_stored && (edit.op != ConfigOp::Unset || is_set(meant)) => {
+            Finding::mistake(Mistake::UnknownConfig, describe(target, &edit.name))
+                .corrected(Correction::new(&edit.name, meant))
+        }
+        _ => Finding::note(warning(target, &edit.name, configs)),
+    }
+}
+
+fn describe(target: &ConfigTarget, key: &str) -> String {
+    match target {
+        ConfigTarget::BrokerDefault => format!("the brokers have no config \"{key}\""),
+        _ => format!("{target} has no config \"{key}\""),
     }
 }
 
@@ -68,7 +90,12 @@ pub(super) fn failure(name: String, target: &ConfigTarget, key: &str, configs: &
 fn meant_key<'a>(target: &ConfigTarget, key: &str, configs: &'a [ConfigEntry]) -> Option<&'a str> {
     let reported = configs.iter().map(|config| config.name.as_str());
     if !matches!(target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault) {
-        return nearest(key, reported);
+        // Only brokers have other units than milliseconds.
+        let stem =
+            key.trim_start_matches("log.").rsplit_once('.').filter(|(_, unit)| UNITS_OF_TIME.contains(unit));
+        let in_millis =
+            stem.and_then(|(stem, _)| reported.clone().find(|name| *name == format!("{stem}.ms")));
+        return in_millis.or_else(|| nearest(key, reported));
     }
 
     let of_topic_key = topic_key(key).and_then(|key| key.synonyms.first().copied());

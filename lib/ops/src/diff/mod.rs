@@ -87,7 +87,7 @@ pub async fn compare_clusters(
                     contents.push(content);
                 }
                 Err(error) if selected.is_empty() && error.is_unsupported() => {
-                    observer.note(format!("{} were not compared: {name}: {error}", section.name()));
+                    observer.status(format!("{} were not compared: {name}: {error}", section.name()));
                 }
                 Err(error) => {
                     report.failures.push(Failure::of(format!("{} of {name}", section.name()), &error));

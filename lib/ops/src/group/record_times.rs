@@ -1,9 +1,10 @@
-//! Timestamps of the records at the positions of groups.
+//! Records at the positions of groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{RecordTime, TopicPartition};
+use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -11,8 +12,19 @@ use kr_wire::ids::Offset;
 /// read.
 pub async fn record_times(
     client: &Client,
-    mut wanted: BTreeSet<(TopicPartition, Offset)>,
+    wanted: BTreeSet<(TopicPartition, Offset)>,
 ) -> BTreeMap<(TopicPartition, Offset), Option<i64>> {
+    let records = first_records(client, wanted.clone()).await;
+    let time = |position: &(TopicPartition, Offset)| records.get(position)?.as_ref()?.timestamp_ms;
+    wanted.iter().map(|position| (position.clone(), time(position))).collect_map()
+}
+
+/// Returns the first record at or after each position, or `None` if the log has no further record. Positions that cannot
+/// be read are missing, and the client records that gap.
+pub(crate) async fn first_records(
+    client: &Client,
+    mut wanted: BTreeSet<(TopicPartition, Offset)>,
+) -> BTreeMap<(TopicPartition, Offset), Option<RecordTime>> {
     let mut times = BTreeMap::new();
     // A fetch returns only one position per partition.
     while !wanted.is_empty() {
@@ -21,11 +33,11 @@ pub async fn record_times(
             round.entry(partition.clone()).or_insert(*offset);
         }
         let found = client.record_times(&round, IsolationLevel::ReadUncommitted).await;
-        for (partition, offset) in round {
-            let time = found.get(&partition).and_then(|found| found.as_ref().ok().copied().flatten());
-            let position = (partition, offset);
+        for position in round {
             wanted.remove(&position);
-            times.insert(position, time.and_then(|time| time.timestamp_ms));
+            if let Some(Ok(record)) = found.get(&position.0) {
+                times.insert(position, *record);
+            }
         }
     }
     times

@@ -28,6 +28,15 @@ impl TopicChoice {
     }
 }
 
+impl std::fmt::Display for TopicChoice {
+    /// Writes `TOPIC[:PARTITIONS]`.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Some(partitions) = &self.partitions else { return f.write_str(&self.topic) };
+        let numbers: Vec<String> = partitions.iter().map(i32::to_string).collect();
+        write!(f, "{}:{}", self.topic, numbers.join(","))
+    }
+}
+
 /// Parses `TOPIC[:PARTITIONS]`.
 pub fn parse(text: &str) -> Result<TopicChoice, String> {
     let Some((topic, list)) = text.rsplit_once(':') else {

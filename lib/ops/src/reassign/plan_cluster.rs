@@ -133,7 +133,7 @@ async fn read_log_dirs(
             // The client reports a missing right itself.
             Err(error) if error.required_right().is_some() => continue,
             Err(error) => {
-                observer.note(format!("warning: some sizes are unknown: {error}"));
+                observer.warn(format!("some sizes are unknown: {error}"));
                 continue;
             }
         };

@@ -3,7 +3,7 @@
 //! Nodes need ClusterAction unless they are super users. If they lose it, the controller fences the brokers, and nobody
 //! can add the ACL again. Kafka does not reveal the principals of the nodes, so a loss is refused only on evidence:
 //! an ACL for exactly ClusterAction, a principal with the host of a broker, or no other way to that right. Any other loss
-//! gets a warning.
+//! is a consequence.
 
 use kr_client::admin::{AclOperation, ConfigTarget, Permission, ResourceType};
 use kr_client::options::Secret;
@@ -11,12 +11,11 @@ use kr_kafka::scram::ScramMechanism;
 
 use super::lockout::{Comparison, Lockout};
 use super::state::{AccessState, Caller, State};
-use super::verdict::Review;
+use super::verdict::{Review, override_hint};
 use crate::acl::right::Right;
 use crate::change::{Change, Intent, NewCredential, Password, Source};
 use crate::error::{Kind, OpsError};
-
-const OVERRIDE: &str = "if this is intended, add --unsafe";
+use crate::finding::{Finding, Loss, Mistake};
 
 /// Checks the state after the step with this index.
 pub fn check(before: &State, after: &State, intent: &Intent, index: usize, review: &mut Review) {
@@ -24,11 +23,9 @@ pub fn check(before: &State, after: &State, intent: &Intent, index: usize, revie
     match &intent.changes[index] {
         Change::AddAcls(_) | Change::RemoveAcls(_) => {
             let Some(comparison) = Comparison::new(access, &after.access) else { return };
-            let mut needed =
-                vec![Right::on_cluster(AclOperation::Alter), Right::on_cluster(AclOperation::Describe)];
-            needed.extend(intent.kept_rights.iter().cloned());
+            let mut needed = intent.kept_rights.clone();
             needed.extend(intent.changes[index + 1..].iter().flat_map(rights_of));
-            check_caller(comparison.of_caller(&needed), &access.caller, review);
+            check_caller(&comparison, &needed, access, review);
             check_nodes(&comparison, access, review);
         }
         Change::SetCredentials(credentials) => check_replaced(credentials, intent.source, access, review),
@@ -64,22 +61,35 @@ fn locks_out_caller(why: &str) -> String {
     format!("this would lock out this user: {why}")
 }
 
-fn check_caller(lockout: Option<Lockout>, caller: &Caller, review: &mut Review) {
-    const IF_SUPER_USER: &str = "if this is intended, or you are a super user, add --unsafe";
-    match lockout {
-        None => {}
-        Some(lockout) if caller.principal.is_some() => review.refuse(
-            locks_out_caller(&lockout.to_string()),
-            &[
-                "first give this user an ACL that keeps the permission, or add one to the same change",
-                IF_SUPER_USER,
-            ],
-        ),
-        Some(lockout) => review.refuse(
-            locks_out_caller(&format!("{lockout}, and this user has the same permissions now")),
-            &["brokers do not tell which principal a certificate or token belongs to", IF_SUPER_USER],
-        ),
+fn own_lockout(why: &str) -> Finding {
+    Finding::mistake(Mistake::Lockout, locks_out_caller(why))
+}
+
+fn stops_clients(text: String) -> Finding {
+    Finding::consequence(Loss::Availability, text)
+}
+
+/// Reports the loss of the rights to manage ACLs, or else of one of the `needed` rights.
+fn check_caller(comparison: &Comparison<'_>, needed: &[Right], access: &AccessState, review: &mut Review) {
+    let of_acls = [Right::on_cluster(AclOperation::Alter), Right::on_cluster(AclOperation::Describe)];
+    let Some(lockout) = comparison.of_caller(&of_acls).or_else(|| comparison.of_caller(needed)) else {
+        return;
+    };
+
+    // Nothing tells a super user from others on an open cluster, and this user can still add the missing ACL.
+    if lockout.was_open && !of_acls.contains(&lockout.right) && access.may_be_super_user() {
+        let text = format!("unless this user is a super user, {lockout} until it gets an ACL for that");
+        return review.report([Finding::consequence(Loss::Unchecked, text).unsaved()]);
     }
+
+    let finding = if access.caller.principal.is_some() {
+        own_lockout(&lockout.to_string())
+            .hint("first give this user an ACL that keeps the permission, or add one to the same change")
+    } else {
+        own_lockout(&format!("{lockout}, and this user has the same permissions now"))
+            .hint("brokers do not tell which principal a certificate or token belongs to")
+    };
+    review.report([finding]);
 }
 
 fn check_nodes(comparison: &Comparison<'_>, access: &AccessState, review: &mut Review) {
@@ -91,16 +101,15 @@ fn check_nodes(comparison: &Comparison<'_>, access: &AccessState, review: &mut R
     };
     let (likely, possible): (Vec<_>, Vec<_>) = comparison.of_nodes().into_iter().partition(is_likely);
     for lockout in likely {
-        review.refuse(
-            format!("this would lock out brokers and controllers that are not super users: {lockout}"),
-            &[
-                "without ClusterAction, the cluster stops, and only a restart with other super.users repairs it",
-                "if no node uses this principal, or the nodes are super users, add --unsafe",
-            ],
-        );
+        let text = format!("this would lock out brokers and controllers that are not super users: {lockout}");
+        review.report([Finding::mistake(Mistake::BrokerLockout, text).hint(
+            "without ClusterAction, the cluster stops, and only a restart with other super.users repairs it",
+        )]);
     }
-    review.warn(
-        possible.iter().map(|lockout| format!("{lockout}: brokers that authenticate as such a user stop")),
+    review.report(
+        possible.iter().map(|lockout| {
+            stops_clients(format!("{lockout}: brokers that authenticate as such a user stop"))
+        }),
     );
 }
 
@@ -153,26 +162,35 @@ pub fn check_password(
 ) -> Result<(), OpsError> {
     let Some(why) = replaced_password(caller, user, mechanism, new) else { return Ok(()) };
     Err(OpsError::new(Kind::Refused, format!("did not change anything: {}", locks_out_caller(&why)))
-        .hint(OVERRIDE))
+        .hint(override_hint(&[Mistake::Lockout])))
 }
 
 fn check_replaced(credentials: &[NewCredential], source: Source, access: &AccessState, review: &mut Review) {
-    for NewCredential { user, mechanism, password, .. } in credentials.iter().filter(|new| new.replaces) {
+    for credential in credentials.iter().filter(|new| new.replaces) {
+        let NewCredential { user, mechanism, password, may_be_unchanged, .. } = credential;
         let own = match password {
             Password::Known(new) => replaced_password(&access.caller, user, *mechanism, new),
             Password::Deferred(_) => None,
         };
         match (own, source) {
             // A user who types the own name and a new password is not locked out.
-            (Some(why), Source::Command) => review
-                .warn([format!("{why}: this client cannot authenticate until it uses the new password")]),
-            (Some(why), Source::Computed) => review.refuse(locks_out_caller(&why), &[OVERRIDE]),
+            (Some(why), Source::Command | Source::Script) => review.report([stops_clients(format!(
+                "{why}: this client cannot authenticate until it uses the new password"
+            ))]),
+            (Some(why), Source::Computed) => review.report([own_lockout(&why)]),
             (None, _) => {}
         }
-        if node_login(user, access) != NodeLogin::No {
-            review.warn([format!(
+
+        // A file sets the passwords of administrators again on each run.
+        let stops_brokers = match node_login(user, access) {
+            NodeLogin::No => false,
+            NodeLogin::Possible => !may_be_unchanged,
+            NodeLogin::Evident => true,
+        };
+        if stops_brokers {
+            review.report([stops_clients(format!(
                 "brokers that authenticate as \"{user}\" are rejected until they have its new password"
-            )]);
+            ))]);
         }
     }
 }
@@ -181,20 +199,20 @@ fn check_deleted(credentials: &[(String, ScramMechanism)], access: &AccessState,
     for (user, mechanism) in credentials {
         let deleted = format!("the {} credential of user \"{user}\" would be deleted", mechanism.name());
         if is_own(&access.caller, user, *mechanism) {
-            review.refuse(locks_out_caller(&deleted), &[OVERRIDE]);
+            review.report([own_lockout(&deleted)]);
             continue;
         }
         match node_login(user, access) {
-            NodeLogin::Evident => review.refuse(
+            NodeLogin::Evident => review.report([Finding::mistake(
+                Mistake::BrokerLockout,
                 format!(
                     "this would lock out brokers that authenticate as a user with ClusterAction: {deleted}"
                 ),
-                &["if no node uses this credential, add --unsafe"],
-            ),
+            )]),
             NodeLogin::Possible => {
-                review.warn([format!(
+                review.report([stops_clients(format!(
                     "user \"{user}\" has ClusterAction: any broker that authenticates as this user will stop working"
-                )]);
+                ))]);
             }
             NodeLogin::No => {}
         }

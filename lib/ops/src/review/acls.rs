@@ -4,12 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Acl, AclIndex, AclOperation, AclQuestion, PatternType, Permission, ResourceType};
 use kr_client::safety::Operation;
+use kr_kafka::acl::resembles_user_type;
 use kr_text::count::counted;
+use kr_text::shell::option;
 
 use super::state::AccessState;
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
 use crate::acl::access::{ANY_HOST, verdict};
 use crate::acl::name;
+use crate::finding::{Correction, Finding, Loss, Mistake};
 
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 
@@ -17,42 +20,40 @@ pub fn add(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> Step 
     if acls.is_empty() {
         return Step::default();
     }
-    review.warn(mistakes(acls, access.knows_subnets));
-    warn_if_not_enforced(access, review);
-    let denying: Vec<&Acl> = acls.iter().filter(|acl| acl.permission != Permission::Allow).collect();
-    let first = without_acls(acls, access);
-    if access.not_enforced.is_none() {
-        let effective = denying.iter().filter(|acl| !access.is_super_user(&acl.principal));
-        review.warn(
-            effective
-                .map(|acl| format!("the ACL '{acl}' takes this access away, even if another ACL allows it")),
+    review.report(mistakes(acls, access.knows_subnets));
+    note_if_not_enforced(access, review);
+    let first_acl = |resource| {
+        let text = format!(
+            "this is the first ACL for {resource}: {}all other principals lose access",
+            condition(access)
         );
-    }
-    let warning = |resource| {
-        format!("this is the first ACL for {resource}: {}all other principals lose access", condition(access))
+        Finding::consequence(Loss::Access, text)
     };
-    review.warn(first.iter().map(warning));
+    review.report(without_acls(acls, access).iter().map(first_acl));
+
     access.acls.iter_mut().for_each(|known| known.extend(acls.iter().cloned()));
-    let risk = if denying.is_empty() && first.is_empty() { Risk::Routine } else { Risk::Careful };
-    step("add", Operation::ACL_ADD, risk, acls)
+    let only_allows = acls.iter().all(|acl| acl.permission == Permission::Allow);
+    step("add", Operation::ACL_ADD, if only_allows { Risk::Routine } else { Risk::Careful }, acls)
 }
 
 pub fn remove(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> Step {
     if acls.is_empty() {
         return Step::default();
     }
-    warn_if_not_enforced(access, review);
-    review.warn(gained_access(acls, access));
+    note_if_not_enforced(access, review);
+    let opens_access = |text| Finding::consequence(Loss::Protection, text);
+    review.report(gained_access(acls, access).into_iter().map(opens_access));
+
     if let Some(known) = &mut access.acls {
         for acl in acls {
             known.remove(acl);
         }
     }
-    review.warn(lost_access(acls, access));
-    let warning =
+    let last_acl =
         |resource| format!("{resource} keeps no ACL: {}everyone gets full access", condition(access));
-    review.warn(without_acls(acls, access).iter().map(warning));
-    step("remove", Operation::ACL_REMOVE, Risk::Lossy, acls)
+    review.report(without_acls(acls, access).iter().map(last_acl).map(opens_access));
+
+    Step { effects: lost_access(acls, access), ..step("remove", Operation::ACL_REMOVE, Risk::Lossy, acls) }
 }
 
 fn step(verb: &str, operation: Operation, risk: Risk, acls: &[Acl]) -> Step {
@@ -110,10 +111,10 @@ fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
         }
     }
 
-    let warning = |((principal, resource), operations): ((&str, String), BTreeSet<&str>)| {
+    let effect = |((principal, resource), operations): ((&str, String), BTreeSet<&str>)| {
         format!("{principal} loses {} on {resource}", Vec::from_iter(operations).join(", "))
     };
-    lost.into_iter().map(warning).collect()
+    lost.into_iter().map(effect).collect()
 }
 
 /// Describes the access that these ACLs deny, and that the other ones allow. `access` is the state before the removal.
@@ -145,7 +146,7 @@ fn gained_access(removed: &[Acl], access: &AccessState) -> BTreeSet<String> {
                 resource_type: *resource_type,
                 resource_name: example_name,
             };
-            // A resource that keeps no ACL has a warning of its own.
+            // A resource that keeps no ACL has a finding of its own.
             let is_allowed = |acls| verdict(acls, &question, None).is_allowed(None) == Some(true);
             is_allowed(&after) && !is_allowed(&before)
         };
@@ -209,25 +210,53 @@ fn without_acls(acls: &[Acl], access: &AccessState) -> BTreeSet<String> {
         let (example, description) = resource(acl);
         (!index.protects(acl.resource_type, &example)).then_some(description)
     };
-    acls.iter().filter_map(unprotected).collect()
+    acls.iter().filter(|acl| acl.has_possible_name()).filter_map(unprotected).collect()
 }
 
-/// Returns a warning for the first ACL with each kind of mistake.
-fn mistakes(acls: &[Acl], knows_subnets: bool) -> Vec<Warning> {
+/// Returns a finding for the first ACL with each kind of problem.
+fn mistakes(acls: &[Acl], knows_subnets: bool) -> Vec<Finding> {
     let mut seen = BTreeSet::new();
-    let warning = |acl: &Acl| {
-        let problem = match acl.mistake(knows_subnets) {
-            Some(mistake) => format!("will not match as intended: {mistake}"),
-            None if acl.principal.starts_with("User:") => return None,
-            None => "matches only with a custom authorizer or principal builder: Kafka's own principals start with User:".to_owned(),
-        };
-        seen.insert(problem.clone()).then(|| Warning::advice(format!("the ACL '{acl}' {problem}")))
+    let finding = |acl: &Acl| {
+        let problem = acl.mistake(knows_subnets);
+        if problem.is_none() && acl.principal.starts_with("User:") || !seen.insert(problem.clone()) {
+            return None;
+        }
+
+        Some(match problem {
+            Some(problem) => {
+                let text = format!("the ACL '{acl}' will not match as intended: {problem}");
+                with_corrections(Finding::mistake(Mistake::AclCannotMatch, text), acl)
+            }
+            None => Finding::note(format!(
+                "the ACL '{acl}' matches only with a custom authorizer or principal builder: Kafka's own principals start with User:"
+            )),
+        })
     };
-    acls.iter().filter_map(warning).collect()
+    acls.iter().filter_map(finding).collect()
 }
 
-fn warn_if_not_enforced(access: &AccessState, review: &mut Review) {
-    let warning =
-        |reason| Warning::advice(format!("this cluster stores ACLs but does not enforce them: {reason}"));
-    review.warn(access.not_enforced.map(warning));
+/// Adds the advice for a name that ends with a star, and the correction of a misspelled type of principal.
+fn with_corrections(mut mistake: Finding, acl: &Acl) -> Finding {
+    // There is no corrected line, because `--prefix` would widen its other resources too.
+    if let Some(prefix) =
+        acl.resource_name.strip_suffix('*').filter(|rest| !rest.is_empty() && !rest.contains('*'))
+    {
+        let name = option(&format!("--{}", acl.resource_type), prefix);
+        mistake = mistake
+            .hint(format!("for all names that begin with \"{prefix}\", use {name} --prefix, or `pattern: prefixed` in a file"))
+            .hint("--prefix applies to every resource of a command, so give exact names a command of their own");
+    }
+
+    match acl.principal.split_once(':') {
+        Some((kind, user)) if resembles_user_type(kind) => {
+            mistake.corrected(Correction::new(&acl.principal, &format!("User:{user}")))
+        }
+        _ => mistake,
+    }
+}
+
+fn note_if_not_enforced(access: &AccessState, review: &mut Review) {
+    let note =
+        |reason| Finding::note(format!("this cluster stores ACLs but does not enforce them: {reason}"));
+    review.report(access.not_enforced.map(note));
 }

@@ -8,13 +8,15 @@ use kr_health::nodes::Settings;
 use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
 
+use super::limits::Effect;
 use super::state::State;
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
 use super::{elections, judge, limits, predict, topics};
 use crate::config::key_change::{KeyChange, TargetName};
+use crate::finding::{Finding, Loss};
 use crate::topic::measure::all_partitions;
 
-/// Describes the config changes, applies them to the predicted state, and adds their warnings and refusals to the review.
+/// Describes the config changes, applies them to the predicted state, and adds their findings to the review.
 pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &mut Review) -> Step {
     let operations: BTreeSet<Operation> = changes.iter().map(|change| operation(&change.target)).collect();
     let changes: Vec<&KeyChange> = changes.iter().filter(|change| !change.is_idle()).collect();
@@ -26,9 +28,9 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
         state.cluster_min_isr.clone_from(&change.own_after);
     }
 
-    warn_of_consequences(&changes, state, review);
+    report_effects(&changes, state, review);
     check_offline_partitions(&changes, state, review);
-    warn_of_unknown_min_isr_effects(&changes, state, review);
+    report_unknown_min_isr_effects(&changes, state, review);
 
     let mut targets: Vec<String> = changes.iter().map(|change| name(&change.target)).collect();
     targets.dedup();
@@ -47,17 +49,18 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
     }
 }
 
-/// Warns of the topics for which the effect of a new `min.insync.replicas` cannot be predicted.
-fn warn_of_unknown_min_isr_effects(changes: &[&KeyChange], state: &State, review: &mut Review) {
+/// Reports the topics for which the effect of a new `min.insync.replicas` cannot be predicted.
+fn report_unknown_min_isr_effects(changes: &[&KeyChange], state: &State, review: &mut Review) {
     let min_isr_changes = changes.iter().filter(|change| change.key == MIN_ISR);
     let affected: Vec<String> =
         min_isr_changes.flat_map(|change| predict::topics_of(change, &state.facts)).collect();
-    judge::warn_of_unknown(affected.iter().map(String::as_str), &state.facts, review);
+    judge::report_unknown(affected.iter().map(String::as_str), &state.facts, review);
 
     if state.hides_topics && changes.iter().any(|change| change.key == MIN_ISR) {
-        review.warn([format!(
+        let text = format!(
             "topics that this user may not describe get the new {MIN_ISR} too, and may stop taking writes"
-        )]);
+        );
+        review.report([Finding::consequence(Loss::Unchecked, text)]);
     }
 }
 
@@ -77,7 +80,7 @@ fn check_offline_partitions(changes: &[&KeyChange], state: &mut State, review: &
                 if let Some(reason) =
                     partitions.iter().find_map(|name| elections::erased_records(name, state))
                 {
-                    review.refuse(reason, &[elections::ELECT_FIRST]);
+                    review.report([elections::erases_log(reason)]);
                 }
             }
             _ => {}
@@ -85,45 +88,70 @@ fn check_offline_partitions(changes: &[&KeyChange], state: &mut State, review: &
     }
     if !forgotten.is_empty() {
         review.raise(Risk::Lossy);
-        review.warn_by_topic(forgotten);
+        review.report_by_topic(forgotten);
     }
 }
 
-/// Returns the consequences of a change for all topics that it reaches, and for connections.
-fn consequences(change: &KeyChange, state: &State) -> BTreeSet<(Risk, &'static str)> {
+/// Returns the effects of a change on all topics that it reaches, and on connections.
+fn effects(change: &KeyChange, state: &State) -> Vec<Effect> {
     let unknown = Settings::new();
     let names = predict::topics_of(change, &state.facts);
     let topics = names.iter().map(|name| state.facts.topic_configs.get(name).unwrap_or(&unknown));
     // A default also reaches the topics that are hidden or created later.
     let others = (names.is_empty() || state.hides_topics).then_some(&unknown);
-    topics
+    let all = topics
         .chain(others)
         .flat_map(|topic| limits::of_topic(change, topic))
-        .chain(limits::of_connections(change))
-        .collect()
+        .chain(limits::of_connections(change));
+    let by_text: BTreeMap<&str, Effect> = all.map(|effect| (effect.text, effect)).collect();
+    by_text.into_values().collect()
 }
 
-/// Adds one warning for each config and consequence, the losses first, with the number of records if the state has it.
-/// Also raises the risk of the review.
-fn warn_of_consequences(changes: &[&KeyChange], state: &State, review: &mut Review) {
-    let mut targets_by_consequence: BTreeMap<Consequence<'_>, Vec<&ConfigTarget>> = BTreeMap::new();
+/// Adds one finding for each config and effect, the deletions first, with the number of records if the state has it.
+/// An effect that reaches no record is not reported, but still needs a confirmation.
+fn report_effects(changes: &[&KeyChange], state: &State, review: &mut Review) {
+    let mut reported: BTreeMap<(bool, &str, &str), ConfigEffect<'_>> = BTreeMap::new();
     let mut expiring_topics = BTreeSet::new();
+    let mut dormant = BTreeSet::new();
     for change in changes {
-        for (risk, text) in consequences(change, state) {
-            review.raise(risk);
-            let expires_nothing =
-                change.key == "retention.ms" && count_expiring_records(&[&change.target], state) == Some(0);
-            review.deletes_records |= risk == Risk::Lossy && change.topic_key().is_some() && !expires_nothing;
-            expiring_topics.extend(topic_with_retention(change).filter(|_| risk == Risk::Lossy));
-            let consequence = Consequence { keeps_data: risk != Risk::Lossy, config: &change.key, text };
-            targets_by_consequence.entry(consequence).or_default().push(&change.target);
+        for effect in effects(change, state) {
+            let is_lossy = effect.risk == Risk::Lossy;
+            expiring_topics.extend(topic_with_retention(change).filter(|_| is_lossy));
+
+            let mut of_config = ConfigEffect { config: &change.key, effect, targets: Vec::new() };
+            if effect.needs_records && reaches_no_record(change, state) {
+                of_config.targets.push(&change.target);
+                review.dormant_keys.extend(of_config.finding(state).keys);
+                // This is the only reason for the confirmation.
+                if is_lossy {
+                    dormant.insert(format!("{} can delete records, but affects none at present", change.key));
+                }
+                continue;
+            }
+            review.raise(effect.risk);
+            review.deletes_records |= is_lossy && change.topic_key().is_some();
+            reported
+                .entry((!is_lossy, &change.key, effect.text))
+                .or_insert(of_config)
+                .targets
+                .push(&change.target);
         }
     }
 
-    review.warn(
-        targets_by_consequence.iter().map(|(consequence, targets)| consequence.warning(targets, state)),
-    );
-    review.warn(expiring_topics.into_iter().filter_map(topics::lost_state).map(Warning::unsaved));
+    if reported.is_empty() {
+        review.effects.extend(dormant);
+    }
+    review.report(reported.values().map(|effect| effect.finding(state)));
+    review.report(expiring_topics.into_iter().filter_map(topics::lost_state).map(Finding::unsaved));
+}
+
+fn reaches_no_record(change: &KeyChange, state: &State) -> bool {
+    let ConfigTarget::Topic(name) = &change.target else { return false };
+    if change.key == "retention.ms" {
+        state.expiring_records.get(name) == Some(&0)
+    } else {
+        state.empty_topics.contains(name)
+    }
 }
 
 /// Returns the topic whose retention a change sets or turns on. Unlike compaction, that removes the last value of a key.
@@ -136,33 +164,35 @@ fn topic_with_retention(change: &KeyChange) -> Option<&str> {
     (turns_on || change.key.starts_with("retention.")).then_some(name.as_str())
 }
 
-/// Consequence of a change to a config. Losses sort first.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Consequence<'a> {
-    keeps_data: bool,
+/// Effect that a config has on several resources.
+struct ConfigEffect<'a> {
     config: &'a str,
-    text: &'a str,
+    effect: Effect,
+    targets: Vec<&'a ConfigTarget>,
 }
 
-impl Consequence<'_> {
-    fn warning(&self, targets: &[&ConfigTarget], state: &State) -> Warning {
-        let subject = match targets {
+impl ConfigEffect<'_> {
+    fn finding(&self, state: &State) -> Finding {
+        let Self { config, effect, targets } = self;
+        let subject = match targets.as_slice() {
             [one] => one.to_string(),
             many => counted(many.len(), "resource"),
         };
-        let mut message = format!("{} of {subject}: {}", self.config, self.text);
-        if self.config == "retention.ms"
+        let mut text = format!("{config} of {subject}: {}", effect.text);
+        if *config == "retention.ms"
             && let Some(count) = count_expiring_records(targets, state)
         {
-            message.push_str(&format!(" ({count} at present)"));
+            text.push_str(&format!(" ({count} at present)"));
         }
+        let Some(loss) = effect.loss else { return Finding::note(text) };
 
-        // The key omits the count, which changes by itself. A saved plan may lack a predicted warning, but not a loss.
-        let key = format!("{}: {}", self.config, self.text);
-        if self.keeps_data {
-            Warning::predicted_as(&key, message)
+        // The key omits the count, which changes by itself. A saved plan may lack a prediction, but not a deletion.
+        let key = format!("{config}: {}", effect.text);
+        let finding = Finding::consequence(loss, text);
+        if effect.risk == Risk::Lossy {
+            finding.for_targets(key, targets)
         } else {
-            Warning::of_targets(message, key, targets)
+            finding.keyed(key).predicted()
         }
     }
 }

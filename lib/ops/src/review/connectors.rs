@@ -5,15 +5,15 @@ use kr_connect::{Difference, TargetState};
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
 use crate::connectors::{ConnectorAction, ConnectorSteps};
+use crate::finding::{Finding, Loss};
 
-/// Describes the actions on connectors as one step with the highest of their risks. Warns of what an undo cannot
-/// restore, and of workers that belong to another Kafka cluster.
+/// Describes the actions on connectors as one step with the highest of their risks. Reports what an undo cannot
+/// restore, and workers that belong to another Kafka cluster.
 pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
     let mut step = Step::default();
     let mut verbs = Vec::new();
-    let mut warnings = Vec::new();
     for (name, action) in &steps.actions {
         let (verb, risk) = verb_and_risk(action);
         if !verbs.contains(&verb) {
@@ -26,34 +26,40 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
 
         if let ConnectorAction::Restore(_, state @ (TargetState::Paused | TargetState::Stopped)) = action {
             step.operations.push(Operation::CONNECT_STATE);
-            warnings.push(format!(
+            review.report([Finding::note(format!(
                 "on workers before Kafka 3.7, connector \"{name}\" runs briefly before it is {}",
                 state.name()
-            ));
+            ))]);
         }
 
-        let lost = action.lost_secrets();
-        if !lost.is_empty() {
-            let keys = comma_separated(&lost);
-            warnings.push(format!(
-                "an undo cannot restore connector \"{name}\" without --secret, because the journal keeps no secrets: {keys}"
-            ));
-        }
-        warnings.extend(limit_of_undo(name, action));
+        // An update loses nothing that the user has not replaced on purpose.
+        let finding = |text| match risk {
+            Risk::Lossy => Finding::consequence(Loss::Undo, text).predicted(),
+            Risk::Routine | Risk::Careful => Finding::note(text),
+        };
+        review.report(lost_secrets(name, action).map(finding));
+        review.report(limit_of_undo(name, action).map(finding));
     }
     step.action = format!("{} {}", verbs.join(" or "), counted(steps.actions.len(), "connector"));
 
     if !steps.actions.is_empty()
         && let Some(id) = &steps.other_cluster
     {
-        warnings.push(format!("the workers belong to Kafka cluster {id}, which is not the selected one"));
-        step.risk = Risk::Lossy;
+        let text = format!("the workers belong to Kafka cluster {id}, which is not the selected one");
+        review.report([Finding::consequence(Loss::SideEffect, text).predicted()]);
     }
-    review.warnings.extend(warnings.into_iter().map(|text| vec![Warning::predicted(text)]));
     step
 }
 
-/// Returns a warning if the journal cannot keep the earlier state or offsets of a connector.
+fn lost_secrets(name: &str, action: &ConnectorAction) -> Option<String> {
+    let lost = action.lost_secrets();
+    (!lost.is_empty()).then(|| {
+        let keys = comma_separated(&lost);
+        format!("an undo cannot restore connector \"{name}\" without --secret, because the journal keeps no secrets: {keys}")
+    })
+}
+
+/// Describes the limit of an undo if the journal cannot keep the earlier state or offsets of a connector.
 fn limit_of_undo(name: &str, action: &ConnectorAction) -> Option<String> {
     let unknown_state = || {
         format!("the worker does not show if connector \"{name}\" is meant to be running, paused or stopped")

@@ -9,6 +9,7 @@ use kr_text::size::human_bytes;
 
 use super::verdict::{Review, Risk, Step};
 use crate::change::{CopiedTopic, RecordCopy, SkippedRecords, SupersededSchema};
+use crate::finding::{Finding, Loss};
 use crate::topic::retention::{Retention, TopicConfigs, has_policy, limit};
 
 /// Configs that decide which records a topic accepts and keeps.
@@ -18,8 +19,8 @@ pub const RETAINING_CONFIGS: [&str; 5] =
 /// Configs that limit the age of a new record; the second was replaced by the first in Kafka 3.6.
 const AGE_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"];
 
-/// Describes the copy of records and committed offsets. Warns of records that the target would lose or groups would
-/// skip, of offsets that are replaced, and of schemas that may be outdated.
+/// Describes the copy of records and committed offsets. Reports records that the target would lose or groups would
+/// skip, offsets that are replaced, and schemas that may be outdated.
 pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let action = format!("copy {}", counted(copy.topics.len(), "topic"));
     let mut step = Step::new(action, Operation::PRODUCE, Risk::Routine);
@@ -34,7 +35,7 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
             losses.extend(losses_of(topic, copy.now_ms));
         }
         if topic.missed_tombstones > 0 {
-            deletions.push(describe_missed_tombstones(&topic.name, topic.missed_tombstones));
+            deletions.push(Finding::note(describe_missed_tombstones(&topic.name, topic.missed_tombstones)));
         }
     }
 
@@ -64,24 +65,27 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     } else if appends || !losses.is_empty() || !deletions.is_empty() || !copy.superseded_schemas.is_empty() {
         step.risk = Risk::Careful;
     }
-    review.warn(losses);
-    review.warn(deletions);
-    review.warn(
-        replaced
-            .map(|(group, _)| format!("the offsets that group \"{group}\" has in the target are replaced")),
-    );
-    review.warn(copy.skips.iter().map(describe_skip));
-    review.warn(copy.superseded_schemas.iter().map(describe_superseded));
+    review.report(losses);
+    review.report(deletions);
+    review.report(replaced.map(|(group, _)| {
+        Finding::consequence(
+            Loss::SideEffect,
+            format!("the offsets that group \"{group}\" has in the target are replaced"),
+        )
+    }));
+    review.report(copy.skips.iter().map(skip));
+    review.report(copy.superseded_schemas.iter().map(describe_superseded).map(Finding::note));
     step
 }
 
-fn describe_skip(SkippedRecords { group, topic, records, has_offset }: &SkippedRecords) -> String {
+fn skip(SkippedRecords { group, topic, records, has_offset }: &SkippedRecords) -> Finding {
     let effect = if *has_offset {
         format!("skips {}", counted(*records, "unread record"))
     } else {
         format!("starts after {}", counted(*records, "record"))
     };
-    format!("group \"{group}\" {effect} in {topic} that this copy has not written")
+    let text = format!("group \"{group}\" {effect} in {topic} that this copy has not written");
+    if *has_offset { Finding::consequence(Loss::UnreadRecords, text) } else { Finding::note(text) }
 }
 
 /// Describes the change of a subject's latest schema.
@@ -128,13 +132,15 @@ pub(crate) fn describe_overdue_records(
 
 /// Returns true if retention would delete all records right after their restore from an archive.
 fn is_restored_in_vain(copy: &RecordCopy) -> bool {
-    let is_overdue = |topic: &CopiedTopic| {
-        let retention = Retention::of(&topic.target_configs);
-        !replaces_timestamps(&topic.target_configs)
-            && topic.newest_ms.is_some_and(|ms| retention.is_overdue(ms, copy.now_ms))
-    };
     let mut restored = copy.topics.iter().filter(|topic| topic.restored_bytes > Some(0)).peekable();
-    restored.peek().is_some() && restored.all(is_overdue)
+    restored.peek().is_some() && restored.all(|topic| is_overdue_as_a_whole(topic, copy.now_ms))
+}
+
+/// Returns true if even the newest record of an archived topic is past the retention of its target.
+fn is_overdue_as_a_whole(topic: &CopiedTopic, now_ms: i64) -> bool {
+    let retention = Retention::of(&topic.target_configs);
+    !replaces_timestamps(&topic.target_configs)
+        && topic.newest_ms.is_some_and(|ms| retention.is_overdue(ms, now_ms))
 }
 
 fn replaces_timestamps(configs: &TopicConfigs) -> bool {
@@ -142,7 +148,7 @@ fn replaces_timestamps(configs: &TopicConfigs) -> bool {
 }
 
 /// Describes how the target would change, reject or delete the copied records.
-fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
+fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<Finding> {
     let CopiedTopic { name, target_configs, .. } = topic;
     let mut losses = Vec::new();
     losses.extend(loss_by_timestamps(topic, now_ms));
@@ -154,24 +160,39 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<String> {
     losses.extend(loss_by_compaction(topic));
     losses.extend(loss_by_message_size(topic));
 
-    let mut warnings: Vec<String> = losses.iter().map(|loss| loss.describe(name, target_configs)).collect();
+    // A target that keeps records as long as the source deletes none that the source would keep.
+    let keeps_as_long = |loss: &ConfigEffect| {
+        loss.key == "retention.ms"
+            && !is_overdue_as_a_whole(topic, now_ms)
+            && has_policy(&topic.source_configs, "delete") == Some(true)
+            && limit(&topic.source_configs, loss.key)
+                .zip(limit(target_configs, loss.key))
+                .is_some_and(|(source, target)| target >= source)
+    };
+    let finding = |loss: &ConfigEffect| {
+        let text = loss.describe(name, target_configs);
+        if keeps_as_long(loss) { Finding::note(text) } else { Finding::consequence(Loss::Records, text) }
+    };
+    let mut findings: Vec<Finding> = losses.iter().map(finding).collect();
+
     // Every topic has this config, so it is missing only if the configs could not be read.
     if !target_configs.contains_key("retention.ms") {
-        warnings.push(format!(
+        let text = format!(
             "cannot read the configs of {name} in the target, which may change or delete the records"
-        ));
+        );
+        findings.push(Finding::consequence(Loss::Unchecked, text));
     }
-    warnings
+    findings
 }
 
 /// Effect of a config of the target on the copied records, with the value that prevents it.
-struct Loss {
+struct ConfigEffect {
     effect: String,
     key: &'static str,
     safe_value: String,
 }
 
-impl Loss {
+impl ConfigEffect {
     fn new(effect: impl Into<String>, key: &'static str, safe_value: impl ToString) -> Self {
         Self { effect: effect.into(), key, safe_value: safe_value.to_string() }
     }
@@ -182,32 +203,32 @@ impl Loss {
     }
 }
 
-fn loss_by_timestamps(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
+fn loss_by_timestamps(topic: &CopiedTopic, now_ms: i64) -> Option<ConfigEffect> {
     if replaces_timestamps(&topic.target_configs) {
         let effect = "replaces the timestamps with the time of the copy";
-        return Some(Loss::new(effect, "message.timestamp.type", "CreateTime"));
+        return Some(ConfigEffect::new(effect, "message.timestamp.type", "CreateTime"));
     }
 
     let oldest_ms = topic.oldest_ms?;
     let key = AGE_LIMITS
         .into_iter()
         .find(|key| is_exceeded_in_target(topic, key, now_ms.saturating_sub(oldest_ms)))?;
-    Some(Loss::new(
+    Some(ConfigEffect::new(
         format!("rejects old records, such as those from {}", show_time(oldest_ms)),
         key,
         i64::MAX,
     ))
 }
 
-fn loss_by_age(configs: &TopicConfigs, oldest_ms: i64, now_ms: i64) -> Option<Loss> {
+fn loss_by_age(configs: &TopicConfigs, oldest_ms: i64, now_ms: i64) -> Option<ConfigEffect> {
     if replaces_timestamps(configs) || !Retention::of(configs).is_overdue(oldest_ms, now_ms) {
         return None;
     }
     let effect = format!("will soon delete old records, such as those from {}", show_time(oldest_ms));
-    Some(Loss::new(effect, "retention.ms", "-1"))
+    Some(ConfigEffect::new(effect, "retention.ms", "-1"))
 }
 
-fn loss_by_retention_time(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
+fn loss_by_retention_time(topic: &CopiedTopic, now_ms: i64) -> Option<ConfigEffect> {
     if let Some(oldest_ms) = topic.oldest_ms
         && let Some(loss) = loss_by_age(&topic.target_configs, oldest_ms, now_ms)
     {
@@ -218,10 +239,10 @@ fn loss_by_retention_time(topic: &CopiedTopic, now_ms: i64) -> Option<Loss> {
     let target_ms = limit(&topic.target_configs, key)?;
     let source_never_deletes = has_policy(&topic.source_configs, "delete") == Some(false);
     let source_ms = if source_never_deletes { i64::MAX } else { limit(&topic.source_configs, key)? };
-    (target_ms < source_ms).then(|| Loss::new("deletes records earlier than the source", key, "-1"))
+    (target_ms < source_ms).then(|| ConfigEffect::new("deletes records earlier than the source", key, "-1"))
 }
 
-fn loss_by_retention_size(topic: &CopiedTopic) -> Option<Loss> {
+fn loss_by_retention_size(topic: &CopiedTopic) -> Option<ConfigEffect> {
     let key = "retention.bytes";
     let target_bytes = limit(&topic.target_configs, key)?;
     let larger = if topic.restored_bytes.is_some_and(|bytes| target_bytes < bytes) {
@@ -233,21 +254,21 @@ fn loss_by_retention_size(topic: &CopiedTopic) -> Option<Loss> {
     };
 
     let size = human_bytes(target_bytes.unsigned_abs());
-    Some(Loss::new(format!("keeps only {size} per partition, less than the {larger}"), key, "-1"))
+    Some(ConfigEffect::new(format!("keeps only {size} per partition, less than the {larger}"), key, "-1"))
 }
 
-fn loss_by_compaction(topic: &CopiedTopic) -> Option<Loss> {
+fn loss_by_compaction(topic: &CopiedTopic) -> Option<ConfigEffect> {
     let only_target_compacts = has_policy(&topic.target_configs, "compact") == Some(true)
         && has_policy(&topic.source_configs, "compact") == Some(false);
     let effect = "keeps only the newest record of each key, unlike the source";
-    only_target_compacts.then(|| Loss::new(effect, "cleanup.policy", "delete"))
+    only_target_compacts.then(|| ConfigEffect::new(effect, "cleanup.policy", "delete"))
 }
 
-fn loss_by_message_size(topic: &CopiedTopic) -> Option<Loss> {
+fn loss_by_message_size(topic: &CopiedTopic) -> Option<ConfigEffect> {
     let key = "max.message.bytes";
     let source_bytes = limit(&topic.source_configs, key)?;
     is_exceeded_in_target(topic, key, source_bytes)
-        .then(|| Loss::new("rejects large records that the source accepts", key, source_bytes))
+        .then(|| ConfigEffect::new("rejects large records that the source accepts", key, source_bytes))
 }
 
 /// Returns true if the target is known to have a limit below this value.
@@ -286,7 +307,7 @@ mod tests {
         };
         let key =
             |text: String| text.rsplit("; ").next().and_then(|end| end.split('=').next()).unwrap().to_owned();
-        losses_of(&topic, 10 * DAY).into_iter().map(key).collect()
+        losses_of(&topic, 10 * DAY).into_iter().map(|finding| key(finding.text)).collect()
     }
 
     #[test]
@@ -331,6 +352,33 @@ mod tests {
         ] {
             assert_eq!(warned_keys(&[(key, value)]), [key]);
         }
+    }
+
+    #[test]
+    fn overdue_records_of_a_backup_are_a_loss_only_if_the_source_would_keep_them_or_none_stays() {
+        let restore = |source_days: i64, newest_day: i64| {
+            let configs = |days: i64| {
+                [
+                    ("cleanup.policy".to_owned(), "delete".to_owned()),
+                    ("retention.ms".to_owned(), (days * DAY).to_string()),
+                ]
+                .into()
+            };
+            let topic = CopiedTopic {
+                name: "t".to_owned(),
+                offsets: 1,
+                has_other_records: false,
+                oldest_ms: Some(0),
+                newest_ms: Some(newest_day * DAY),
+                missed_tombstones: 0,
+                restored_bytes: Some(100),
+                source_configs: configs(source_days),
+                target_configs: configs(7),
+            };
+            losses_of(&topic, 10 * DAY)[0].kind.name()
+        };
+
+        assert_eq!([restore(7, 9), restore(30, 9), restore(7, 1)], ["note", "consequence", "consequence"]);
     }
 
     #[test]

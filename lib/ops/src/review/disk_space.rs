@@ -1,7 +1,7 @@
 //! Checks that the disks of each broker can take the replicas that move to them.
 //!
-//! Moves are refused if they do not fit in the best case. They get a warning if they do not fit in a worse case, or if a size
-//! is unknown. No warning raises the risk or outdates a saved plan, because free space changes all the time.
+//! Moves are refused if they do not fit in the best case. They need a confirmation if they do not fit in a worse case.
+//! No finding outdates a saved plan, because free space changes all the time.
 
 use std::collections::BTreeMap;
 
@@ -9,15 +9,14 @@ use kr_text::list::comma_separated;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
-use super::verdict::{Review, Warning};
+use super::verdict::Review;
 use crate::change::Change;
 use crate::cluster::disks::{Sharing, Volume, volumes};
+use crate::finding::{Finding, Loss, Mistake};
 use crate::reassign::disk_demand::{Demand, Disks, Incoming, Wave, receivers};
 
-const HINTS: &[&str] = &[
-    "free some space first, or move less data there; see `kr logdir list`",
-    "to risk a full disk, which can stop the broker, use --unsafe",
-];
+const HINT: &str =
+    "a full disk can stop the broker: free some space first, or move less data there; see `kr logdir list`";
 
 /// Assumptions about what a broker does not report.
 #[derive(Clone, Copy)]
@@ -49,9 +48,9 @@ const WORSE_CASES: [(Scenario, &str); 3] = [
     ),
 ];
 
-/// Adds the refusals and warnings about disk space for all moves among the changes.
+/// Adds the findings about disk space for all moves among the changes.
 pub fn check(changes: &[Change], disks: &Disks, review: &mut Review) {
-    let mut warnings = Vec::new();
+    let mut findings = Vec::new();
     let mut unchecked: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();
     for broker in receivers(changes) {
         let demand = Demand::new(broker, changes, disks);
@@ -62,37 +61,36 @@ pub fn check(changes: &[Change], disks: &Disks, review: &mut Review) {
         if let Some(shortage) = find_shortage(&demand, BEST_CASE) {
             let reason =
                 format!("broker {broker} would run out of disk space: {}", shortage.describe(&demand));
-            review.refuse_as(Warning::unsaved(reason), HINTS);
+            review.report([Finding::mistake(Mistake::DiskSpace, reason).hint(HINT).unsaved()]);
             continue;
         }
-        warnings.extend(warning(broker, &demand));
+        findings.extend(possible_shortage(broker, &demand));
         if let Some(reason) = missing_data(&demand, disks) {
             unchecked.entry(reason).or_default().push(broker);
         }
     }
 
-    review.warn(warnings);
-    review.warn(unchecked.into_iter().map(|(reason, brokers)| {
+    review.report(findings);
+    review.report(unchecked.into_iter().map(|(reason, brokers)| {
         let noun = if brokers.len() == 1 { "broker" } else { "brokers" };
-        Warning::advice(format!(
+        Finding::note(format!(
             "cannot check the disk space of {noun} {}: {reason}",
             comma_separated(&brokers)
         ))
     }));
 }
 
-fn warning(broker: NodeId, demand: &Demand<'_>) -> Option<Warning> {
+fn possible_shortage(broker: NodeId, demand: &Demand<'_>) -> Option<Finding> {
     for (scenario, condition) in WORSE_CASES {
         if let Some(shortage) = find_shortage(demand, scenario) {
             let figures = shortage.describe(demand);
-            return Some(Warning::unsaved(format!(
-                "broker {broker} may run out of disk space {condition}: {figures}"
-            )));
+            let text = format!("broker {broker} may run out of disk space {condition}: {figures}");
+            return Some(Finding::consequence(Loss::Availability, text).unsaved());
         }
     }
 
     find_shortage(demand, Scenario { keeps_reserve: true, ..BEST_CASE })?;
-    Some(Warning::advice(format!("the moves leave less than a tenth of a disk free on broker {broker}")))
+    Some(Finding::note(format!("the moves leave less than a tenth of a disk free on broker {broker}")))
 }
 
 fn missing_data(demand: &Demand<'_>, disks: &Disks) -> Option<&'static str> {

@@ -10,11 +10,14 @@ use kr_wire::ids::NodeId;
 
 use super::predict::{self, Placement};
 use super::state::State;
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
+use crate::finding::{Finding, Loss, Mistake};
 
-/// Hint of the refusals that protect the most complete replica.
-pub const ELECT_FIRST: &str =
-    "bring its brokers back, or first elect its most complete replica; see `kr partition explain`";
+/// Returns the mistake of a step other than an election that leads to the loss of [`erased_records`].
+pub fn erases_log(loss: String) -> Finding {
+    Finding::mistake(Mistake::ErasesLog, loss)
+        .hint("bring its brokers back, or first elect its most complete replica; see `kr partition explain`")
+}
 
 /// Describes an election, and sets the new leaders in the predicted state. Refuses an unclean election that would pick a
 /// replica that is known to be behind another running one.
@@ -30,10 +33,16 @@ pub fn elect(
     };
 
     if election == Election::Unclean && !partitions.is_empty() {
-        review.warn(["records that exist only on the last in-sync replicas are lost permanently".to_owned()]);
-        review.warn(partitions.iter().filter_map(|name| survivors(name, state)).map(Warning::predicted));
+        let loss = |text| Finding::consequence(Loss::Records, text);
+        review.report([loss(
+            "records that exist only on the last in-sync replicas are lost permanently".to_owned(),
+        )]);
+        review.report(
+            partitions.iter().filter_map(|name| survivors(name, state)).map(|text| loss(text).predicted()),
+        );
         if let Some(reason) = partitions.iter().find_map(|name| erased_records(name, state)) {
-            review.refuse(reason, &["compare the replicas with `kr partition explain`, and try again"]);
+            review.report([Finding::mistake(Mistake::ErasesLog, reason)
+                .hint("compare the replicas with `kr partition explain`, and try again")]);
         }
     }
 
@@ -52,9 +61,9 @@ pub fn elect(
     step
 }
 
-/// Sets the leaders that are elected after the reassignments. Warns of those that cannot lead then.
+/// Sets the leaders that are elected after the reassignments. Notes those that cannot lead then.
 pub fn elect_after_moves(state: &mut State, review: &mut Review) {
-    let mut warnings = Vec::new();
+    let mut notes = Vec::new();
     for name in &state.elections_after_moves {
         predict::update(&mut state.facts, name, |placement, _| {
             placement.elect(Election::Preferred);
@@ -62,11 +71,11 @@ pub fn elect_after_moves(state: &mut State, review: &mut Review) {
                 && placement.partition.leader != Some(planned)
             {
                 let text = format!("broker {planned} cannot lead {name} as planned until it is in sync");
-                warnings.push((name.clone(), Warning::advice(text)));
+                notes.push((name.clone(), Finding::note(text)));
             }
         });
     }
-    review.warn_by_topic(warnings);
+    review.report_by_topic(notes);
 }
 
 fn survivors(name: &TopicPartition, state: &State) -> Option<String> {
@@ -106,7 +115,7 @@ pub fn erased_records(name: &TopicPartition, state: &State) -> Option<String> {
 
 /// Reports the offline partitions of a topic, or of all, for which a new `min.insync.replicas` makes the controller
 /// forget who may lead (`ClearElrRecord`). Without eligible leader replicas, the last leader stays in the ISR.
-pub fn forgotten_leaders(only: Option<&str>, state: &mut State) -> Vec<(TopicPartition, Warning)> {
+pub fn forgotten_leaders(only: Option<&str>, state: &mut State) -> Vec<(TopicPartition, Finding)> {
     let facts = &mut state.facts;
     let topics =
         only.map_or(&facts.topics[..], |name| predict::topic(facts, name).map_or(&[], std::slice::from_ref));
@@ -114,13 +123,13 @@ pub fn forgotten_leaders(only: Option<&str>, state: &mut State) -> Vec<(TopicPar
         let partitions = topic.partitions.iter().filter(|at| at.leader.is_none() && at.isr.is_empty());
         partitions.map(|at| TopicPartition::new(topic.name.as_str(), at.id))
     });
-    let warning = |name: TopicPartition| {
+    let finding = |name: TopicPartition| {
         let text = format!(
             "{name} has no leader, and a change of {MIN_ISR} erases its eligible leaders: it stays offline even when its brokers return; bring them back first"
         );
-        (name, Warning::from(text))
+        (name, Finding::consequence(Loss::Availability, text))
     };
-    let warnings: Vec<_> = offline.map(warning).collect();
-    facts.eligible.extend(warnings.iter().map(|(name, _)| (name.clone(), Vec::new())));
-    warnings
+    let findings: Vec<_> = offline.map(finding).collect();
+    facts.eligible.extend(findings.iter().map(|(name, _)| (name.clone(), Vec::new())));
+    findings
 }

@@ -9,8 +9,9 @@ use kr_text::count::counted;
 use kr_text::local_time::show_time;
 
 use super::state::State;
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
 use crate::change::{DeletedGroup, GroupOffsets, OffsetEdit, RemovedMember};
+use crate::finding::{Finding, Loss};
 
 /// Maximum number of partitions listed in the question.
 const EFFECTS_MAX: usize = 40;
@@ -36,20 +37,20 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
         rows.push(format!("and {more}; the table of --dry-run lists all"));
     }
 
-    review.warn(groups.iter().filter_map(redelivery));
+    review.report(groups.iter().filter_map(redelivery));
     effects.extend(groups.iter().filter_map(effect_on_share_group));
-    // The position of a group is unknown if its new offset is outside the log.
-    let is_outside =
-        |edit: &OffsetEdit| edit.after.as_ref().is_some_and(|new| edit.out_of_range == Some(new.offset.0));
-    if has_commits && !edits.iter().any(|(_, edit)| is_outside(edit)) {
+    if has_commits {
         // `skipped` is negative for records that are read again.
         let skips = edits.iter().map(|(_, edit)| edit.skipped);
         let read_again =
             skips.clone().map(|count| count.saturating_neg().max(0)).fold(0, i64::saturating_add);
         let skipped = skips.map(|count| count.max(0)).fold(0, i64::saturating_add);
         if !edits.iter().any(|(_, edit)| edit.redelivers) {
-            effects
-                .push(format!("in total, reads {} again and skips {skipped}", counted(read_again, "record")));
+            let bound = if skipped > 0 { "up to " } else { "" };
+            effects.push(format!(
+                "in total, reads {} again and skips {bound}{skipped}",
+                counted(read_again, "record")
+            ));
         } else if skipped > 0 {
             effects.push(format!("in total, skips up to {}", counted(skipped, "record")));
         }
@@ -76,12 +77,16 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
     }
 }
 
-fn redelivery(group: &GroupOffsets) -> Option<Warning> {
+fn redelivery(group: &GroupOffsets) -> Option<Finding> {
     let text = format!(
         "group \"{}\" may get acknowledged records again: all records from its new offsets on are delivered",
         group.group
     );
-    group.offsets.iter().any(|edit| edit.redelivers).then(|| Warning::unsaved(text))
+    group
+        .offsets
+        .iter()
+        .any(|edit| edit.redelivers)
+        .then(|| Finding::consequence(Loss::UnwantedRecords, text).unsaved())
 }
 
 fn effect_on_share_group(group: &GroupOffsets) -> Option<String> {
@@ -93,8 +98,8 @@ fn effect_on_share_group(group: &GroupOffsets) -> Option<String> {
     })
 }
 
-/// Returns a warning if a group may have unread records after the offsets that are deleted.
-pub(super) fn abandoned_records(group: &GroupOffsets, state: &State) -> Option<Warning> {
+/// Returns a consequence if a group may have unread records after the offsets that are deleted.
+pub(super) fn abandoned_records(group: &GroupOffsets, state: &State) -> Option<Finding> {
     let positions = state.deleted_positions.get(&group.group);
     let lag: TotalLag = group.deletions().map(|edit| positions?.get(&edit.partition)?.unread()).collect();
     if lag.partitions() == 0 || lag.exact() == Some(0) {
@@ -103,11 +108,12 @@ pub(super) fn abandoned_records(group: &GroupOffsets, state: &State) -> Option<W
 
     let config =
         if group.group_type == GroupType::Share { "share.auto.offset.reset" } else { "auto.offset.reset" };
-    Some(Warning::unsaved(format!(
+    let text = format!(
         "group \"{}\" abandons {}; keep the offsets if it should resume there, because without them {config} decides where it starts",
         group.group,
         describe_unread(lag)
-    )))
+    );
+    Some(Finding::consequence(Loss::UnreadRecords, text).unsaved())
 }
 
 /// Returns `group "a"` for one group, and otherwise their number.
@@ -129,8 +135,7 @@ fn effect(group: &str, edit: &OffsetEdit) -> String {
     match edit.skipped {
         0 => {}
         ..0 => parts.push(format!("reads {} again", counted(edit.skipped.saturating_neg(), "record"))),
-        skipped if edit.redelivers => parts.push(format!("skips up to {}", counted(skipped, "record"))),
-        skipped => parts.push(format!("skips {}", counted(skipped, "record"))),
+        skipped => parts.push(format!("skips up to {}", counted(skipped, "record"))),
     }
     parts.extend(edit.record_ms.map(|ms| format!("continues at {}", show_time(ms))));
     parts.extend(edit.out_of_range.map(|asked| format!("{asked} is out of range")));
@@ -139,7 +144,7 @@ fn effect(group: &str, edit: &OffsetEdit) -> String {
 
 pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review) -> Step {
     let hidden = "offsets in topics that this user may not describe are deleted too, and cannot be restored";
-    review.warn(state.hides_offsets.then(|| hidden.to_owned()));
+    review.report(state.hides_offsets.then(|| Finding::consequence(Loss::Undo, hidden)));
     let effect = |DeletedGroup { group, group_type, state, offsets }: &DeletedGroup| {
         format!(
             "{group}: {} group, {state}, offsets in {}",

@@ -9,23 +9,38 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
-use kr_health::checks::{self, Finding};
+use kr_health::checks;
 use kr_health::{Cause, CheckId, Facts, Family, Severity, Target, diagnose};
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::topic_name;
 use kr_text::count::counted;
 
 use super::state::State;
-use super::verdict::{PredictedPartition, Review, Risk, Warning};
+use super::verdict::{PredictedPartition, Review, Risk};
 use super::{elections, predict, wait};
+use crate::change::Change;
+use crate::finding::{Finding, Loss};
 
 /// Checks whose findings in existing topics the steps report themselves, because they need a confirmation.
 const REPORTED_BY_STEPS: [CheckId; 3] =
     [CheckId::Offline, CheckId::UnderMinIsr, CheckId::UncleanElectionEnabled];
 
-/// Checks for the degrees of one problem, the worst first.
-const DEGREES: [CheckId; 4] =
-    [CheckId::Offline, CheckId::UnderMinIsr, CheckId::AtMinIsr, CheckId::UnderReplicated];
+/// Checks for too few in-sync replicas, the worst first.
+const ISR_DEGREES: &[CheckId] =
+    &[CheckId::Offline, CheckId::UnderMinIsr, CheckId::AtMinIsr, CheckId::UnderReplicated];
+
+/// Checks for a low replication factor, the worst first.
+const FACTOR_DEGREES: &[CheckId] =
+    &[CheckId::SingleReplica, CheckId::ReplicasBelowMinIsr, CheckId::ReplicasAtMinIsr];
+
+/// Checks whose new findings are only untidy, and lose nothing.
+const UNTIDY: [CheckId; 5] = [
+    CheckId::UnevenReplicas,
+    CheckId::StaleThrottle,
+    CheckId::DifferentSettings,
+    CheckId::SingleReplicaByDefault,
+    CheckId::MissingRacks,
+];
 
 /// Remembers the partitions that rejected writes before the changes, or that were reported.
 pub struct Judge<'a> {
@@ -77,7 +92,7 @@ impl Rejection {
         Some(Self { in_sync: partition.isr.len(), needed, length })
     }
 
-    fn warning(&self, name: &TopicPartition) -> Warning {
+    fn finding(&self, name: &TopicPartition) -> Finding {
         let until = if self.length == Length::Lasting { "" } else { " until its new replicas are copied" };
         let in_sync = counted(self.in_sync, "replica");
         let text = format!(
@@ -85,9 +100,10 @@ impl Rejection {
             self.needed
         );
 
-        let key =
-            format!("{name} rejects writes{}", if self.length == Length::Brief { " briefly" } else { until });
-        Warning::keyed(text, key)
+        if self.length == Length::Brief {
+            return Finding::note(text);
+        }
+        Finding::consequence(Loss::Availability, text).keyed(format!("{name} rejects writes{until}"))
     }
 }
 
@@ -98,7 +114,7 @@ impl<'a> Judge<'a> {
 
     /// Reports the partitions that reject writes for the first time.
     pub fn check_step(&mut self, state: &State, review: &mut Review) {
-        let mut warnings = Vec::new();
+        let mut findings = Vec::new();
         let mut is_any_temporary = false;
         for name in rejecting(&state.facts) {
             let is_new_topic = predict::topic(self.before, &name.topic).is_none();
@@ -109,25 +125,25 @@ impl<'a> Judge<'a> {
 
             review.raise(if rejection.length == Length::Brief { Risk::Careful } else { Risk::Lossy });
             is_any_temporary |= rejection.length != Length::Lasting;
-            warnings.push((name.clone(), rejection.warning(&name)));
+            findings.push((name.clone(), rejection.finding(&name)));
         }
 
-        if !warnings.is_empty() {
+        if !findings.is_empty() {
             review.effects.push(format!(
                 "below {MIN_ISR}, consumers do not see new records either, not even those with acks=1"
             ));
         }
-        review.warn_by_topic(warnings);
+        review.report_by_topic(findings);
         if is_any_temporary {
-            review.warn([Warning::advice(format!(
+            review.report([Finding::note(format!(
                 "to keep writing, lower {MIN_ISR} first, and raise it after the copy"
             ))]);
         }
     }
 
-    /// Advances the predicted state until all reassignments have run as far as they can. Warns of the problems that are new
+    /// Advances the predicted state until all reassignments have run as far as they can. Reports the problems that are new
     /// then, and stores the changed partitions in the review.
-    pub fn check_end(mut self, state: &mut State, review: &mut Review) {
+    pub fn check_end(mut self, state: &mut State, changes: &[Change], review: &mut Review) {
         // The changes are not responsible for what the reassignments of others lead to.
         let mut baseline = Cow::Borrowed(self.before);
         if !self.before.under_way.is_empty() {
@@ -138,34 +154,75 @@ impl<'a> Judge<'a> {
         predict::finish_moves(&mut state.facts);
         elections::elect_after_moves(state, review);
         self.check_step(state, review);
-        review.warn(unreachable_leaders(&baseline, &state.facts));
+        review.predicted = changed_partitions(self.before, &state.facts);
+        review.report(unreachable_leaders(&baseline, &state.facts));
 
         let causes = new_causes(&baseline, &state.facts);
-        review.warn(causes.iter().map(|cause| {
-            Warning::predicted_as(
-                &format!("{} of {}", cause.kind.name(), cause.target),
-                format!("afterwards, {}", cause.summary()),
-            )
+        // A new topic or a throttle takes nothing from the partitions that exist.
+        let is_loss = !review.predicted.is_empty();
+        review.report(causes.iter().map(|cause| {
+            let text = format!("afterwards, {}", cause.summary());
+            let finding =
+                if is_loss { Finding::consequence(Loss::FaultTolerance, text) } else { Finding::note(text) };
+            finding.keyed(format!("{} of {}", cause.kind.name(), cause.target)).predicted()
         }));
 
-        for findings in new_findings(&baseline, &state.facts, &causes).into_values() {
-            review.warn(findings.iter().map(|Finding { check, symptom, .. }| {
-                Warning::predicted_as(
-                    &format!("{} of {}", check.id, symptom.subject),
-                    format!(
-                        "afterwards, {}: {} ({}; check {})",
-                        symptom.subject, check.title, symptom.evidence, check.id
-                    ),
-                )
-            }));
+        let chosen = chosen_factors(changes);
+        for found in new_findings(&baseline, &state.facts, &causes).into_values() {
+            review.report(found.iter().filter_map(|found| finding_of(found, self.before, &chosen)));
         }
-        review.predicted = changed_partitions(self.before, &state.facts);
     }
 }
 
-/// Warns of each broker that does not answer and becomes a leader. Perhaps only this machine cannot reach it.
-fn unreachable_leaders(before: &Facts, after: &Facts) -> Vec<Warning> {
-    let mut warnings = Vec::new();
+/// Returns the checks that only repeat the replication factor which the user has chosen, for each new topic.
+fn chosen_factors(changes: &[Change]) -> BTreeSet<(&str, CheckId)> {
+    let mut chosen = BTreeSet::new();
+    for change in changes {
+        let Change::CreateTopics(topics) = change else { continue };
+        for topic in
+            topics.iter().filter(|topic| topic.replication_factor.is_some() || !topic.assignments.is_empty())
+        {
+            // A minimum above the factor contradicts it if the user has chosen both.
+            let is_chosen = |check: &&CheckId| {
+                **check != CheckId::ReplicasBelowMinIsr || !topic.configs.contains_key(MIN_ISR)
+            };
+            chosen.extend(FACTOR_DEGREES.iter().filter(is_chosen).map(|check| (topic.name.as_str(), *check)));
+        }
+    }
+    chosen
+}
+
+/// Returns the finding for a check that fails after the changes. It omits a low replication factor that the user has chosen
+/// for a new topic.
+fn finding_of(
+    found: &checks::Finding,
+    before: &Facts,
+    chosen: &BTreeSet<(&str, CheckId)>,
+) -> Option<Finding> {
+    let checks::Finding { check, symptom, .. } = found;
+    let text = format!(
+        "afterwards, {}: {} ({}; check {})",
+        symptom.subject, check.title, symptom.evidence, check.id
+    );
+    let new_topic = match &symptom.subject {
+        Target::Topic(name) if predict::topic(before, name).is_none() => Some(name.as_str()),
+        _ => None,
+    };
+
+    let rejects_writes = matches!(check.id, CheckId::Offline | CheckId::UnderMinIsr);
+    let finding = match new_topic {
+        _ if rejects_writes => Finding::consequence(Loss::Availability, text),
+        Some(name) if chosen.contains(&(name, check.id)) => return None,
+        Some(_) => Finding::note(text),
+        None if UNTIDY.contains(&check.id) => Finding::note(text),
+        None => Finding::consequence(Loss::FaultTolerance, text),
+    };
+    Some(finding.keyed(format!("{} of {}", check.id, symptom.subject)).predicted())
+}
+
+/// Reports each broker that does not answer and becomes a leader. Perhaps only this machine cannot reach it.
+fn unreachable_leaders(before: &Facts, after: &Facts) -> Vec<Finding> {
+    let mut findings = Vec::new();
     for (&id, why) in after.unreachable.iter() {
         let gained = after.partitions().filter(|(topic, partition)| {
             let old = predict::topic(before, &topic.name).and_then(|old| old.partition(partition.id));
@@ -177,10 +234,11 @@ fn unreachable_leaders(before: &Facts, after: &Facts) -> Vec<Warning> {
                 "broker {id} does not answer ({why}), and becomes the leader of {}: clients that cannot reach it either will fail",
                 counted(count, "partition")
             );
-            warnings.push(Warning::predicted_as(&format!("unreachable leader {id}"), text));
+            let key = format!("unreachable leader {id}");
+            findings.push(Finding::consequence(Loss::Availability, text).keyed(key).predicted());
         }
     }
-    warnings
+    findings
 }
 
 /// Returns the alarms that did not exist before. A follower that lags behind another leader is still the same problem.
@@ -197,7 +255,7 @@ fn new_causes(before: &Facts, after: &Facts) -> Vec<Cause> {
 }
 
 /// Returns the new warnings and errors of each check that these causes do not explain, those of the user's topics first.
-fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<CheckId, Vec<Finding>> {
+fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<CheckId, Vec<checks::Finding>> {
     let mut serious_checks: Vec<_> =
         checks::checks().filter(|check| check.severity >= Severity::Warning).collect();
     // The sender restores the throttles of the moves that end.
@@ -241,10 +299,9 @@ fn new_findings(before: &Facts, after: &Facts, causes: &[Cause]) -> BTreeMap<Che
 
 /// Returns the checks that find a worse degree of the same problem.
 fn worse_degrees(check: CheckId) -> &'static [CheckId] {
-    match DEGREES.iter().position(|degree| *degree == check) {
-        Some(index) => &DEGREES[..index],
-        None => &[],
-    }
+    let worse =
+        |degrees: &'static [CheckId]| Some(&degrees[..degrees.iter().position(|degree| *degree == check)?]);
+    worse(ISR_DEGREES).or_else(|| worse(FACTOR_DEGREES)).unwrap_or_default()
 }
 
 /// Returns the existing partitions that end with other replicas, another leader or another minimum.
@@ -258,12 +315,15 @@ fn changed_partitions(before: &Facts, after: &Facts) -> Vec<PredictedPartition> 
     changed.collect()
 }
 
-/// Warns of the topics whose replicas or `min.insync.replicas` could not be read.
-pub fn warn_of_unknown<'a>(topics: impl Iterator<Item = &'a str>, facts: &Facts, review: &mut Review) {
+/// Reports the topics whose replicas or `min.insync.replicas` could not be read.
+pub fn report_unknown<'a>(topics: impl Iterator<Item = &'a str>, facts: &Facts, review: &mut Review) {
     let is_unknown =
         |name: &&str| predict::topic(facts, name).is_none_or(|topic| facts.min_isr(topic).is_none());
-    let warning = |name| {
-        format!("topic \"{name}\" may stop taking writes: its in-sync replicas or its {MIN_ISR} are unknown")
+    let finding = |name| {
+        let text = format!(
+            "topic \"{name}\" may stop taking writes: its in-sync replicas or its {MIN_ISR} are unknown"
+        );
+        Finding::consequence(Loss::Unchecked, text)
     };
-    review.warn(topics.filter(is_unknown).collect::<BTreeSet<_>>().into_iter().map(warning));
+    review.report(topics.filter(is_unknown).collect::<BTreeSet<_>>().into_iter().map(finding));
 }

@@ -6,10 +6,17 @@ use kr_health::nodes::Settings;
 
 use super::verdict::Risk;
 use crate::config::key_change::KeyChange;
+use crate::finding::Loss;
 use crate::topic::retention::parse_limit;
 
 /// Consequence of a shorter retention.
 pub const DELETES: &str = "older records will be deleted";
+
+/// Consequence of a limit that is too low for ordinary records.
+pub const REJECTS_EVERY_BATCH: &str = "the limit is in bytes, so nearly all writes will be rejected";
+
+/// Size of a batch with one record of about 30 bytes. The header of a batch alone has 61.
+const TINY_BATCH_BYTES: i64 = 100;
 
 /// Bytes of a batch before its length. The default of `max.message.bytes` exceeds 1 MiB by these.
 const LOG_OVERHEAD: i64 = 12;
@@ -22,6 +29,33 @@ const CONNECTION_KEYS: [&str; 5] = [
     "sasl.enabled.mechanisms",
     "ssl.client.auth",
 ];
+
+/// Direct effect of a config.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Effect {
+    /// Description.
+    pub text: &'static str,
+    /// Loss; `None` if the effect is only the meaning of the config.
+    pub loss: Option<Loss>,
+    /// Risk of the step, also if the effect is not reported.
+    pub risk: Risk,
+    /// True if it is not worth reporting for a topic without records.
+    pub needs_records: bool,
+}
+
+impl Effect {
+    fn deletion(text: &'static str) -> Self {
+        Self { text, loss: Some(Loss::Records), risk: Risk::Lossy, needs_records: true }
+    }
+
+    fn limit(text: &'static str) -> Self {
+        Self { text, loss: None, risk: Risk::Careful, needs_records: true }
+    }
+
+    fn outage(text: &'static str) -> Self {
+        Self { text, loss: Some(Loss::Availability), risk: Risk::Careful, needs_records: false }
+    }
+}
 
 /// Returns the cleanup policy without which a topic config has no effect, if the topic is known to lack it.
 pub fn missing_policy(key: &str, topic: &Settings) -> Option<&'static str> {
@@ -41,7 +75,7 @@ fn limit(value: Option<&str>) -> Option<i64> {
 }
 
 /// Returns the consequences of a change for a topic that then has these configs. Unknown values count as a loss.
-pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str)> {
+pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<Effect> {
     // A config has no effect on a topic without the cleanup policy that it belongs to.
     let Some(key) = change.topic_key().filter(|key| missing_policy(key, topic).is_none()) else {
         return Vec::new();
@@ -52,45 +86,59 @@ pub fn of_topic(change: &KeyChange, topic: &Settings) -> Vec<(Risk, &'static str
     let is_lower = is_lower_limit(before, after);
 
     let sooner = "compacted topics will lose the old values of their keys sooner";
-    let loss = |text| vec![(Risk::Lossy, text)];
-    let warning = |text| vec![(Risk::Careful, text)];
+    let loss = |text| vec![Effect::deletion(text)];
+    let note = |text| vec![Effect::limit(text)];
+    let outage = |text| vec![Effect::outage(text)];
     match key {
         "retention.ms" | "retention.bytes" | "delete.retention.ms" if may_be_lower_limit(before, after) => {
             loss(DELETES)
         }
         "cleanup.policy" if may_add_policy("compact", before, after) => {
-            [loss(DELETES), warning("new records without a key will be rejected")].concat()
+            let keyless = Effect {
+                needs_records: true,
+                ..Effect::outage("new records without a key will be rejected")
+            };
+            vec![Effect::deletion(DELETES), keyless]
         }
         "cleanup.policy" if may_add_policy("delete", before, after) && !has_unlimited_retention(topic) => {
             loss(DELETES)
         }
         "min.compaction.lag.ms" if is_lower => loss(sooner),
-        "max.compaction.lag.ms" if is_lower => warning(sooner),
+        "max.compaction.lag.ms" if is_lower => note(sooner),
         "remote.storage.enable" if before == Some("true") && after != before => {
             loss("records in remote storage will be deleted")
         }
         "remote.log.delete.on.disable" if after == Some("true") => {
-            warning("disabling remote storage will delete its records")
+            note("disabling remote storage will delete its records")
         }
         "unclean.leader.election.enable" if after == Some("true") && after != before => {
-            loss("acknowledged records may be lost if a leader fails")
+            vec![Effect {
+                needs_records: false,
+                ..Effect::deletion("acknowledged records may be lost if a leader fails")
+            }]
         }
-        "max.message.bytes" if is_lower => warning("larger record batches will be rejected"),
-        "max.message.bytes" | "segment.bytes" if allows_batch_above_segment(topic) => warning(
+        _ if rejects_every_batch(key, after) => outage(REJECTS_EVERY_BATCH),
+        "max.message.bytes" if is_lower => note("larger record batches will be rejected"),
+        "max.message.bytes" | "segment.bytes" if allows_batch_above_segment(topic) => outage(
             "batches above segment.bytes will be rejected despite max.message.bytes, and new replicas cannot copy them",
         ),
         "segment.ms" if is_lower && limit(after) < Some(10_000) => {
-            warning("so many segments can use up the open files of the brokers")
+            outage("so many segments can use up the open files of the brokers")
         }
         "message.timestamp.before.max.ms"
         | "message.timestamp.after.max.ms"
         | "message.timestamp.difference.max.ms"
             if is_lower =>
         {
-            warning("records whose timestamps differ more from the broker's time will be rejected")
+            note("records whose timestamps differ more from the broker's time will be rejected")
         }
         _ => Vec::new(),
     }
+}
+
+/// Returns true if a topic config allows so few bytes that it is probably meant in another unit.
+pub fn rejects_every_batch(key: &str, value: Option<&str>) -> bool {
+    key == "max.message.bytes" && limit(value).is_some_and(|bytes| bytes <= TINY_BATCH_BYTES)
 }
 
 /// Returns true if both values are known, and the new limit is lower.
@@ -131,7 +179,7 @@ fn limit_of(topic: &Settings, key: &str) -> Option<i64> {
 }
 
 /// Returns the consequence of a broker config for connections.
-pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
+pub fn of_connections(change: &KeyChange) -> Option<Effect> {
     let is_broker_config = matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault);
     if !is_broker_config || change.before == change.after {
         return None;
@@ -139,7 +187,7 @@ pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
 
     let has_key = |key: &&str| change.key.ends_with(key);
     if CONNECTION_KEYS.iter().any(has_key) {
-        return Some((Risk::Careful, "clients and other brokers may no longer be able to connect"));
+        return Some(Effect::outage("clients and other brokers may no longer be able to connect"));
     }
 
     // The overrides are a list of `HOST:NUMBER`.
@@ -153,15 +201,16 @@ pub fn of_connections(change: &KeyChange) -> Option<(Risk, &'static str)> {
     let counts_all = ["max.connections", "max.connections.per.ip"].iter().any(has_key);
     match new_limit {
         // A broker needs several connections to each other one, and so does a single client.
-        ..5 if counts_all => {
-            Some((Risk::Lossy, "this locks out clients and other brokers, and also the undo of this change"))
-        }
-        ..50 if counts_all => Some((Risk::Careful, "further connections will be rejected, also those of kr")),
+        ..5 if counts_all => Some(Effect {
+            risk: Risk::Lossy,
+            ..Effect::outage("this locks out clients and other brokers, and also the undo of this change")
+        }),
+        ..50 if counts_all => Some(Effect::outage("further connections will be rejected, also those of kr")),
         ..5 if has_key(&"max.connections.per.ip.overrides") => {
-            Some((Risk::Careful, "clients on these hosts will be locked out"))
+            Some(Effect::outage("clients on these hosts will be locked out"))
         }
         ..5 if has_key(&"max.connection.creation.rate") => {
-            Some((Risk::Careful, "clients will time out while they connect"))
+            Some(Effect::outage("clients will time out while they connect"))
         }
         _ => None,
     }

@@ -5,15 +5,14 @@ use kr_text::list::comma_separated;
 
 use super::verdict::{Review, Risk, Step};
 use crate::change::GeneratedLoad;
+use crate::finding::{Finding, Loss};
 
 pub(super) fn generate(load: &GeneratedLoad, review: &mut Review) -> Step {
     let GeneratedLoad { topic, amount, is_temporary, groups, knows_all_groups, replaces_values } = load;
-    let is_harmless = groups.is_empty() && *knows_all_groups && !replaces_values;
-    let risk = if is_harmless { Risk::Careful } else { Risk::Lossy };
     let mut step = Step {
         effects: vec![format!("writes {amount}")],
         targets: vec![topic.clone()],
-        ..Step::new(format!("write generated records to \"{topic}\""), Operation::PRODUCE, risk)
+        ..Step::new(format!("write generated records to \"{topic}\""), Operation::PRODUCE, Risk::Careful)
     };
 
     if *is_temporary {
@@ -24,15 +23,18 @@ pub(super) fn generate(load: &GeneratedLoad, review: &mut Review) -> Step {
 
     step.effects.push(format!("the records stay in {topic}, and count towards its retention.bytes"));
     if *replaces_values {
-        review
-            .warn([format!("compaction of \"{topic}\" deletes the real records that have a generated key")]);
+        let text = format!("compaction of \"{topic}\" deletes the real records that have a generated key");
+        review.report([Finding::consequence(Loss::Records, text)]);
     }
     if !groups.is_empty() {
-        review
-            .warn([format!("these groups will process the generated records: {}", comma_separated(groups))]);
+        let text = format!("these groups will process the generated records: {}", comma_separated(groups));
+        review.report([Finding::consequence(Loss::UnwantedRecords, text)]);
     }
     if !knows_all_groups {
-        review.warn([format!("cannot list all groups that read \"{topic}\"")]);
+        review.report([Finding::consequence(
+            Loss::Unchecked,
+            format!("cannot list all groups that read \"{topic}\""),
+        )]);
     }
     step
 }

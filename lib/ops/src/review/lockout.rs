@@ -27,6 +27,8 @@ pub struct Lockout {
     pub right: Right,
     /// True if an ACL has granted exactly this operation, and not all of them.
     pub is_explicit: bool,
+    /// True if no ACL has granted it, because the resource was open to everyone.
+    pub was_open: bool,
 }
 
 impl fmt::Display for Lockout {
@@ -139,6 +141,7 @@ impl<'a> Comparison<'a> {
             host: named(identity.host),
             right: right.clone(),
             is_explicit: matches!(identity.verdict(right, &self.old), AclVerdict::Allowed(acl) if acl.operation == right.operation),
+            was_open: matches!(identity.verdict(right, &self.old), AclVerdict::NoAcls),
         })
     }
 

@@ -1,4 +1,4 @@
-//! The one review of all changes. It derives their risk, warnings and refusals from the state after each step.
+//! The one review of all changes. It derives their risk and their [`crate::finding`]s from the state after each step.
 //!
 //! ```text
 //! Intent -> read (the state that it touches) -> review (pure) -> Review
@@ -21,6 +21,7 @@ pub(crate) mod keys;
 mod limits;
 mod load;
 mod lockout;
+mod missing_topics;
 mod moves;
 mod nodes;
 mod predict;
@@ -29,7 +30,6 @@ mod resend;
 mod schemas;
 pub mod shown;
 pub mod state;
-mod stray_words;
 #[cfg(test)]
 mod tests;
 mod topics;
@@ -42,10 +42,12 @@ use kr_client::safety::Operation;
 
 pub use self::access::check_password;
 use self::state::State;
+pub use self::users::mistaken_entity;
 use self::verdict::Step;
-pub use self::verdict::{Review, Risk};
+pub use self::verdict::{Review, Risk, override_hint};
 use crate::change::{Change, Intent, Source};
 use crate::error::OpsError;
+use crate::finding::FindingType;
 use crate::identity::Identities;
 
 /// Changes with their review. Only these can be sent, and they cannot be edited any more.
@@ -89,6 +91,9 @@ fn review(before: &State, intent: &Intent) -> Review {
     let mut state = before.clone();
     let mut judge = judge::Judge::new(&before.facts);
     let mut actions = Vec::new();
+    for of_kind in intent.findings.chunk_by(|one, other| one.kind == other.kind) {
+        review.report(of_kind.iter().cloned());
+    }
 
     for (index, change) in intent.changes.iter().enumerate() {
         wait::expect(change, &mut state, &mut review);
@@ -103,8 +108,8 @@ fn review(before: &State, intent: &Intent) -> Review {
         access::check(before, &state, intent, index, &mut review);
     }
 
-    judge.check_end(&mut state, &mut review);
-    moves::warn_of_stalled(&state, &mut review);
+    judge.check_end(&mut state, &intent.changes, &mut review);
+    moves::report_stalled(&state, &mut review);
     if let Some(disks) = &before.disks {
         disk_space::check(&intent.changes, disks, &mut review);
     }
@@ -113,25 +118,36 @@ fn review(before: &State, intent: &Intent) -> Review {
     if let Some(targets) = &intent.targets {
         review.targets.clone_from(targets);
     }
-    if !intent.side_effects.is_empty() {
-        review.warn(intent.side_effects.iter().cloned().map(verdict::Warning::predicted));
-        review.raise(Risk::Lossy);
-    }
+    apply_findings(intent, &mut review);
+    review
+}
+
+/// Lets the type of each finding decide: a consequence needs a confirmation, and a mistake stops the change.
+fn apply_findings(intent: &Intent, review: &mut Review) {
     if intent.source == Source::Computed {
         review.raise(Risk::Careful);
     }
-    if intent.is_unsafe {
-        // With `--unsafe`, refusals become warnings.
-        let overridden = std::mem::take(&mut review.refusals).into_iter();
-        review.warn(overridden.map(|refusal| refusal.if_overridden));
+
+    // Kafka's scripts do what they are told, so only the risk of their steps counts.
+    let is_script = intent.source == Source::Script;
+    let has_consequence =
+        review.all_findings().any(|finding| matches!(finding.kind, FindingType::Consequence(_)));
+    // The record editor always asks, and its question has a key that avoids the consequence.
+    let is_edit = matches!(intent.changes.as_slice(), [Change::WriteRecord(_)]);
+    if !is_script && !is_edit && (has_consequence || !review.dormant_keys.is_empty()) {
+        review.raise(Risk::Lossy);
     }
-    review
+
+    let takes_any_input = is_script || intent.undoes.is_some();
+    review.refuse_mistakes(|mistake| {
+        intent.overrides.contains(mistake) || takes_any_input && mistake.is_wrong_input()
+    });
 }
 
 /// Describes one step, and applies it to the state.
 fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
     match change {
-        Change::CreateTopics(topics) => topics::create(topics, state),
+        Change::CreateTopics(topics) => topics::create(topics, state, review),
         Change::AddPartitions(increases) => topics::add_partitions(increases, state, review),
         Change::TrimPartitions(trims) => topics::trim(trims, state, review),
         Change::DeleteTopics(topics) => topics::delete(topics, state, review),
@@ -152,7 +168,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::ExpireTokens(tokens, _) => users::expire_tokens(tokens),
         Change::CreateGroups(groups) => Step { risk: Risk::Routine, ..groups::set_offsets(groups, review) },
         Change::SetOffsets(groups) => {
-            review.warn(groups.iter().filter_map(|group| groups::abandoned_records(group, state)));
+            review.report(groups.iter().filter_map(|group| groups::abandoned_records(group, state)));
             groups::set_offsets(groups, review)
         }
         Change::CopyRecords(copy) => copies::copy(copy, review),

@@ -14,10 +14,11 @@ use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
 use super::state::State;
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
 use super::{elections, judge, predict};
 use crate::change::{DirectoryMove, ReplicaMoves};
 use crate::cluster::disks::locate;
+use crate::finding::{Finding, Loss, Mistake};
 use crate::reassign::cost::CostSummary;
 use crate::reassign::earlier_runs::has_same_brokers;
 use crate::reassign::plan::{CORDON_HINT, Move, cost_of_copies};
@@ -29,7 +30,7 @@ const ONE_FETCH_BYTES: u64 = 1 << 20;
 /// Maximum number of partitions that the review of a reassignment names.
 const PARTITIONS_NAMED: usize = 10;
 
-/// Describes a reassignment, adds its warnings and refusals to the review, and starts its moves in the predicted state.
+/// Describes a reassignment, adds its findings to the review, and starts its moves in the predicted state.
 pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> Step {
     let mut step = start_moves(wanted, state, review);
     if wanted.elections.is_empty() {
@@ -81,7 +82,7 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
         step.operations.push(Operation::BROKER_CONFIG);
     }
 
-    warn(wanted, state, review);
+    report_effects(wanted, state, review);
     check_age(wanted, state, review);
     check_possible(moves, state, review);
 
@@ -93,7 +94,7 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
         if loss_after != loss_before
             && let Some(reason) = loss_after
         {
-            review.refuse(reason, &[elections::ELECT_FIRST]);
+            review.report([elections::erases_log(reason)]);
         }
 
         // A throttle cannot delay a replica that has nothing to copy.
@@ -106,14 +107,15 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
 
 /// Refuses the moves that the controller rejects, or that would give up the only replicas that are in sync.
 fn check_possible(moves: &[Move], state: &State, review: &mut Review) {
+    let impossible = |reason| Finding::mistake(Mistake::ImpossibleMove, reason);
     let moves = || moves.iter().filter(|change| change.from != change.to);
     if let Some(reason) = moves().find_map(|change| change.cordon(|id| state.cordoned.contains(&id))) {
-        review.refuse(reason, &[CORDON_HINT]);
+        review.report([impossible(reason).hint(CORDON_HINT)]);
     }
     if state.facts.profile.follows(Rule::RejectsMoveToDeadBroker)
         && let Some(reason) = moves().find_map(|change| onto_dead_broker(change, state))
     {
-        review.refuse(reason, &["start that broker, or choose another one"]);
+        review.report([impossible(reason).hint("start that broker, or choose another one")]);
     }
 
     let loses_isr = |Move { partition: name, to, .. }: &&Move| {
@@ -123,13 +125,12 @@ fn check_possible(moves: &[Move], state: &State, review: &mut Review) {
         })
     };
     if let Some(Move { partition: name, .. }) = moves().find(loses_isr) {
-        review.refuse(
-            format!("the reassignment of {name} must be cancelled first, but none of its original replicas is in sync"),
-            &[
-                "wait until one of them is; see `kr reassign status`",
-                "if the leader is lost for good, first reassign the partition without its broker, with --no-wait",
-            ],
+        let reason = format!(
+            "the reassignment of {name} must be cancelled first, but none of its original replicas is in sync"
         );
+        review.report([impossible(reason).hint("wait until one of them is; see `kr reassign status`").hint(
+            "if the leader is lost for good, first reassign the partition without its broker, with --no-wait",
+        )]);
     }
 }
 
@@ -143,7 +144,7 @@ fn onto_dead_broker(change: &Move, state: &State) -> Option<String> {
 
 /// Reports the partitions that have changed since their plan was written. Kafka's own plans do not tell.
 fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, state: &State, review: &mut Review) {
-    let mut warnings = Vec::new();
+    let mut findings = Vec::new();
     for Move { partition: name, from, to, .. } in moves {
         let Some(planned) = requested.get(name) else { continue };
         // If a running move has replaced another one, its origin includes the new replicas of that one.
@@ -170,30 +171,35 @@ fn check_age(ReplicaMoves { moves, requested, .. }: &ReplicaMoves, state: &State
         };
 
         if shrinks && planned.planned_from.as_ref().is_some_and(|then| then.len() <= to.len()) {
-            return review.refuse(
-                format!("{text}, so it would lose replicas"),
-                &["create a new plan, or use --unsafe"],
-            );
+            let mistake =
+                Finding::mistake(Mistake::OutdatedPlan, format!("{text}, so it would lose replicas"));
+            return review.report([mistake.hint("create a new plan")]);
         }
-        warnings.push((name.clone(), Warning::predicted(text)));
+        let loss = if shrinks { Loss::FaultTolerance } else { Loss::SideEffect };
+        findings.push((name.clone(), Finding::consequence(loss, text).predicted()));
     }
-    review.warn_by_topic(warnings);
+    review.report_by_topic(findings);
 }
 
 /// Reports the moves of the changes that are still in progress in the end.
-pub fn warn_of_stalled(state: &State, review: &mut Review) {
+pub fn report_stalled(state: &State, review: &mut Review) {
     let stalled = |name: &TopicPartition| {
         let moving = predict::reassignment(&state.facts, name)?;
         let partition = predict::partition(&state.facts, name)?;
         let missing = comma_separated(moving.target().into_iter().filter(|id| !partition.isr.contains(id)));
         let reason =
             partition.leader.map_or("it has a leader".to_owned(), |_| format!("broker {missing} is back"));
-        Some((name.clone(), Warning::predicted(format!("the move of {name} cannot finish until {reason}"))))
+        let text = format!("the move of {name} cannot finish until {reason}");
+        Some((name.clone(), Finding::consequence(Loss::FaultTolerance, text).predicted()))
     };
-    review.warn_by_topic(state.own_moves.keys().filter_map(stalled).collect());
+    review.report_by_topic(state.own_moves.keys().filter_map(stalled).collect());
 }
 
-fn warn(ReplicaMoves { moves, how, earlier, .. }: &ReplicaMoves, state: &State, review: &mut Review) {
+fn report_effects(
+    ReplicaMoves { moves, how, earlier, .. }: &ReplicaMoves,
+    state: &State,
+    review: &mut Review,
+) {
     let count = |is: &dyn Fn(&Move) -> bool| {
         Some(moves.iter().filter(|change| is(change)).count())
             .filter(|count| *count > 0)
@@ -203,25 +209,27 @@ fn warn(ReplicaMoves { moves, how, earlier, .. }: &ReplicaMoves, state: &State, 
         predict::reassignment(&state.facts, &change.partition)
             .is_some_and(|moving| moving.target() != change.to)
     });
-    review.warn(
-        replaced.map(|partitions| format!("{partitions} already being reassigned: see `kr reassign status`")),
-    );
-    review.warn(unknown_order("an undo of this run", earlier.unknown_orders));
+    review.report(replaced.map(|partitions| {
+        Finding::consequence(
+            Loss::SideEffect,
+            format!("{partitions} already being reassigned: see `kr reassign status`"),
+        )
+    }));
+    review.report(unknown_order("an undo of this run", earlier.unknown_orders));
     if how.throttle.is_none() {
-        warn_of_speed(moves, state, review);
+        note_speed(moves, state, review);
     }
     let resized = moves.iter().filter(|change| change.adding().chain(change.removing()).next().is_some());
-    judge::warn_of_unknown(resized.map(|change| &*change.partition.topic), &state.facts, review);
+    judge::report_unknown(resized.map(|change| &*change.partition.topic), &state.facts, review);
 }
 
-/// Warns of large copies at full speed, and of copies that an existing throttle slows down.
-fn warn_of_speed(moves: &[Move], state: &State, review: &mut Review) {
+/// Notes large copies at full speed, and copies that an existing throttle slows down.
+fn note_speed(moves: &[Move], state: &State, review: &mut Review) {
     let (throttled, free): (Vec<Move>, Vec<Move>) =
         moves.iter().cloned().partition(|change| existing_throttle(change, state).is_some());
     if remaining_cost(&free, state).is_known_to_be_large() {
-        review.warn([Warning::advice(
-            "replicas are copied without a throttle, which can slow down clients; --throttle limits the rate"
-                .to_owned(),
+        review.report([Finding::note(
+            "replicas are copied without a throttle, which can slow down clients; --throttle limits the rate",
         )]);
     }
 
@@ -235,7 +243,7 @@ fn warn_of_speed(moves: &[Move], state: &State, review: &mut Review) {
         }
         None => String::new(),
     };
-    review.warn([Warning::advice(format!(
+    review.report([Finding::note(format!(
         "without --throttle, an existing throttle limits {} to {}/s{time}; see `kr throttle list`",
         counted(throttled.len(), "move"),
         human_bytes(rate)
@@ -332,7 +340,7 @@ pub fn cancel(
     state: &mut State,
     review: &mut Review,
 ) -> Step {
-    judge::warn_of_unknown(under_way.keys().map(|name| &*name.topic), &state.facts, review);
+    judge::report_unknown(under_way.keys().map(|name| &*name.topic), &state.facts, review);
     let mut orphans = Vec::new();
     for name in under_way.keys() {
         predict::update(&mut state.facts, name, |placement, facts| {
@@ -340,19 +348,19 @@ pub fn cancel(
             origins.get(name).into_iter().for_each(|origin| placement.reassign(origin, facts));
         });
         if predict::partition(&state.facts, name).is_some_and(|partition| partition.isr.is_empty()) {
-            orphans.push(format!(
-                "{name} is in sync only on its new replicas: acknowledged records may be lost"
-            ));
+            let text =
+                format!("{name} is in sync only on its new replicas: acknowledged records may be lost");
+            orphans.push(Finding::consequence(Loss::Records, text));
         }
     }
-    review.warn(orphans);
-    review.warn_by_topic(
+    review.report(orphans);
+    review.report_by_topic(
         under_way.iter().filter_map(|(name, moving)| extra_replicas(name, moving, state)).collect(),
     );
 
     let unordered =
         under_way.iter().filter(|(name, moving)| moving.origin().len() > 1 && !origins.contains_key(name));
-    review.warn(unknown_order("the cancellation", unordered.count()));
+    review.report(unknown_order("the cancellation", unordered.count()));
 
     let effect = |(name, moving): (&TopicPartition, &Reassignment)| {
         format!("{name}: drops {}", comma_separated(&moving.adding))
@@ -369,10 +377,10 @@ pub fn cancel(
     }
 }
 
-/// Warns that `way_back` may change preferred leaders. Kafka lists the replicas in the order of the running move.
-fn unknown_order(way_back: &str, partitions: usize) -> Option<Warning> {
+/// Notes that `way_back` may change preferred leaders. Kafka lists the replicas in the order of the running move.
+fn unknown_order(way_back: &str, partitions: usize) -> Option<Finding> {
     (partitions > 0).then(|| {
-        Warning::advice(format!(
+        Finding::note(format!(
             "{way_back} may give {} another preferred leader than before: only the journal of the first run and a plan \
              file of kr have the original order of the replicas",
             counted(partitions, "partition")
@@ -380,12 +388,12 @@ fn unknown_order(way_back: &str, partitions: usize) -> Option<Warning> {
     })
 }
 
-/// Warns if a cancellation keeps an unfinished replica of an earlier move, which a KRaft controller counts as an original one.
+/// Notes if a cancellation keeps an unfinished replica of an earlier move, which a KRaft controller counts as an original one.
 fn extra_replicas(
     name: &TopicPartition,
     moving: &Reassignment,
     state: &State,
-) -> Option<(TopicPartition, Warning)> {
+) -> Option<(TopicPartition, Finding)> {
     let after = predict::partition(&state.facts, name)?;
     let planned = moving.target().len();
     if after.replicas.len() <= planned {
@@ -400,7 +408,7 @@ fn extra_replicas(
         after.replicas.len(),
         operand(&name.topic)
     );
-    Some((name.clone(), Warning::advice(text)))
+    Some((name.clone(), Finding::note(text)))
 }
 
 pub fn between_directories(moves: &[DirectoryMove]) -> Step {

@@ -16,6 +16,7 @@ use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use crate::change::FeatureLevel;
 use crate::cluster::feature::format_level;
+use crate::finding::{Finding, Loss, Mistake};
 
 /// Describes an upgrade or downgrade of feature levels. Downgrades and irreversible upgrades count as lossy.
 pub fn set_features(
@@ -45,7 +46,9 @@ pub fn set_features(
         let unknown = format!(
             "topics without their own {MIN_ISR} get the value of the active controller, which may be 1; first run `kr broker config set --default {MIN_ISR}=N`"
         );
-        review.warn(state.cluster_min_isr.is_none().then_some(unknown));
+        review.report(
+            state.cluster_min_isr.is_none().then(|| Finding::consequence(Loss::FaultTolerance, unknown)),
+        );
     }
 
     let moves_voters = levels.iter().any(|level| level.name == KRAFT_VERSION);
@@ -90,10 +93,10 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
     let following = after.current();
     let majority = after.majority();
     if after.can_fail().is_none() {
-        review.refuse(
-            format!("only {following} of the remaining {voters} voters follow the leader, and {majority} must agree"),
-            &["see `kr quorum status`; use --unsafe to remove it anyway"],
+        let text = format!(
+            "only {following} of the remaining {voters} voters follow the leader, and {majority} must agree"
         );
+        review.report([Finding::mistake(Mistake::LostMajority, text).hint("see `kr quorum status`")]);
     }
 
     let mut effects = vec![format!(
@@ -113,38 +116,36 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
 }
 
 /// Describes the removal of a broker's registration, and removes the broker from the predicted state. Refuses it if the
-/// broker is running or the cluster uses ZooKeeper, and warns of the replicas that it still has.
+/// broker is running or the cluster uses ZooKeeper, and reports the replicas that it still has.
 pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> Step {
     if state.facts.profile.store == MetadataStore::ZooKeeper {
         let hint = "there is nothing to do: the registration ends when the broker stops";
-        review.refuse("the cluster uses ZooKeeper".to_owned(), &[hint]);
+        review.report([Finding::mistake(Mistake::LiveBroker, "the cluster uses ZooKeeper").hint(hint)]);
     } else if predict::is_live(&state.facts, id) {
-        review.refuse("it is running".to_owned(), &["stop it first, or use --unsafe"]);
+        review.report([Finding::mistake(Mistake::LiveBroker, "it is running").hint("stop it first")]);
     }
 
     let of_broker = || state.facts.partitions().filter(|(_, partition)| partition.replicas.contains(&id));
     let replicas = of_broker().count();
     let offline = of_broker().filter(|(_, partition)| partition.leader.is_none()).count();
-    review.warn((offline > 0).then(|| {
-        format!(
-            "broker {id} may have the last records of {}: first see `kr partition explain`",
-            counted(offline, "offline partition")
-        )
-    }));
+    if offline > 0 {
+        let partitions = counted(offline, "offline partition");
+        let text = format!(
+            "broker {id} may have the last records of {partitions}: first see `kr partition explain`"
+        );
+        review.report([Finding::consequence(Loss::Records, text)]);
+    }
 
     predict::remove_broker(&mut state.facts, id);
-    let assigned = || {
-        format!(
-            "{} still assigned to broker {id}: see `kr reassign plan drain {id}`",
-            counted(replicas, "replica")
-        )
-    };
-    review.warn((replicas > 0).then(assigned));
-    review.warn(
-        state
-            .hides_topics
-            .then(|| format!("broker {id} may have replicas of topics that this user may not describe")),
-    );
+    if replicas > 0 {
+        let replicas = counted(replicas, "replica");
+        let text = format!("{replicas} still assigned to broker {id}: see `kr reassign plan drain {id}`");
+        review.report([Finding::consequence(Loss::FaultTolerance, text)]);
+    }
+    if state.hides_topics {
+        let text = format!("broker {id} may have replicas of topics that this user may not describe");
+        review.report([Finding::consequence(Loss::Unchecked, text)]);
+    }
 
     unregister("broker", id, Operation::BROKER_UNREGISTER)
 }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::ClusterNode;
 use kr_client::admin::{
-    AclFilter, AclIndex, AclOperation, Bounds, ConfigTarget, ConsumedPartitions, Listing, NewTopic,
-    OffsetSpec, ResourceType, TopicPartition,
+    Acl, AclFilter, AclIndex, AclOperation, Bounds, ConfigTarget, ConsumedPartitions, Listing, NewTopic,
+    OffsetSpec, Permission, ResourceType, TopicPartition,
 };
 use kr_client::cluster_view::Topic;
 use kr_client::connection::{CertificateView, distinguished_name, identity};
@@ -20,6 +20,7 @@ use kr_kafka::configs::MIN_ISR;
 use kr_kafka::listener::SecurityProtocol;
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
+use kr_kafka::topic_name;
 use kr_maps::CollectMap;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::NodeId;
@@ -43,11 +44,14 @@ use crate::topic::measure::{self, Ends};
 use crate::topic::usage::known_readers;
 use crate::topic_creation::require_numbers;
 
-/// Maximum time to wait for data that only adds warnings.
+/// Maximum time to wait for data that only adds findings.
 const OPTIONAL_WAIT: Duration = Duration::from_secs(3);
 
 /// Maximum time to wait for a broker that may become a leader.
 const BROKER_WAIT: Duration = Duration::from_secs(2);
+
+/// Maximum number of topics whose visibility is checked to recognise a super user.
+const PROBES_MAX: usize = 10;
 
 /// Topic configs that decide the consequences of a reassignment. All configs of thousands of topics take much memory.
 const KEYS_OF_MOVES: &[&str] = &[MIN_ISR, REPLICAS[0], REPLICAS[1]];
@@ -78,7 +82,12 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
             }
             Change::AddPartitions(_) => {
                 let topics = Vec::from_iter(change.topics());
-                state.readers = optional(client, known_readers(client, &topics)).await.0;
+                let both = async {
+                    tokio::join!(known_readers(client, &topics), empty_topics(client, &topics, &state.facts))
+                };
+                let ((readers, _), empty) = optional(client, both).await;
+                state.readers = readers;
+                state.empty_topics.extend(empty);
             }
             Change::SetFeatures(_, levels) if enables_eligible_leaders(levels) => {
                 let mut values = optional(
@@ -93,14 +102,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
                 state.readers = readers;
                 state.hides_readers = !knows_all;
             }
-            Change::SetConfigs(changes, _) => {
-                state.expiring_records.extend(expiring_records(client, changes).await);
-                if changes.iter().any(|change| {
-                    matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault)
-                }) {
-                    read_broker_configs(client, &mut state.facts).await;
-                }
-            }
+            Change::SetConfigs(changes, _) => read_for_configs(client, changes, &mut state).await,
             Change::MoveReplicas(moves) if !moves.moves.is_empty() => {
                 let targets = moves.moves.iter().flat_map(|one| one.to.iter().copied()).collect();
                 state.cordoned.extend(optional(client, client.cordoned_brokers(targets)).await);
@@ -124,6 +126,20 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     identities.add_known_topics(client, changes);
     optional(client, identities.add_topics_of_offsets(client, changes)).await;
     Ok(State { identities, ..state })
+}
+
+/// Reads the records that new configs affect, and the configs of the brokers if these change.
+async fn read_for_configs(client: &Client, changes: &[KeyChange], state: &mut State) {
+    state.expiring_records.extend(expiring_records(client, changes).await);
+    let affected = topics_with_affected_records(changes);
+    let empty = optional(client, empty_topics(client, &affected, &state.facts)).await;
+    state.empty_topics.extend(empty);
+
+    let is_of_brokers =
+        |change: &KeyChange| matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault);
+    if changes.iter().any(is_of_brokers) {
+        read_broker_configs(client, &mut state.facts).await;
+    }
 }
 
 /// Reads the bounds of the logs in which committed offsets are deleted.
@@ -271,7 +287,7 @@ async fn read_fenced_brokers(client: &Client, topics: &[NewTopic], state: &mut S
     state.facts.brokers.extend(brokers.filter(|broker| !broker.is_in_service()));
 }
 
-/// Reads data that only adds warnings. A change needs neither the right to it nor the brokers that have it.
+/// Reads data that only adds findings. A change needs neither the right to it nor the brokers that have it.
 async fn optional<T: Default>(client: &Client, read: impl Future<Output = T>) -> T {
     client.without_gaps(timeout(client.patience(OPTIONAL_WAIT), read)).await.unwrap_or_default()
 }
@@ -317,6 +333,34 @@ async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) 
     let (mut configs, _) =
         optional(client, kr_collect::configs(client, &[ConfigTarget::Broker(broker)], Some(KEYS))).await;
     state.defaults = configs.pop_first().unwrap_or_default().1;
+}
+
+/// Returns those of these topics that are known to have no records.
+async fn empty_topics(client: &Client, names: &[&str], facts: &Facts) -> Vec<String> {
+    let topics: Vec<&Topic> = names.iter().filter_map(|name| predict::topic(facts, name)).collect();
+    if topics.is_empty() {
+        return Vec::new();
+    }
+
+    let ends = Ends::of(client, &measure::all_partitions(topics.iter().copied())).await;
+    topics
+        .into_iter()
+        .filter(|topic| ends.records(topic) == Some(0))
+        .map(|topic| topic.name.clone())
+        .collect()
+}
+
+/// Returns the topics whose existing records a config other than `retention.ms` may affect. That one has an exact count.
+fn topics_with_affected_records(changes: &[KeyChange]) -> Vec<&str> {
+    let affects_records = |change: &&KeyChange| {
+        let effects = limits::of_topic(change, &Settings::new());
+        change.key != "retention.ms" && effects.iter().any(|effect| effect.needs_records)
+    };
+    let names = changes.iter().filter(affects_records).filter_map(|change| match &change.target {
+        ConfigTarget::Topic(name) => Some(name.as_str()),
+        _ => None,
+    });
+    Vec::from_iter(names.collect::<BTreeSet<_>>())
 }
 
 /// Counts the records that are older than the shorter `retention.ms` of their topics. Unknown topics are left out.
@@ -406,15 +450,41 @@ async fn read_authorizer(client: &Client, access: &mut AccessState) -> Result<()
         // Old brokers do not report them. Without this right, no ACL changes.
         None => vec![(Right::on_cluster(AclOperation::Alter), true)],
     };
-    let sees_any_topic = client.hidden_topics(&[VISIBILITY_PROBE]).await?.is_empty();
-    access.caller.observed.push((Right::on_topic(AclOperation::Describe, VISIBILITY_PROBE), sees_any_topic));
+
+    let acls = AclIndex::new(&Vec::from_iter(access.acls.iter().flatten().cloned()), access.knows_subnets);
+    let mut probes = topics_of_others(access, &acls);
+    probes.push(VISIBILITY_PROBE);
+    let hidden = client.hidden_topics(&probes).await?;
+    let observed: Vec<_> = probes
+        .iter()
+        .map(|name| (Right::on_topic(AclOperation::Describe, name), !hidden.contains(*name)))
+        .collect();
+    access.caller.observed.extend(observed);
+
+    let sees_any_topic = !hidden.contains(VISIBILITY_PROBE);
     let configs = broker_configs(client).await;
     let authorizer = configs.as_deref().map_or_else(Authorizer::default, Authorizer::of);
-    let acls = AclIndex::new(&Vec::from_iter(access.acls.iter().flatten().cloned()), access.knows_subnets);
     let is_closed = !sees_any_topic && !acls.protects(ResourceType::Topic, VISIBILITY_PROBE);
     access.allow_everyone = authorizer.allow_everyone.or(is_closed.then_some(false));
     access.super_users = configs.as_deref().and_then(super_users);
     Ok(())
+}
+
+/// Returns some topic names that have ACLs, none of which allows anything to this user. Only a super user sees them.
+fn topics_of_others<'a>(access: &'a AccessState, index: &AclIndex) -> Vec<&'a str> {
+    let caller = &access.caller;
+    let is_own = |acl: &&Acl| {
+        let mut principals = caller.principal.iter().chain(&caller.likely_principals);
+        acl.permission == Permission::Allow
+            && (acl.principal == "User:*" || principals.any(|principal| *principal == acl.principal))
+    };
+
+    let of_topics = access.acls.iter().flatten().filter(|acl| acl.resource_type == ResourceType::Topic);
+    let names: BTreeSet<&str> = of_topics.map(|acl| acl.resource_name.as_str()).collect();
+    let is_of_others = |name: &&str| {
+        topic_name::check(name).is_ok() && !index.about(ResourceType::Topic, name).iter().any(is_own)
+    };
+    names.into_iter().filter(is_of_others).take(PROBES_MAX).collect()
 }
 
 /// Returns what the options of the connection tell about this user.

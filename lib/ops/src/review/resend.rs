@@ -9,6 +9,7 @@ use kr_text::count::counted;
 use super::keys;
 use super::verdict::{Review, Risk, Step};
 use crate::change::{Resend, ResendTarget, ResentKeys, WrittenRecord};
+use crate::finding::{Finding, Loss};
 use crate::keys::Doubt;
 
 /// Maximum number of groups that are named for a target.
@@ -20,8 +21,13 @@ pub(super) fn send(
     review: &mut Review,
 ) -> Step {
     let unknown = targets.iter().filter(|target| !target.knows_all_groups);
-    review.warn(unknown.map(|target| format!("cannot list all groups that read \"{}\"", target.topic)));
-    review.warn(keys.iter().flat_map(warnings_about_keys));
+    review.report(unknown.map(|target| {
+        Finding::consequence(
+            Loss::Unchecked,
+            format!("cannot list all groups that read \"{}\"", target.topic),
+        )
+    }));
+    review.report(keys.iter().flat_map(findings_about_keys));
 
     let mut step = if *skipped > 0 {
         let action = format!("skip {} of \"{source}\"", counted(*skipped, "record"));
@@ -55,9 +61,19 @@ pub(super) fn send(
     step
 }
 
-/// Returns one warning for each kind of finding, with the first record that has it.
-fn warnings_about_keys(ResentKeys { topic, doubtful, unchecked, .. }: &ResentKeys) -> Vec<String> {
-    // The first finding of each kind, its text, and the number of further records.
+/// Returns the finding for a doubt about the key of a record.
+fn finding_of(doubt: &Doubt, text: String) -> Finding {
+    let loss = match doubt {
+        Doubt::Outdated(..) | Doubt::Deleted(..) | Doubt::OtherValue(..) | Doubt::Vanished => Loss::Records,
+        Doubt::AlsoIn(_) | Doubt::NewerIn(_) | Doubt::Grown { .. } | Doubt::Guessed => Loss::KeyPlacement,
+        Doubt::Unstable | Doubt::Incomplete(_) => Loss::Unchecked,
+    };
+    Finding::consequence(loss, text)
+}
+
+/// Returns one finding for each kind of doubt, with the first record that has it.
+fn findings_about_keys(ResentKeys { topic, doubtful, unchecked, .. }: &ResentKeys) -> Vec<Finding> {
+    // The first doubt of each kind, its text, and the number of further records.
     let mut kinds: Vec<(&Doubt, String, u64)> = Vec::new();
     for (position, placement) in doubtful {
         for doubt in &placement.doubts {
@@ -71,16 +87,17 @@ fn warnings_about_keys(ResentKeys { topic, doubtful, unchecked, .. }: &ResentKey
         }
     }
 
-    let with_count = |(_, text, more): (&Doubt, String, u64)| match more {
-        0 => text,
-        _ => format!("{text} (also for {})", counted(more, "other key")),
+    let with_count = |(doubt, text, more): (&Doubt, String, u64)| match more {
+        0 => finding_of(doubt, text),
+        _ => finding_of(doubt, format!("{text} (also for {})", counted(more, "other key"))),
     };
-    let mut warnings: Vec<String> = kinds.into_iter().map(with_count).collect();
+    let mut findings: Vec<Finding> = kinds.into_iter().map(with_count).collect();
     if *unchecked > 0 {
         let records = counted(*unchecked, "record");
-        warnings.push(format!("did not check if \"{topic}\" has newer records for the keys of {records}"));
+        let text = format!("did not check if \"{topic}\" has newer records for the keys of {records}");
+        findings.push(Finding::consequence(Loss::Unchecked, text));
     }
-    warnings
+    findings
 }
 
 /// Describes the write of one record. Its content stays out of the review, and so out of the journal.
@@ -95,7 +112,7 @@ pub(super) fn write(record: &WrittenRecord, review: &mut Review) -> Step {
         is_repeated,
         group,
     } = record;
-    review.warn(match source_transaction {
+    let uncommitted = match source_transaction {
         TransactionState::Committed => None,
         TransactionState::Aborted => {
             Some("the original is in an aborted transaction; consumers will read this copy".to_owned())
@@ -103,7 +120,8 @@ pub(super) fn write(record: &WrittenRecord, review: &mut Review) -> Step {
         TransactionState::Pending => {
             Some("the original is in or behind an open transaction, and may be aborted".to_owned())
         }
-    });
+    };
+    review.report(uncommitted.map(|text| Finding::consequence(Loss::UnwantedRecords, text)));
 
     let topic = &target.topic;
     let action = match letter {
@@ -123,8 +141,12 @@ pub(super) fn write(record: &WrittenRecord, review: &mut Review) -> Step {
     match placement {
         Some(placement) => {
             step.effects.extend(keys::effects(placement, *is_tombstone));
-            review
-                .warn(placement.doubts.iter().map(|doubt| keys::warning(doubt, placement.is_policy_unknown)));
+            review.report(
+                placement
+                    .doubts
+                    .iter()
+                    .map(|doubt| finding_of(doubt, keys::warning(doubt, placement.is_policy_unknown))),
+            );
         }
         None => step.effects.extend(partition.map(|partition| format!("it goes to partition {partition}"))),
     }

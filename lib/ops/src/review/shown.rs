@@ -17,7 +17,7 @@ use crate::reassign::plan::Move;
 #[derive(Debug, Default)]
 pub struct ShownReview {
     risk: Risk,
-    /// Keys of the warnings, without their numbers.
+    /// Keys of the findings, without their numbers.
     consequences: BTreeSet<String>,
     targets: BTreeSet<String>,
     /// New replicas of the partitions that move.
@@ -55,7 +55,7 @@ impl ShownReview {
         self.offsets.get(&(group.to_owned(), partition.clone())).copied()
     }
 
-    /// Fails with exit code 6 if the changes do more, or more harm, than was shown. Other numbers in a warning do not count,
+    /// Fails with exit code 6 if the changes do more, or more harm, than was shown. Other numbers in a finding do not count,
     /// because they change all the time in a cluster that is in use.
     pub fn check(&self, reviewed: &Reviewed) -> Result<(), OpsError> {
         let Some(difference) = self.difference(reviewed) else { return Ok(()) };
@@ -66,8 +66,8 @@ impl ShownReview {
     fn difference(&self, reviewed: &Reviewed) -> Option<String> {
         let review = reviewed.review();
         let is_new = |key: &String| !self.consequences.contains(&without_numbers(key));
-        if let Some(warning) = review.warnings.iter().flatten().find(|one| one.keys.iter().any(is_new)) {
-            return Some(format!("the review did not show this: {}", warning.text));
+        if let Some(finding) = review.all_findings().find(|one| one.keys.iter().any(is_new)) {
+            return Some(format!("the review did not show this: {}", finding.text));
         }
         if let Some(target) = review.targets.iter().find(|target| !self.targets.contains(*target)) {
             return Some(format!("the review did not show a change of {target}"));

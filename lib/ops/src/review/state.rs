@@ -41,6 +41,8 @@ pub struct State {
     pub elections_after_moves: Vec<TopicPartition>,
     /// Upper bound of the records that a new `retention.ms` no longer keeps, by topic.
     pub expiring_records: BTreeMap<String, i64>,
+    /// Topics that are known to have no records. They are read only if records would make a change harmful.
+    pub empty_topics: BTreeSet<String>,
     /// Positions whose committed offsets are deleted, by group.
     pub deleted_positions: BTreeMap<String, Positions>,
     /// Groups that read the topics to trim or to grow.
@@ -70,6 +72,7 @@ impl Default for State {
             own_moves: BTreeMap::new(),
             elections_after_moves: Vec::new(),
             expiring_records: BTreeMap::new(),
+            empty_topics: BTreeSet::new(),
             deleted_positions: BTreeMap::new(),
             readers: Vec::new(),
             hides_readers: false,
@@ -104,6 +107,11 @@ impl AccessState {
     /// Returns true if a principal is known to be a super user.
     pub fn is_super_user(&self, principal: &str) -> bool {
         self.super_users.iter().flatten().any(|name| name == principal)
+    }
+
+    /// Returns true if the cluster has super users whose names it hides, and has denied nothing to the caller.
+    pub fn may_be_super_user(&self) -> bool {
+        self.super_users.is_none() && self.caller.observed.iter().all(|(_, is_allowed)| *is_allowed)
     }
 
     /// Returns true if resources without ACLs may be open to everyone.

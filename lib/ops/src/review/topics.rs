@@ -10,10 +10,11 @@ use kr_kafka::topic_name::system_owner;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 
-use super::predict;
 use super::state::State;
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
+use super::{limits, predict};
 use crate::change::{PartitionIncrease, Trim};
+use crate::finding::{Finding, Loss};
 use crate::topic::internal::application_of;
 use crate::topic::readers::Reader;
 use crate::topic::usage::{RECENTLY, TopicUsage};
@@ -24,7 +25,8 @@ const KEYS_MOVE: &str = "existing keys may move to other partitions: their new r
 const COORDINATORS_MOVE: &str = "the topic is internal: after a restart, brokers look for committed offsets and \
         transactions in the wrong partitions";
 
-pub fn create(topics: &[NewTopic], state: &mut State) -> Step {
+pub fn create(topics: &[NewTopic], state: &mut State, review: &mut Review) -> Step {
+    review.report(topics.iter().filter_map(unwritable));
     topics.iter().for_each(|topic| predict::create_topic(&mut state.facts, topic, &state.defaults));
     let effect = |topic: &NewTopic| {
         if kr_kafka::topic_name::check(&topic.name).is_err() {
@@ -62,7 +64,14 @@ pub fn create(topics: &[NewTopic], state: &mut State) -> Step {
     }
 }
 
-/// Describes the new partitions, and adds them to the predicted state. Warns of keys that move to other partitions, and of
+/// Returns a consequence if a config of a new topic rejects ordinary records.
+fn unwritable(topic: &NewTopic) -> Option<Finding> {
+    let (key, _) = topic.configs.iter().find(|(key, value)| limits::rejects_every_batch(key, Some(value)))?;
+    let text = format!("{key} of topic \"{}\": {}", topic.name, limits::REJECTS_EVERY_BATCH);
+    Some(Finding::consequence(Loss::Availability, text).unsaved())
+}
+
+/// Describes the new partitions, and adds them to the predicted state. Reports keys that move to other partitions, and
 /// groups that may skip records.
 pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review: &mut Review) -> Step {
     let added: usize = increases.iter().map(|increase| increase.after.saturating_sub(increase.before)).sum();
@@ -73,35 +82,31 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
     let action = format!("add {} to {subject}", counted(added, "partition"));
     let mut step =
         Step { partitions: added, ..Step::new(action, Operation::TOPIC_ADD_PARTITIONS, Risk::Careful) };
-    let mut warnings = Vec::new();
+    let mut consequences = Vec::new();
     for PartitionIncrease { topic: name, before, after, assignments, .. } in increases {
         predict::add_partitions(&mut state.facts, name, assignments);
         step.targets.push(name.clone());
         step.rows.push(format!("{name}: from {before} to {}", counted(*after, "partition")));
 
         let is_internal = predict::topic(&state.facts, name).is_some_and(|topic| topic.is_internal);
-        let policy = state.facts.topic_configs.get(name).and_then(|settings| settings.get("cleanup.policy"));
         if is_internal {
             step.risk = Risk::Lossy;
-            warnings.push(format!("{name}: {COORDINATORS_MOVE}"));
-        } else if let Some(application) = application_of(name) {
-            warnings.push(format!(
-                "{name}: {application} may depend on the number of partitions of its internal topic"
-            ));
-        } else if policy.is_some_and(|policy| policy.value.contains("compact")) {
-            warnings.push(format!(
-                "{name}: the topic is compacted: old values of keys that move are never removed"
-            ));
+            consequences
+                .push(Finding::consequence(Loss::ApplicationState, format!("{name}: {COORDINATORS_MOVE}")));
+        } else if !state.empty_topics.contains(name) {
+            consequences.extend(stranded_values(name, state));
         }
     }
 
     if !increases.is_empty() {
         step.effects.push("this cannot be undone".to_owned());
-        review.warn([KEYS_MOVE.to_owned()]);
     }
-    review.warn(warnings);
-    review.warn(state.readers.iter().map(|reader| {
-        Warning::predicted(format!(
+    if increases.iter().any(|increase| !state.empty_topics.contains(&increase.topic)) {
+        review.report([Finding::note(KEYS_MOVE)]);
+    }
+    review.report(consequences);
+    review.report(state.readers.iter().map(|reader| {
+        Finding::note(format!(
             "group \"{}\" skips the first records of the new partitions if its auto.offset.reset is latest",
             reader.group.id
         ))
@@ -109,11 +114,31 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
     step
 }
 
-/// Describes the deletion of the oldest records of partitions. Warns of each group that has not read them all.
+/// Returns a consequence if a topic with records relies on each key staying in its partition.
+fn stranded_values(name: &str, state: &State) -> Option<Finding> {
+    if let Some(application) = application_of(name) {
+        let text =
+            format!("{name}: {application} may depend on the number of partitions of its internal topic");
+        return Some(Finding::consequence(Loss::ApplicationState, text));
+    }
+
+    let Some(policy) =
+        state.facts.topic_configs.get(name).and_then(|settings| settings.get("cleanup.policy"))
+    else {
+        let text = format!(
+            "{name}: cleanup.policy is unknown: if the topic is compacted, old values of keys that move are never removed"
+        );
+        return Some(Finding::consequence(Loss::Unchecked, text).unsaved());
+    };
+    let text = format!("{name}: the topic is compacted: old values of keys that move are never removed");
+    policy.value.contains("compact").then(|| Finding::consequence(Loss::KeyPlacement, text))
+}
+
+/// Describes the deletion of the oldest records of partitions. Reports each group that has not read them all.
 pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     let by_partition: BTreeMap<&TopicPartition, &Trim> =
         trims.iter().map(|trim| (&trim.partition, trim)).collect_map();
-    let unread_warning = |reader: &Reader| {
+    let unread_records = |reader: &Reader| {
         let unread_by_partition = reader.consumed.iter().filter_map(|(partition, committed)| {
             let trim = by_partition.get(partition)?;
             let first_unread = committed.as_ref()?.offset.0.max(trim.start);
@@ -122,15 +147,17 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
         let unread = unread_by_partition.fold(0, i64::saturating_add);
         let group = &reader.group.id;
         (unread > 0).then(|| {
-            format!("group \"{group}\" loses up to {} that it has not read", counted(unread, "record"))
+            let text =
+                format!("group \"{group}\" loses up to {} that it has not read", counted(unread, "record"));
+            Finding::consequence(Loss::UnreadRecords, text)
         })
     };
 
     let unknown = "not all groups could be examined: some may lose records that they have not read";
-    review.warn(state.hides_readers.then(|| unknown.to_owned()));
-    review.warn(state.readers.iter().filter_map(unread_warning));
+    review.report(state.hides_readers.then(|| Finding::consequence(Loss::Unchecked, unknown)));
+    review.report(state.readers.iter().filter_map(unread_records));
     let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
-    review.warn(topics.into_iter().filter_map(lost_state));
+    review.report(topics.into_iter().filter_map(lost_state));
 
     let effect = |Trim { partition, start, end, new_start, .. }: &Trim| {
         format!(
@@ -161,39 +188,43 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
         step.targets.push(topic.name.clone());
         step.rows.push(format!("deletes {}", usage.line(topic, state.now)));
     }
-    let losses: Vec<Warning> = topics.iter().filter_map(|(topic, usage)| loss(topic, usage)).collect();
+    let losses: Vec<Finding> = topics.iter().filter_map(|(topic, usage)| loss(topic, usage)).collect();
     if losses.len() > 1 {
         let records = lost_records(topics.iter().map(|(_, usage)| usage.records).sum());
-        review.warn([Warning::advice(format!("deletes {} with {records}", counted(topics.len(), "topic")))]);
+        let text = format!("deletes {} with {records}", counted(topics.len(), "topic"));
+        review.report([Finding::consequence(Loss::Records, text).unsaved()]);
     }
-    review.warn(losses);
-    review.warn(topics.iter().flat_map(|(topic, usage)| other_users(topic, usage)));
+    review.report(losses);
+    review.report(topics.iter().flat_map(|(topic, usage)| other_users(topic, usage)));
     if let Some(reason) = topics.iter().find_map(|(_, usage)| usage.unknown_connectors.as_ref()) {
-        review.warn([Warning::advice(format!("unknown connectors may use the deleted topics: {reason}"))]);
+        let text = format!("unknown connectors may use the deleted topics: {reason}");
+        review.report([Finding::consequence(Loss::Unchecked, text).unsaved()]);
     }
 
-    review.warn(topics.iter().filter_map(|(topic, _)| lost_state(&topic.name)));
+    review.report(topics.iter().filter_map(|(topic, _)| lost_state(&topic.name)));
 
     if state.facts.profile.follows(Rule::DeletesInBackground) {
-        review.warn(topics.iter().filter_map(|(topic, _)| delayed_deletion(topic, state)));
+        review.report(topics.iter().filter_map(|(topic, _)| delayed_deletion(topic, state)));
     }
     step
 }
 
-/// Returns a warning if an application seems to keep its state in a topic.
-pub(super) fn lost_state(topic: &str) -> Option<String> {
+/// Returns a consequence if an application seems to keep its state in a topic.
+pub(super) fn lost_state(topic: &str) -> Option<Finding> {
     let owner = system_owner(topic).or_else(|| application_of(topic))?;
-    Some(format!("\"{topic}\" has the name of an internal topic of {owner}, which would lose its state"))
+    let text =
+        format!("\"{topic}\" has the name of an internal topic of {owner}, which would lose its state");
+    Some(Finding::consequence(Loss::ApplicationState, text))
 }
 
-fn delayed_deletion(topic: &Topic, state: &State) -> Option<Warning> {
+fn delayed_deletion(topic: &Topic, state: &State) -> Option<Finding> {
     let mut replicas = topic.partitions.iter().flat_map(|partition| &partition.replicas);
     let id = replicas.find(|id| !predict::is_live(&state.facts, **id))?;
-    Some(Warning::advice(format!("the name \"{}\" stays taken until broker {id} is back", topic.name)))
+    Some(Finding::note(format!("the name \"{}\" stays taken until broker {id} is back", topic.name)))
 }
 
-/// Returns a warning unless a topic is known to be empty and unread.
-fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
+/// Returns a consequence unless a topic is known to be empty and unread.
+fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Finding> {
     let mut text = format!("deletes topic \"{}\" with {}", topic.name, lost_records(usage.records));
     text.extend(usage.remote_part().map(|part| format!(", {part}")));
     match usage.groups.as_slice() {
@@ -211,24 +242,23 @@ fn loss(topic: &Topic, usage: &TopicUsage) -> Option<Warning> {
     );
     // Retention lowers the number of records by itself, but only a write raises the end offsets.
     let written = usage.written.map_or("an unknown offset".to_owned(), |sum| sum.to_string());
-    Some(Warning::keyed(
-        text,
-        format!("deletes {} up to {written}, read by [{}]", topic.name, usage.groups.join(", ")),
-    ))
+    let key = format!("deletes {} up to {written}, read by [{}]", topic.name, usage.groups.join(", "));
+    Some(Finding::consequence(Loss::Records, text).keyed(key))
 }
 
-/// Returns warnings about the users that [`loss`] does not name: connectors, and the producers of an empty topic.
-fn other_users(topic: &Topic, usage: &TopicUsage) -> Vec<Warning> {
+/// Returns consequences for the users that [`loss`] does not name: connectors, and the producers of an empty topic.
+fn other_users(topic: &Topic, usage: &TopicUsage) -> Vec<Finding> {
     let used_by = |user: &str| format!("topic \"{}\" is used by {user}", topic.name);
     let connectors = usage.connectors.iter().map(|name| used_by(&format!("connector \"{name}\"")));
-    let mut warnings: Vec<Warning> = connectors.map(Warning::predicted).collect();
+    let stops = |text| Finding::consequence(Loss::Availability, text);
+    let mut findings: Vec<Finding> = connectors.map(|text| stops(text).predicted()).collect();
 
     if usage.active_producers.is_some_and(|count| count > 0) && loss(topic, usage).is_none() {
         let text = format!("a producer wrote to topic \"{}\" {RECENTLY}", topic.name);
         // Saved plans contain the key, so it must not follow the wording.
-        warnings.push(Warning::predicted_as(&used_by("an active producer"), text));
+        findings.push(stops(text).keyed(used_by("an active producer")).predicted());
     }
-    warnings
+    findings
 }
 
 fn lost_records(count: Option<i64>) -> String {

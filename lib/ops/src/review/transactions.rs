@@ -5,6 +5,7 @@ use kr_client::safety::Operation;
 use kr_text::count::counted;
 
 use super::verdict::{Review, Risk, Step};
+use crate::finding::{Finding, Mistake};
 
 pub fn abort(transactions: &[OpenTransaction], review: &mut Review) -> Step {
     let action = match transactions {
@@ -19,17 +20,19 @@ pub fn abort(transactions: &[OpenTransaction], review: &mut Review) -> Step {
             "{topic_partition}: consumers with read_committed will never see the records of producer {} from offset {since} on",
             producer.id
         ));
-        match verdict {
+        let mistake = match verdict {
             TransactionVerdict::Hanging(_) => continue,
-            TransactionVerdict::Alive => review.refuse(
-                format!("its coordinator (transactional id \"{}\") will end it", transactional_id.as_deref().unwrap_or("unknown")),
-                &["stop its producer and let the transaction time out; --unsafe aborts it here, while it may still commit in other partitions"],
-            ),
-            TransactionVerdict::Unknown(why) => review.refuse(
-                format!("it may be alive: {why}"),
-                &["--unsafe aborts it without this check; if its producer then commits, these records are lost"],
-            ),
-        }
+            TransactionVerdict::Alive => {
+                let id = transactional_id.as_deref().unwrap_or("unknown");
+                Finding::mistake(Mistake::LiveTransaction, format!("its coordinator (transactional id \"{id}\") will end it"))
+                    .hint("stop its producer and let the transaction time out; aborted here, it may still commit in other partitions")
+            }
+            TransactionVerdict::Unknown(why) => {
+                Finding::mistake(Mistake::LiveTransaction, format!("it may be alive: {why}"))
+                    .hint("if its producer commits after the abort, these records are lost")
+            }
+        };
+        review.report([mistake]);
         step.effects
             .push("its coordinator may still commit the same transaction in other partitions".to_owned());
     }

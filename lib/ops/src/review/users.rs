@@ -1,6 +1,6 @@
 //! Steps that change SCRAM credentials, quotas and delegation tokens.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Principal, QuotaEntity};
 use kr_client::safety::Operation;
@@ -10,8 +10,9 @@ use kr_text::count::counted;
 
 use super::limits;
 use super::state::AccessState;
-use super::verdict::{Review, Risk, Step, Warning};
+use super::verdict::{Review, Risk, Step};
 use crate::change::{NewCredential, Password, Token};
+use crate::finding::{Correction, Finding, Loss, Mistake};
 use crate::passwords::PasswordSource;
 
 /// Returns the name if there is one, and otherwise their number.
@@ -22,37 +23,78 @@ fn one_or_many(names: &[String], noun: &str, describe: fn(&str) -> String) -> St
     }
 }
 
-/// Returns a warning for a user name that is written as in an ACL.
-fn mistaken_name(user: &str) -> Option<Warning> {
-    (user == "*" || user.starts_with("User:")).then(|| {
-        Warning::advice(format!(
-            "\"{user}\" is the literal name of a user: `User:` and `*` have a meaning only in ACLs"
+/// Returns the mistake of a user name that is written as in an ACL.
+fn mistaken_name(user: &str) -> Option<Finding> {
+    let text =
+        format!("\"{user}\" is the literal name of a user: `User:` and `*` have a meaning only in ACLs");
+    let mistake = Finding::mistake(Mistake::PrincipalAsUser, text);
+    match user.split_once(':') {
+        _ if matches!(user, "*" | "User:*") => {
+            Some(mistake.hint("name one user; a quota for all users takes --user-default"))
+        }
+        Some((kind, name)) if kind.eq_ignore_ascii_case("user") => {
+            Some(mistake.corrected(Correction::new(user, name)))
+        }
+        _ => None,
+    }
+}
+
+/// Returns the mistake in the names of a quota's entity, which Kafka takes literally.
+pub fn mistaken_entity(entity: &QuotaEntity) -> Option<Finding> {
+    let of_user = entity.0.get("user").and_then(|name| mistaken_name(name.as_deref()?));
+    // The name of a certificate may contain a star: CN=*.example.com.
+    let is_pattern = |name: &&String| *name == "<default>" || name.contains('*') && !name.contains('=');
+    of_user.or_else(|| {
+        let name = entity.0.values().flatten().find(is_pattern)?;
+        let text = format!("\"{name}\" is a literal name: quotas have no patterns");
+        Some(Finding::mistake(Mistake::UnlikelyName, text).hint(
+            "for the default, use --user-default, --client-default or --ip-default; in a file, `user_default: true` and so on",
         ))
     })
 }
 
-pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> Step {
-    let effect = |NewCredential { user, mechanism, replaces, password, .. }: &NewCredential| {
-        let source = match password {
-            Password::Deferred(PasswordSource { reference: Some(reference), .. }) => {
-                format!(", from {reference}")
-            }
-            _ => String::new(),
-        };
-        let change = if *replaces { "the password is replaced" } else { "a new credential" };
-        format!("{user}: {}: {change}{source}", mechanism.name())
+fn describe_credential(credential: &NewCredential) -> String {
+    let change = if credential.may_be_unchanged {
+        "the password is set again"
+    } else if credential.replaces {
+        "the password is replaced"
+    } else {
+        "a new credential"
     };
-    let replaces = credentials.iter().any(|credential| credential.replaces);
-    let warning = "clients with a replaced password will be rejected; it cannot be restored";
-    review.warn(replaces.then(|| Warning::advice(warning.to_owned())));
+    let source = match &credential.password {
+        Password::Deferred(PasswordSource { reference: Some(reference), .. }) => {
+            format!(", from {reference}")
+        }
+        _ => String::new(),
+    };
+    format!("{}: {}: {change}{source}", credential.user, credential.mechanism.name())
+}
+
+/// Describes new passwords. One that may be unchanged needs no `--yes`, so that a script can repeat its command.
+pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> Step {
+    let existing: Vec<&NewCredential> = credentials.iter().filter(|credential| credential.replaces).collect();
+    let risk = if existing.is_empty() {
+        Risk::Routine
+    } else if existing.iter().all(|credential| credential.may_be_unchanged) {
+        review.report([Finding::note("Kafka cannot compare passwords, so existing ones are set again; clients with another password will be rejected")]);
+        Risk::Careful
+    } else {
+        review.report([Finding::note(
+            "clients with a replaced password will be rejected; it cannot be restored",
+        )]);
+        Risk::Lossy
+    };
+
     let mut targets: Vec<String> = credentials.iter().map(|credential| credential.user.clone()).collect();
     targets.dedup();
-    review.warn(targets.iter().filter_map(|user| mistaken_name(user)));
+    let new_users =
+        targets.iter().filter(|user| !existing.iter().any(|credential| credential.user == **user));
+    review.report(new_users.filter_map(|user| mistaken_name(user)).take(1));
+
     let action =
         format!("set the password of {}", one_or_many(&targets, "user", |name| format!("user \"{name}\"")));
-    let risk = if replaces { Risk::Lossy } else { Risk::Routine };
     Step {
-        effects: credentials.iter().map(effect).collect(),
+        effects: credentials.iter().map(describe_credential).collect(),
         targets,
         ..Step::new(action, Operation::USER_SET, risk)
     }
@@ -75,9 +117,7 @@ pub fn delete_credentials(
         };
         format!("{user}: clients with its {} password will be rejected{acls}", mechanism.name())
     };
-    review.warn(
-        credentials.first().map(|_| Warning::advice("deleted credentials cannot be restored".to_owned())),
-    );
+    review.report(credentials.first().map(|_| Finding::note("deleted credentials cannot be restored")));
     Step {
         effects: credentials.iter().map(effect).collect(),
         targets: credentials.iter().map(|(user, _)| user.clone()).collect(),
@@ -95,19 +135,20 @@ pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
     let effect = |quota: &QuotaBefore| {
         format!("{}: {}: {} -> {}", entity(quota), quota.key, value(quota.before), value(quota.after))
     };
-    review.warn(quotas.iter().filter(|quota| limits::stops_clients(quota)).map(|quota| {
-        Warning::predicted(format!(
+    review.report(quotas.iter().filter(|quota| limits::stops_clients(quota)).map(|quota| {
+        let text = format!(
             "{} of {}: {} per second is so low that clients will time out",
             quota.key,
             entity(quota),
             value(quota.after)
-        ))
+        );
+        Finding::consequence(Loss::Availability, text).predicted()
     }));
-    let mut users = quotas
-        .iter()
-        .filter(|quota| quota.after.is_some())
-        .filter_map(|quota| quota.entity.get("user")?.as_deref());
-    review.warn(users.find_map(mistaken_name));
+    let existing: BTreeSet<_> =
+        quotas.iter().filter(|quota| quota.before.is_some()).map(|quota| &quota.entity).collect();
+    let mut new = quotas.iter().filter(|quota| quota.after.is_some() && !existing.contains(&quota.entity));
+    review.report(new.find_map(|quota| mistaken_entity(&QuotaEntity(quota.entity.clone()))));
+
     let mut targets: Vec<String> = quotas.iter().map(entity).collect();
     targets.dedup();
     let action = format!("change the quotas of {}", one_or_many(&targets, "client", str::to_owned));

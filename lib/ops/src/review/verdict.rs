@@ -1,7 +1,6 @@
 //! Result of a review, and its parts. Texts are lower-case, without a full stop.
 
 use std::collections::BTreeSet;
-use std::fmt::Display;
 
 use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
@@ -12,19 +11,11 @@ use kr_text::count::counted;
 use serde::Serialize;
 
 use crate::error::{Kind, OpsError};
+use crate::finding::{Finding, FindingType, KEY_KINDS, Mistake, Overrides};
 use crate::reassign::ids;
 
 /// Maximum number of new consequences that the refusal of a saved plan names.
 const CONSEQUENCES_NAMED: usize = 3;
-
-/// Start of the keys of [`Warning::predicted`]. A saved plan that knows such keys also has this one.
-const PREDICTED: &str = "predicted: ";
-
-/// Start of the keys that name the target of a loss. A saved plan that knows such keys also has this one.
-const OF_TARGET: &str = "predicted for: ";
-
-/// Kinds of keys that the plans of earlier releases lack.
-const KEY_KINDS: [&str; 2] = [PREDICTED, OF_TARGET];
 
 /// Risk of a change. It decides whether the user has to confirm.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -61,10 +52,12 @@ pub struct Review {
     pub effects: Vec<String>,
     /// Indexes of the effects on single objects. The dialog of `kr tui` shows the command's table in their place.
     pub row_effects: BTreeSet<usize>,
-    /// Warnings, with one list for each kind.
-    pub warnings: Vec<Vec<Warning>>,
-    /// Reasons not to make the change.
-    pub refusals: Vec<Refusal>,
+    /// Findings that do not stop the change, with one list for each kind. They include the overridden mistakes.
+    pub findings: Vec<Vec<Finding>>,
+    /// Mistakes that stop the change.
+    pub refusals: Vec<Finding>,
+    /// Keys of the consequences that affect nothing at present. They need a confirmation, and a saved plan accepts them.
+    pub(super) dormant_keys: Vec<String>,
     /// Names of the changed objects.
     pub targets: Vec<String>,
     /// Number of partitions that are changed one by one. `max_blast` limits it like the targets.
@@ -100,68 +93,6 @@ impl PredictedPartition {
     }
 }
 
-/// Consequence that the user must see, also in a dry run and with `--yes`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Warning {
-    /// Description.
-    pub text: String,
-    /// Identities of the consequences for a saved plan, without the figures that change by themselves.
-    pub keys: Vec<String>,
-    /// True if it describes no harm.
-    pub is_advice: bool,
-}
-
-impl Warning {
-    /// Creates a warning that is only advice, so that a saved plan need not have it.
-    pub(super) fn advice(text: String) -> Self {
-        Self { text, keys: Vec::new(), is_advice: true }
-    }
-
-    /// Creates a warning of harm that comes and goes by itself, so that a saved plan need not have it.
-    pub(super) fn unsaved(text: String) -> Self {
-        Self { text, keys: Vec::new(), is_advice: false }
-    }
-
-    /// Creates a warning that release 0.4.0 did not know, so that the plans which it saved need not have it.
-    pub(super) fn predicted(text: String) -> Self {
-        Self::predicted_as(&text.clone(), text)
-    }
-
-    /// Like [`Warning::predicted`], for a text with figures that change by themselves.
-    pub(super) fn predicted_as(key: &str, text: String) -> Self {
-        Self::keyed(text, format!("{PREDICTED}{key}"))
-    }
-
-    /// Creates a warning of the same loss in several targets. A saved plan accepts it only for its own targets.
-    pub(super) fn of_targets(text: String, key: String, targets: &[impl Display]) -> Self {
-        let mut keys: Vec<String> =
-            targets.iter().map(|target| format!("{OF_TARGET}{target}: {key}")).collect();
-        keys.push(key);
-        Self { text, keys, is_advice: false }
-    }
-
-    pub(super) fn keyed(text: String, key: String) -> Self {
-        Self { text, keys: vec![key], is_advice: false }
-    }
-}
-
-impl From<String> for Warning {
-    fn from(text: String) -> Self {
-        Self::keyed(text.clone(), text)
-    }
-}
-
-/// Reason not to make a change. `--unsafe` overrides it.
-#[derive(Debug)]
-pub struct Refusal {
-    /// Harm, as a clause.
-    pub reason: String,
-    /// Advice for the user.
-    pub hints: Vec<&'static str>,
-    /// Warning that replaces it with `--unsafe`.
-    pub(super) if_overridden: Warning,
-}
-
 /// Description of one step.
 #[derive(Debug, Default)]
 pub(super) struct Step {
@@ -187,10 +118,24 @@ impl Step {
 }
 
 impl Review {
-    /// Returns the first refusal as an error with exit code 6.
+    /// Returns an error with exit code 6 for the first refusal. Its hints have the other kinds, and the override of all.
     pub fn check(&self) -> Result<(), OpsError> {
-        let Some(Refusal { reason, hints, .. }) = self.refusals.first() else { return Ok(()) };
-        Err(hints.iter().fold(self.refused(reason), |error, hint| error.hint(*hint)))
+        let Some(first) = self.refusals.first() else { return Ok(()) };
+        let mut error = self.refused(&first.text);
+
+        let mut mistakes = Vec::new();
+        for refusal in &self.refusals {
+            let FindingType::Mistake(mistake) = refusal.kind else { continue };
+            if mistakes.contains(&mistake) {
+                continue;
+            }
+            if !mistakes.is_empty() {
+                error.hints.push(format!("also, {}", refusal.text));
+            }
+            error.hints.extend(refusal.hints.iter().cloned());
+            mistakes.push(mistake);
+        }
+        Err(error.hint(override_hint(&mistakes)))
     }
 
     /// Returns an error with exit code 6 if the change has consequences besides the accepted ones.
@@ -198,9 +143,9 @@ impl Review {
         let is_compared =
             |key: &&String| KEY_KINDS.iter().all(|kind| accepted.contains(*kind) || !key.starts_with(*kind));
         let is_new =
-            |warning: &&Warning| warning.keys.iter().filter(is_compared).any(|key| !accepted.contains(key));
-        let new = self.all_warnings().filter(is_new).take(CONSEQUENCES_NAMED);
-        let new: Vec<&str> = new.map(|warning| warning.text.as_str()).collect();
+            |finding: &&Finding| finding.keys.iter().filter(is_compared).any(|key| !accepted.contains(key));
+        let new = self.all_findings().filter(is_new).take(CONSEQUENCES_NAMED);
+        let new: Vec<&str> = new.map(|finding| finding.text.as_str()).collect();
         if new.is_empty() {
             return Ok(());
         }
@@ -211,23 +156,24 @@ impl Review {
 
     /// Returns the identities of all harmful consequences, for a saved plan.
     pub fn consequences(&self) -> BTreeSet<String> {
-        self.all_warnings()
-            .flat_map(|warning| warning.keys.clone())
-            .chain(KEY_KINDS.map(str::to_owned))
-            .collect()
+        let keys = self.all_findings().flat_map(|finding| &finding.keys).chain(&self.dormant_keys);
+        keys.cloned().chain(KEY_KINDS.map(str::to_owned)).collect()
     }
 
-    /// Returns true if the changes are not refused, and have no harmful consequence.
+    /// Returns true if the changes have no findings besides notes.
     pub fn is_harmless(&self) -> bool {
-        self.refusals.is_empty() && self.all_warnings().all(|warning| warning.is_advice)
+        self.refusals.is_empty() && self.all_findings().all(|finding| finding.kind == FindingType::Note)
     }
 
-    fn all_warnings(&self) -> impl Iterator<Item = &Warning> {
-        self.warnings.iter().flatten()
+    /// Returns the findings that do not stop the change.
+    pub fn all_findings(&self) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().flatten()
     }
 
     fn refused(&self, reason: &str) -> OpsError {
-        OpsError::new(Kind::Refused, format!("did not {}: {reason}", self.action))
+        // A mistake can leave a command without any step.
+        let action = if self.action.is_empty() { "change anything" } else { &self.action };
+        OpsError::new(Kind::Refused, format!("did not {action}: {reason}"))
     }
 
     /// Adds a step, and returns its action.
@@ -252,39 +198,44 @@ impl Review {
         self.risk = self.risk.max(risk);
     }
 
-    /// Adds warnings of one kind, unless an earlier step had the same ones.
-    pub(super) fn warn(&mut self, warnings: impl IntoIterator<Item = impl Into<Warning>>) {
-        let warnings: Vec<Warning> = warnings.into_iter().map(Into::into).collect();
-        if !warnings.is_empty() && !self.warnings.contains(&warnings) {
-            self.warnings.push(warnings);
+    /// Adds findings of one kind, unless an earlier step had the same ones.
+    pub(super) fn report(&mut self, findings: impl IntoIterator<Item = Finding>) {
+        let findings: Vec<Finding> = findings.into_iter().collect();
+        if !findings.is_empty() && !self.findings.contains(&findings) {
+            self.findings.push(findings);
         }
     }
 
-    /// Adds warnings about partitions, with one line for each topic, and Kafka's own topics last.
-    pub(super) fn warn_by_topic(&mut self, mut warnings: Vec<(TopicPartition, Warning)>) {
-        warnings.sort_by_key(|(name, _)| (topic_name::is_internal(&name.topic), name.clone()));
-        self.warn(warnings.chunk_by(|one, other| one.0.topic == other.0.topic).map(|all| {
-            let mut first = Warning {
-                keys: all.iter().flat_map(|(_, warning)| warning.keys.clone()).collect(),
-                ..all[0].1.clone()
-            };
-            first.text.extend(
-                (all.len() > 1)
-                    .then(|| format!(" (and {} of this topic)", counted(all.len() - 1, "more partition"))),
-            );
+    /// Adds findings about partitions, with one line for each topic and type, and Kafka's own topics last.
+    pub(super) fn report_by_topic(&mut self, mut findings: Vec<(TopicPartition, Finding)>) {
+        findings.sort_by_key(|(name, finding)| {
+            (topic_name::is_internal(&name.topic), name.topic.clone(), finding.kind.name(), name.partition)
+        });
+        let groups = findings.chunk_by(|(name, finding), (other_name, other)| {
+            name.topic == other_name.topic && finding.kind == other.kind
+        });
+        self.report(groups.map(|all| {
+            let keys = all.iter().flat_map(|(_, finding)| finding.keys.clone()).collect();
+            let mut first = Finding { keys, ..all[0].1.clone() };
+            if all.len() > 1 {
+                first.text += &format!(" (and {} of this topic)", counted(all.len() - 1, "more partition"));
+            }
             first
         }));
     }
 
-    pub(super) fn refuse(&mut self, reason: String, hints: &[&'static str]) {
-        self.refuse_as(reason.into(), hints);
-    }
-
-    /// Refuses with the text of a warning.
-    pub(super) fn refuse_as(&mut self, if_overridden: Warning, hints: &[&'static str]) {
-        let reason = if_overridden.text.clone();
-        if self.refusals.iter().all(|known| known.reason != reason) {
-            self.refusals.push(Refusal { reason, hints: hints.to_vec(), if_overridden });
+    /// Moves the mistakes to the refusals, except those that are overridden.
+    pub(super) fn refuse_mistakes(&mut self, is_overridden: impl Fn(Mistake) -> bool) {
+        let stops = |finding: &mut Finding| matches!(finding.kind, FindingType::Mistake(mistake) if !is_overridden(mistake));
+        for findings in &mut self.findings {
+            self.refusals.extend(findings.extract_if(.., stops));
         }
+        self.findings.retain(|findings| !findings.is_empty());
     }
+}
+
+/// Returns the last hint of a refusal.
+pub fn override_hint(mistakes: &[Mistake]) -> String {
+    let option = Overrides::Named(mistakes.to_vec()).option().unwrap_or_default();
+    format!("if this is intended, add {option}")
 }

@@ -15,10 +15,11 @@ use kr_text::count::counted;
 use super::predict::{self, Placement};
 use super::read;
 use super::state::State;
-use super::verdict::{Review, Warning};
+use super::verdict::Review;
 use crate::change::Change;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
+use crate::finding::Finding;
 use crate::topic::measure::all_partitions;
 
 /// Pause between two checks.
@@ -85,7 +86,7 @@ pub(super) fn expect(change: &Change, state: &mut State, review: &mut Review) {
     if partitions.iter().all(|name| state.own_moves.contains_key(name)) {
         review.effects.push(text);
     } else {
-        review.warn([Warning::advice(format!("{text}; see `kr reassign status`"))]);
+        review.report([Finding::note(format!("{text}; see `kr reassign status`"))]);
     }
     for name in &partitions {
         predict::update(&mut state.facts, name, |placement, _| placement.catch_up());

@@ -49,7 +49,7 @@ pub(super) async fn before_step(
     let awaited = wait::count_awaited(client, change).await?;
     if awaited > 0 {
         let partitions = counted(awaited, "partition");
-        observer.note(format!("waiting for the new replicas of {partitions}; see `kr reassign status`"));
+        observer.status(format!("waiting for the new replicas of {partitions}; see `kr reassign status`"));
         let before = BeforeWait::read(client, reviewed, remaining).await;
         wait::until_ready(client, change).await?;
         before.check().await?;

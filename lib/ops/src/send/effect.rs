@@ -129,7 +129,7 @@ impl PendingChanges {
         self.expected.topics.is_empty() && !self.expected.whole_log
     }
 
-    /// Waits until the reachable brokers show the changes, and warns of those that do not.
+    /// Waits until the reachable brokers show the changes, and names those that do not.
     pub async fn wait(self, client: &Client, observer: &mut dyn Observer) {
         // When the broker in use shows the values, the others only need to be as far as this one.
         if client.is_quorum_hidden() && !self.configs.is_empty() {
@@ -143,7 +143,7 @@ impl PendingChanges {
             [one] => format!("broker {one} does"),
             many => format!("brokers {} do", many.join(", ")),
         };
-        observer.warn(format!("the change was accepted, but {subject} not show it yet; see `kr doctor`"));
+        observer.note(format!("the change was accepted, but {subject} not show it yet; see `kr doctor`"));
     }
 }
 

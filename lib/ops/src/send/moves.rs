@@ -271,7 +271,7 @@ impl PlanExecution<'_> {
                 return Ok(());
             }
             if count != reported {
-                observer.note(format!("paused: {count} other partitions are under-replicated"));
+                observer.status(format!("paused: {count} other partitions are under-replicated"));
                 reported = count;
             }
             self.pause().await;

@@ -42,9 +42,9 @@ pub async fn elect(client: &Client, partitions: &[TopicPartition], observer: &mu
     }
 
     if elected > 0 {
-        observer.note(format!("elected the planned leader of {}", counted(elected, "partition")));
+        observer.status(format!("elected the planned leader of {}", counted(elected, "partition")));
     }
     if let Some(error) = first_error {
-        observer.warn(not_elected(&remaining, &error.to_string()));
+        observer.incomplete(not_elected(&remaining, &error.to_string()));
     }
 }

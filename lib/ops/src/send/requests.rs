@@ -18,7 +18,8 @@ use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves
 use crate::config::edit::by_target;
 use crate::credentials::new_credential;
 use crate::error::OpsError;
-use crate::observer::{Observer, warn_each};
+use crate::finding::Finding;
+use crate::observer::Observer;
 use crate::reassign::plan::Move;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::planned_leaders::{needed_elections, not_elected};
@@ -212,7 +213,7 @@ pub(super) async fn move_replicas(
 
     let unforeseen = &needed(&report.items) - &(&needed_before | &execution.step.elections);
     if !unforeseen.is_empty() && !execution.step.how.only_starts {
-        observer.warn(not_elected(&unforeseen, "the leader has changed during the run"));
+        observer.note(not_elected(&unforeseen, "the leader has changed during the run"));
     }
 
     let done: BTreeSet<_> = report.items.iter().map(|one| &one.partition).collect();
@@ -257,11 +258,13 @@ async fn cancel(
     let orders = reordered.map(|(name, origin)| (name.clone(), Some(origin.clone()))).collect_map();
     if !orders.is_empty() {
         let failures = failures(client.alter_reassignments(&orders).await?).into_iter();
-        let warnings = failures.map(|failure| {
+        let findings = failures.map(|failure| {
             let Failure { target, message, .. } = failure;
-            format!("{target} may have another preferred leader than before its move: {message}")
+            Finding::incomplete(format!(
+                "{target} may have another preferred leader than before its move: {message}"
+            ))
         });
-        warn_each(observer, warnings);
+        observer.report(findings);
     }
     Ok(())
 }

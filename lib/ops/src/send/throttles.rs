@@ -34,7 +34,7 @@ pub(super) async fn send_step(
                 Ok(store) => store,
                 Err(error) if is_throttled => return Err(error),
                 Err(error) => {
-                    observer.warn(with_causes(&error));
+                    observer.note(with_causes(&error));
                     ThrottleStore::default()
                 }
             };
@@ -71,7 +71,7 @@ pub(super) async fn send_step(
             let made = changes.iter().filter(|change| sent.is_made(&Target::Configs(change.target.clone())));
             let is_undo = reviewed.intent().undoes.is_some();
             if let Err(error) = throttle::forget_restored(&mut store, made, is_undo) {
-                observer.warn(with_causes(&error));
+                observer.note(with_causes(&error));
             }
             Ok(())
         }
@@ -91,7 +91,7 @@ pub async fn finish_earlier_runs(
         Ok(mut store) => {
             restore(client, &mut store, topics, environment.may_restore_throttles, observer).await
         }
-        Err(error) => observer.warn(with_causes(&error)),
+        Err(error) => observer.note(with_causes(&error)),
     }
 }
 
@@ -106,7 +106,7 @@ async fn open_for_plan(
     Ok(store)
 }
 
-/// Restores the throttles that no move needs, or only warns of them unless that `is_allowed`.
+/// Restores the throttles that no move needs, or only names them unless that `is_allowed`.
 async fn restore(
     client: &Client,
     store: &mut ThrottleStore,
@@ -115,7 +115,7 @@ async fn restore(
     observer: &mut dyn Observer,
 ) {
     match store.reload() {
-        Err(error) => observer.warn(with_causes(&error)),
+        Err(error) => observer.note(with_causes(&error)),
         Ok(()) if !store.has_changes_to_restore(topics) => {}
         Ok(()) if is_allowed => {
             for operation in [Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG] {
@@ -123,7 +123,7 @@ async fn restore(
             }
             Box::pin(throttle::restore(client, store, observer)).await;
         }
-        Ok(()) => observer.warn(
+        Ok(()) => observer.note(
             "an earlier reassignment left throttles in place; remove them with `kr throttle clear --stale`"
                 .to_owned(),
         ),

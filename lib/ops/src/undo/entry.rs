@@ -1,5 +1,7 @@
 //! Finds a change in the journal, and checks that it can be undone on this cluster.
 
+use std::collections::BTreeSet;
+
 use kr_client::journal::{IdleCommand, JournalEntry, Outcome};
 use kr_client::undo::UndoData;
 use kr_text::list::first_few;
@@ -8,6 +10,7 @@ use kr_text::shell;
 use super::intent::ACTION_PREFIX;
 use super::value::RestoredValue;
 use crate::error::{Kind, OpsError};
+use crate::finding::{Finding, Mistake};
 
 /// Maximum number of objects that an error names.
 pub(super) const NAMES_MAX: usize = 10;
@@ -118,16 +121,22 @@ pub fn check_cluster(entry: &JournalEntry, here: Option<String>) -> Result<(), O
     }
 }
 
-/// Returns an error if something was changed after the change.
-pub fn check_unchanged(entry: &JournalEntry, values: &[RestoredValue]) -> Result<(), OpsError> {
+/// Returns a mistake if something was changed after the change. `reasons` explain what equal values do not show.
+pub fn changed_since(
+    entry: &JournalEntry,
+    values: &[RestoredValue],
+    reasons: &BTreeSet<String>,
+) -> Option<Finding> {
     let changed: Vec<&str> =
         values.iter().filter(|value| !value.is_as_left).map(|value| value.target.as_str()).collect();
-    if !changed.is_empty() {
-        let named = first_few(changed, NAMES_MAX);
-        let message = format!("did not undo {}, because of later changes to {named}", entry.id);
-        return Err(OpsError::new(Kind::Refused, message)
-            .hint(format!("compare the values with `kr undo {} --dry-run --unsafe`", entry.id))
-            .hint("to undo it anyway, add --unsafe"));
+    if changed.is_empty() {
+        return None;
     }
-    Ok(())
+
+    let mut text = format!("the undo overwrites later changes to {}", first_few(changed, NAMES_MAX));
+    if !reasons.is_empty() {
+        text += &format!("; {}", first_few(reasons, NAMES_MAX));
+    }
+    let hint = format!("compare the values with `kr undo {} --dry-run --unsafe=changed-since`", entry.id);
+    Some(Finding::mistake(Mistake::ChangedSince, text).hint(hint))
 }

@@ -3,24 +3,21 @@
 use std::collections::BTreeSet;
 
 use kr_client::Client;
-use kr_client::admin::{Acl, ConfigTarget, GroupType, NewOffset};
+use kr_client::admin::{Acl, ConfigTarget, GroupType};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
-use kr_client::undo::{
-    AclEntry, OffsetBefore, QuotaBefore, RegistryChange, ReplicasBefore, TopicBefore, UndoData,
-};
+use kr_client::undo::{AclEntry, QuotaBefore, RegistryChange, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
 use kr_text::local_time::show_rfc3339;
-use kr_wire::ids::{LeaderEpoch, Offset};
 
-use super::offsets::topic_partition;
-use super::undo_plan::{UndoPlan, mixed_factor, new_topic, offsets_of};
+use super::undo_plan::{UndoPlan, mixed_factor, new_topic};
 use crate::change::{
     Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, ReplicaMoves, Source,
 };
 use crate::error::OpsError;
-use crate::observer::{Observer, warn_each};
+use crate::finding::{Finding, Loss};
+use crate::observer::Observer;
 use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan_cluster::describe_cluster;
 use crate::reassign::planned_leaders::{needed_elections, not_elected};
@@ -87,7 +84,9 @@ pub async fn of_parts(
     observer: &mut dyn Observer,
 ) -> Result<Intent, OpsError> {
     let mut changes = Vec::new();
+    let mut findings = Vec::new();
     for (undo, plan) in parts {
+        findings.extend_from_slice(&plan.findings);
         match undo {
             UndoData::Configs { .. } => {
                 changes.push(Change::SetConfigs(plan.configs.clone(), ConfigTarget::to_string))
@@ -97,7 +96,7 @@ pub async fn of_parts(
                 changes.push(Change::DeleteTopics(existing_with_usage(client, workers, &names).await?));
             }
             UndoData::CreateTopics { topics } => {
-                warn_each(observer, topics.iter().filter_map(evened_factor));
+                findings.extend(topics.iter().filter_map(evened_factor));
                 changes.push(Change::CreateTopics(topics.iter().map(new_topic).collect()))
             }
             UndoData::Assignment { partitions, throttle } => {
@@ -106,7 +105,7 @@ pub async fn of_parts(
                 changes.push(moves_back(client, &existing, *throttle, observer).await?)
             }
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
-                changes.push(offsets(entry, undo, plan))
+                changes.push(offsets(entry, plan))
             }
             UndoData::Acls { added, removed } => {
                 let acls = |entries: &[AclEntry]| entries.iter().map(Acl::from).collect();
@@ -131,39 +130,26 @@ pub async fn of_parts(
             | UndoData::Parts { .. } => {}
         }
     }
-    Ok(intent(entry, changes))
+    Ok(Intent { findings, ..intent(entry, changes) })
 }
 
-fn evened_factor(topic: &TopicBefore) -> Option<String> {
+fn evened_factor(topic: &TopicBefore) -> Option<Finding> {
     let factor = mixed_factor(topic)?;
-    Some(format!(
+    let text = format!(
         "the partitions of topic \"{}\" had {factor} replicas; Kafka cannot create that, so all get {}",
         topic.name, factor.highest
-    ))
+    );
+    Some(Finding::consequence(Loss::Undo, text))
 }
 
-fn offsets(entry: &JournalEntry, undo: &UndoData, plan: &UndoPlan) -> Change {
-    let edit = |group: &str, offset: &OffsetBefore| {
-        let leader_epoch = offset.leader_epoch.map(LeaderEpoch);
-        let metadata = offset.metadata.clone().unwrap_or_default();
-        let key = (group.to_owned(), topic_partition(offset));
-        let now = plan.offsets.get(&key).cloned();
-        let old = offset.before.map(|old| NewOffset { offset: Offset(old), leader_epoch, metadata });
-        let edit = OffsetEdit::new(topic_partition(offset), now, old);
-        if plan.outside_log.get(&key).is_some_and(|outside| outside.is_certain) {
-            OffsetEdit { skipped: 0, out_of_range: offset.before, ..edit }
-        } else {
-            edit
-        }
-    };
-
-    let group = |(group, offsets): (&str, &[OffsetBefore])| GroupOffsets {
-        group: group.to_owned(),
+fn offsets(entry: &JournalEntry, plan: &UndoPlan) -> Change {
+    let group = |(group, offsets): (String, Vec<OffsetEdit>)| GroupOffsets {
+        group,
         state: None,
         group_type: GroupType::Classic,
-        offsets: offsets.iter().map(|offset| edit(group, offset)).collect(),
+        offsets,
     };
-    let groups = offsets_of(undo).into_iter().map(group).collect();
+    let groups = plan.offsets.clone().into_iter().map(group).collect();
 
     let was_deleted = entry.begun.operations.iter().any(|name| name == Operation::GROUP_DELETE.name());
     if was_deleted && plan.steps.iter().all(|step| step.is_as_left) {
@@ -196,7 +182,7 @@ async fn moves_back(
         !how.only_starts || wanted[name].replicas.first().is_some_and(|first| isr.contains(first))
     });
     if !postponed.is_empty() {
-        observer.warn(not_elected(&postponed, "it is not in sync yet"));
+        observer.note(not_elected(&postponed, "it is not in sync yet"));
     }
     Ok(Change::MoveReplicas(ReplicaMoves { moves, how, elections, ..ReplicaMoves::default() }))
 }

@@ -11,8 +11,8 @@ use kr_text::count::counted;
 
 use super::undo_plan::{mixed_factor, offsets_of};
 use crate::error::OpsError;
+use crate::finding::{Finding, Loss};
 use crate::manifest::config_value::is_throttle;
-use crate::observer::Observer;
 use crate::report::Failure;
 use crate::topic::deletion::definitions;
 use crate::topic::lookup::existing_topics;
@@ -24,6 +24,8 @@ pub struct Leftovers {
     pub permanent: Vec<Failure>,
     /// Deleted topics that exist again with other settings. A later undo can restore them.
     pub replaced_topics: Vec<Failure>,
+    /// Parts that may remain. The journal does not show whether they were made.
+    pub findings: Vec<Finding>,
 }
 
 pub(super) fn not_restored(target: &str, message: String) -> Failure {
@@ -31,15 +33,11 @@ pub(super) fn not_restored(target: &str, message: String) -> Failure {
 }
 
 /// Compares the cluster with the parts of a change that the undo does not send.
-pub async fn read(
-    client: &Client,
-    entry: &JournalEntry,
-    undo: &UndoData,
-    observer: &mut dyn Observer,
-) -> Result<Leftovers, OpsError> {
+pub async fn read(client: &Client, entry: &JournalEntry, undo: &UndoData) -> Result<Leftovers, OpsError> {
     let mut leftovers = Leftovers::default();
     if has_appended(entry, undo) {
-        observer.warn("the records that the copy added to existing topics stay".to_owned());
+        let text = "the records that the copy added to existing topics stay";
+        leftovers.findings.push(Finding::consequence(Loss::Undo, text));
     }
     if has_moved_directories(entry, undo) {
         let message = "the log directories of the replicas: the journal does not have the earlier ones";
@@ -51,7 +49,7 @@ pub async fn read(
     let UndoData::Parts { parts } = undo else { return Ok(leftovers) };
     // Entries of earlier releases have no `Irreversible` parts, even if the change had such steps.
     if !parts.iter().any(|part| matches!(part, UndoData::Irreversible { .. })) {
-        warn_of_unrecorded(entry, parts, observer);
+        leftovers.findings.extend(unrecorded(entry, parts));
     }
 
     for part in parts {
@@ -107,18 +105,19 @@ fn has_moved_directories(entry: &JournalEntry, undo: &UndoData) -> bool {
     keeps_replica && entry.begun.operations.iter().any(|name| name == Operation::LOGDIR_MOVE.name())
 }
 
-/// Warns of what may remain. Earlier releases recorded only the operations of such parts, and not whether they were sent.
-fn warn_of_unrecorded(entry: &JournalEntry, parts: &[UndoData], observer: &mut dyn Observer) {
+/// Returns what may remain. Earlier releases recorded only the operations of such parts, and not whether they were sent.
+fn unrecorded(entry: &JournalEntry, parts: &[UndoData]) -> Vec<Finding> {
     let has = |operation: Operation| entry.begun.operations.iter().any(|name| name == operation.name());
+    let mut texts = Vec::new();
     if has(Operation::TOPIC_ADD_PARTITIONS) {
-        observer
-            .warn("the partitions that the change added stay, because Kafka cannot remove them".to_owned());
+        texts.push("the partitions that the change added stay, because Kafka cannot remove them");
     }
     if has(Operation::USER_SET)
         && !parts.iter().any(|part| matches!(part, UndoData::DeleteCredentials { .. }))
     {
-        observer.warn("credentials that the change replaced or deleted are not restored".to_owned());
+        texts.push("credentials that the change replaced or deleted are not restored");
     }
+    texts.into_iter().map(|text| Finding::consequence(Loss::Undo, text)).collect()
 }
 
 async fn replaced_topics(

@@ -16,8 +16,9 @@ use super::undo_plan::{UndoPlan, offsets_of};
 use super::value::RestoredValue;
 use super::{credentials, offsets};
 use crate::error::OpsError;
+use crate::finding::Finding;
 use crate::group::changeable::{find_changeable_groups, without_wait_hint};
-use crate::observer::{Event, Observer};
+use crate::observer::Observer;
 use crate::report::Report;
 use crate::send::{Sent, Target};
 use crate::topic::lookup::existing_topics;
@@ -99,15 +100,15 @@ pub fn restored(parts: &[(UndoData, UndoPlan)], sent: &mut Sent) -> Vec<Restored
     values
 }
 
-/// Warns of the values that were not restored because an earlier step has failed.
-pub fn warn_of_unsent(id: &str, parts: &[(UndoData, UndoPlan)], sent: &Sent, observer: &mut dyn Observer) {
+/// Reports the values that were not restored because an earlier step has failed.
+pub fn report_unsent(id: &str, parts: &[(UndoData, UndoPlan)], sent: &Sent, observer: &mut dyn Observer) {
     let unsent = values(&parts[count_reached(parts, sent)..]);
     if sent.steps > 0 && !unsent.is_empty() {
         let names = first_few(unsent.iter().map(|value| &value.target), NAMES_MAX);
-        observer.warn(format!("did not restore {names}, because an earlier step failed"));
-        observer.notify(Event::Hint(format!(
-            "remove the cause or do that step by hand, and run `kr undo {id}` again"
-        )));
+        let missing = Finding::incomplete(format!("did not restore {names}, because an earlier step failed"));
+        observer
+            .report([missing
+                .hint(format!("remove the cause or do that step by hand, and run `kr undo {id}` again"))]);
     }
 }
 

@@ -12,14 +12,15 @@ use kr_schema::{Level, Schema};
 use kr_text::shell::operand;
 
 use crate::error::OpsError;
+use crate::finding::Finding;
 use crate::subject_settings::{loss_of_level, loss_of_others};
 
 /// Advice for versions that an undo cannot register.
 pub(super) const BY_HAND: &str = "register the missing versions with `kr schema register`; `kr schema list --deleted --versions` shows their ids, and `kr schema show ID --text` their schemas";
 
-/// Returns warnings of the settings that the undo removes, although the change has not made them.
-pub async fn side_effects(registry: &Registry, changes: &[RegistryChange]) -> Result<Vec<String>, OpsError> {
-    let mut warnings = Vec::new();
+/// Returns the consequences for the settings that the undo removes, although the change has not made them.
+pub async fn side_effects(registry: &Registry, changes: &[RegistryChange]) -> Result<Vec<Finding>, OpsError> {
+    let mut findings = Vec::new();
     let mut added: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
     for change in changes {
         match change {
@@ -27,7 +28,7 @@ pub async fn side_effects(registry: &Registry, changes: &[RegistryChange]) -> Re
                 added.entry(subject).or_default().insert(*version);
             }
             RegistryChange::Level { subject: Some(subject), before: None, .. } => {
-                warnings.extend(loss_of_others(registry, subject).await?);
+                findings.extend(loss_of_others(registry, subject).await?);
             }
             _ => {}
         }
@@ -36,11 +37,11 @@ pub async fn side_effects(registry: &Registry, changes: &[RegistryChange]) -> Re
     for (subject, versions) in added {
         let live = registry.versions(subject, Deleted::Hidden).await?;
         if !live.is_empty() && live.iter().all(|version| versions.contains(version)) {
-            warnings.extend(loss_of_level(registry, subject).await?);
-            warnings.extend(loss_of_others(registry, subject).await?);
+            findings.extend(loss_of_level(registry, subject).await?);
+            findings.extend(loss_of_others(registry, subject).await?);
         }
     }
-    Ok(warnings)
+    Ok(findings)
 }
 
 /// Fails if the registry would reject one of the versions that the undo of the change `id` registers again.

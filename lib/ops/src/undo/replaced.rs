@@ -17,27 +17,24 @@ use super::intent::ACTION_PREFIX;
 use super::undo_plan::UndoPlan;
 use crate::config::key_change::target;
 use crate::error::OpsError;
-use crate::observer::{Observer, warn_each};
 use crate::send::Target;
 use crate::send::undo::password;
 use crate::topic::lookup::existing_topics;
 
-/// Marks the values of replaced objects as changed since `entry`, and warns of these objects and of offsets outside
-/// their logs.
+/// Marks the values of replaced objects as changed since `entry`, and returns the reasons.
 pub async fn mark(
     client: &Client,
     entry: &JournalEntry,
     journal: &[JournalEntry],
     parts: &mut [(UndoData, UndoPlan)],
-    observer: &mut dyn Observer,
-) -> Result<(), OpsError> {
+) -> Result<BTreeSet<String>, OpsError> {
     let later = later_changes(entry, journal);
     let same_ids = compare_ids(client, entry, parts).await?;
 
-    let mut warnings = BTreeSet::new();
+    let mut reasons = BTreeSet::new();
     for (part, plan) in parts {
         for value in &mut plan.steps {
-            let warning = if let Some(topic) = topic_of(part, &value.object) {
+            let reason = if let Some(topic) = topic_of(part, &value.object) {
                 let is_same = same_ids.get(topic).copied();
                 let is_same =
                     is_same.unwrap_or_else(|| !later.iter().any(|other| replaces_topic(other, topic)));
@@ -49,14 +46,12 @@ pub async fn mark(
             } else {
                 None
             };
-            let warning = warning.or_else(|| edited_since_creation(part, &value.object, &later));
-            value.is_as_left &= warning.is_none();
-            warnings.extend(warning);
+            let reason = reason.or_else(|| edited_since_creation(part, &value.object, &later));
+            value.is_as_left &= reason.is_none();
+            reasons.extend(reason);
         }
-        warnings.extend(plan.outside_log.values().map(|outside| outside.warning.clone()));
     }
-    warn_each(observer, warnings);
-    Ok(())
+    Ok(reasons)
 }
 
 /// Returns the topic that an object belongs to, unless the plan of its part has already compared the identity.
@@ -131,7 +126,7 @@ fn replaces_topic(entry: &JournalEntry, name: &str) -> bool {
     })
 }
 
-/// Returns a warning if a part deletes a topic that has got configs or partitions from a change that is not undone.
+/// Returns a reason if a part deletes a topic that has got configs or partitions from a change that is not undone.
 fn edited_since_creation(part: &UndoData, object: &Target, later: &[&JournalEntry]) -> Option<String> {
     let (UndoData::DeleteTopics { .. }, Target::Topic(name)) = (part, object) else { return None };
     let topic = ConfigTarget::Topic(name.clone());

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
-use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, ReplicationFactor, TopicPartition};
+use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, ReplicationFactor};
 use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
 use kr_maps::CollectMap;
@@ -12,11 +12,12 @@ use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::NodeId;
 
-use super::offsets::{self, CurrentOffsets, OffsetsByGroup, OutsideLog};
+use super::offsets::{self, OffsetEdits, OffsetsByGroup};
 use super::value::RestoredValue;
 use crate::config::edit;
 use crate::config::key_change::{KeyChange, restoring, target};
 use crate::error::{Kind, OpsError};
+use crate::finding::Finding;
 use crate::reassign::earlier_runs::has_same_brokers;
 use crate::reassign::{nodes, partition_of};
 use crate::send::Target;
@@ -31,10 +32,10 @@ pub struct UndoPlan {
     pub steps: Vec<RestoredValue>,
     /// Changes of configs, if the undo restores any.
     pub configs: Vec<KeyChange>,
-    /// Committed offsets of the groups whose offsets it restores.
-    pub offsets: CurrentOffsets,
-    /// Restored offsets that are outside their logs, by group and partition.
-    pub(super) outside_log: BTreeMap<(String, TopicPartition), OutsideLog>,
+    /// Changes of committed offsets, if the undo restores any.
+    pub(super) offsets: OffsetEdits,
+    /// Findings about values that cannot be restored exactly.
+    pub findings: Vec<Finding>,
     /// Topics whose configs or replicas it leaves out, because they no longer exist.
     pub(super) missing_topics: BTreeSet<String>,
 }
@@ -54,8 +55,8 @@ impl UndoPlan {
     /// Reads the current state for a change without parts, or for one part.
     pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, OpsError> {
         let mut changes = Vec::new();
-        let mut current = CurrentOffsets::new();
-        let mut outside_log = BTreeMap::new();
+        let mut edits = OffsetEdits::new();
+        let mut findings = Vec::new();
         let mut missing = BTreeSet::new();
         let steps = match undo {
             UndoData::Configs { resources } => configs(client, resources, &mut changes, &mut missing).await?,
@@ -63,10 +64,7 @@ impl UndoPlan {
             UndoData::CreateTopics { topics } => deleted(client, topics).await?,
             UndoData::Assignment { partitions, .. } => replicas(client, partitions, &mut missing).await?,
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
-                let groups = offsets_of(undo);
-                let steps = offsets::compare(client, &groups, &mut current).await?;
-                outside_log = offsets::outside_log(client, &groups, &current).await;
-                steps
+                offsets::compare(client, &offsets_of(undo), &mut edits, &mut findings).await?
             }
             UndoData::Acls { added, removed } => super::acls::compare_acls(client, added, removed).await?,
             UndoData::Quotas { quotas } => super::quotas::compare_quotas(client, quotas).await?,
@@ -76,7 +74,7 @@ impl UndoPlan {
                 return Err(nested_parts());
             }
         };
-        Ok(Self { steps, configs: changes, offsets: current, outside_log, missing_topics: missing })
+        Ok(Self { steps, configs: changes, offsets: edits, findings, missing_topics: missing })
     }
 }
 

@@ -209,12 +209,14 @@ impl Parser {
         let Operator::Compare(comparison) = operator else { return Ok(Expr::Holds(left)) };
         let column = self.lexemes[self.at].0;
         let right = self.operand()?;
-        if let (Operand::KeyPath(_) | Operand::ValuePath(_) | Operand::Header(_), Some(time)) =
-            (&left, self.relative_time(&right))
-            && matches!(
-                comparison,
-                Comparison::Less | Comparison::AtMost | Comparison::More | Comparison::AtLeast
-            )
+        let is_field = matches!(left, Operand::KeyPath(_) | Operand::ValuePath(_) | Operand::Header(_));
+        let is_ordering = matches!(
+            comparison,
+            Comparison::Less | Comparison::AtMost | Comparison::More | Comparison::AtLeast
+        );
+        if is_field
+            && is_ordering
+            && let Some(time) = self.relative_time(&right, column)?
         {
             return Ok(Expr::Compare(left, comparison, Operand::Constant(Constant::Text(time.to_string()))));
         }
@@ -223,13 +225,17 @@ impl Parser {
         Ok(Expr::Compare(read(left)?, comparison, read(right)?))
     }
 
-    /// Returns the time that `"-1h"` or `"@09:15"` means.
-    fn relative_time(&self, operand: &Operand) -> Option<Timestamp> {
-        let Operand::Constant(Constant::Text(text)) = operand else { return None };
-        if !text.starts_with(['-', '@']) || text.parse::<f64>().is_ok() {
-            return None;
+    /// Returns the time that `"-1h"` or `"@09:15"` means. Fails for any local time if the time zone is unknown.
+    fn relative_time(&self, operand: &Operand, column: usize) -> Result<Option<Timestamp>, SyntaxError> {
+        let Operand::Constant(Constant::Text(text)) = operand else { return Ok(None) };
+        let is_relative = text.starts_with(['-', '@']) && text.parse::<f64>().is_err();
+        match time::parse_time(text, self.now, &zone::current()) {
+            Ok(ms) if is_relative => Ok(Timestamp::from_millisecond(ms).ok()),
+            Err(error @ time::TimeError::UnknownLocalZone { .. }) => {
+                Err(SyntaxError::at(column, error.to_string()))
+            }
+            _ => Ok(None),
         }
-        Timestamp::from_millisecond(time::parse_time(text, self.now, &zone::current()).ok()?).ok()
     }
 
     /// Converts text that is compared with the timestamp to a time. A number that looks like seconds is rejected,

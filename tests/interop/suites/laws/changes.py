@@ -98,10 +98,12 @@ def reset_offsets(case: Case, state: State) -> str:
         f"@{FIRST_SECOND + offset}": [log.offset_at(FIRST_SECOND + offset) for log in logs],
     }
     position = case.random.choice(list(targets))
+    is_beyond_end = position == str(offset) and any(offset > logs[index].end for index in indexes)
+    override = " --unsafe=beyond-log-end" if is_beyond_end else ""
 
     for index in indexes:
         state.commits[GroupPartition(names.group, names.topic, index)] = Commit(targets[position][index])
-    return f"offset reset {names.group} --topic {names.topic}:{','.join(map(str, indexes))} --to {position}"
+    return f"offset reset {names.group} --topic {names.topic}:{','.join(map(str, indexes))} --to {position}{override}"
 
 
 def import_offsets(case: Case, state: State) -> str:

@@ -285,7 +285,7 @@ pub async fn run(args: &CanStopArgs, context: &mut Context) -> Result<Exit, CliE
                 gaps.into_iter().next().map_or_else(|| verdict.summary(), |gap| gap.message)
             }
         };
-        context.note(&format!("waiting; {obstacle}"));
+        context.status(format!("waiting; {obstacle}"));
         tokio::time::sleep(INTERVAL).await;
     }
 }
@@ -324,8 +324,8 @@ fn finish(
     context.show(&Report { failures: gaps, ..Report::of(vec![verdict]) })?;
     hint_at_missing_rights(&denied, context);
     if is_unavoidable {
-        context.note(
-            "hint: waiting does not help if a partition or the quorum needs this node; add replicas or voters, or accept the outage with --allow-unavoidable",
+        context.tip(
+            "waiting does not help if a partition or the quorum needs this node; add replicas or voters, or accept the outage with --allow-unavoidable",
         );
     }
     Ok(exit)

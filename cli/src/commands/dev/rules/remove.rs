@@ -34,7 +34,7 @@ pub async fn run(args: RemoveRulesArgs, context: &mut Context) -> Result<Exit, C
         if args.all { remote.remove_all_rules().await } else { remote.remove_rules(&args.ids).await };
     let removed = removed.map_err(remote_error)?;
     for status in removed.iter().filter(|status| status.hits == 0) {
-        context.note(&format!("warning: fault rule {} never fired", status.id));
+        context.warning(format!("fault rule {} never fired", status.id));
     }
     show_rules(removed, context)
 }

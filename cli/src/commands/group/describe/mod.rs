@@ -145,6 +145,11 @@ struct OffsetRow {
 
 /// Runs `kr group describe`.
 pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if !args.section.is_empty() && !context.view.format.is_for_people() {
+        return Err(CliError::usage("--section selects tables, so it works only with -o table and -o wide")
+            .hint("leave it out, or select fields with --columns"));
+    }
+
     let names = args.pick.read(context).await?;
     let client = context.client().await?;
     let sections = if args.section.is_empty() { USUAL.to_vec() } else { args.section.clone() };

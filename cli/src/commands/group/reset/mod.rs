@@ -8,18 +8,17 @@
 pub mod apply;
 pub mod offset_change;
 mod target;
+mod unknown_groups;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::TopicPartition;
 use kr_ops::group::changeable::{self, ChangeableGroup};
 use kr_ops::group::reset::changes;
-use kr_ops::group::reset::plan::RequestedPosition;
+use kr_ops::group::reset::findings;
 use kr_ops::group::reset::positions::{
-    FileOffsets, GROUPS_NAMED, Source, Target, offsets_of_other, positions_in, requested_positions,
-    restore_saved, source, warn_of_new_groups,
+    FileOffsets, GROUPS_NAMED, Source, Target, offsets_of_other, requested_positions, restore_saved, source,
 };
 use kr_ops::group::reset::readers::TopicReaders;
 use kr_ops::group::reset::whole;
@@ -35,7 +34,7 @@ use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
 use crate::inputs::selection::names::GroupNames;
 use crate::output::Incomplete;
-use apply::Words;
+use apply::PlannedOffsets;
 use offset_change::ResetRow;
 
 declare!("group reset" | "offset reset", selects: Cluster, needs: [Records], covers: Visible);
@@ -72,6 +71,9 @@ pub struct ResetArgs {
     wait_empty: Option<Duration>,
     #[command(flatten)]
     change: ChangeArgs,
+    /// True for `kr offset import`, which also restores deleted groups.
+    #[arg(skip)]
+    creates_groups: bool,
 }
 
 const IMPORT_EXAMPLES: &str = "\
@@ -102,7 +104,14 @@ pub struct ImportArgs {
 impl From<ImportArgs> for ResetArgs {
     fn from(ImportArgs { file, names, topics, wait_empty, change }: ImportArgs) -> Self {
         let topics = TopicArgs { topics, all_topics: false };
-        Self { pick: GroupSelection::of(names), to: format!("file:{file}"), topics, wait_empty, change }
+        Self {
+            pick: GroupSelection::of(names),
+            to: format!("file:{file}"),
+            topics,
+            wait_empty,
+            change,
+            creates_groups: true,
+        }
     }
 }
 
@@ -120,7 +129,8 @@ pub struct TopicArgs {
 
 /// Runs `kr group reset`.
 pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let target = parse_target(&args.to)?;
+    let now = Timestamp::now();
+    let target = parse_target(&args.to, now)?;
     let needs_topics = !matches!(target, Target::Group(_) | Target::File(_));
     if needs_topics && args.topics.topics.is_empty() && !args.topics.all_topics {
         return Err(CliError::usage("specify a topic")
@@ -128,17 +138,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let (file, saved_types) = read_file(&target, context)?.map(|file| (file.offsets, file.types)).unzip();
-    let has_group_selection = !args.pick.names.is_empty() || args.pick.is_many();
-    let mut names = if file.is_some() && !has_group_selection {
-        named_in(file.as_ref())
-            .ok_or_else(|| CliError::usage("specify a group: the file has no column for it"))?
-    } else {
-        args.pick.read(context).await?
-    };
-    if let Some(file) = &file {
-        check_groups(file, &names, &args.to)?;
-        note_unused_groups(file, &names, context);
-    }
+    let mut names = selected_groups(args, file.as_ref(), context).await?;
 
     let client = context.client().await?;
     let source = source(&client, target.clone(), file).await?;
@@ -153,6 +153,14 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
 
     let (mut standing, mut failures) =
         changeable::find_changeable_groups(&client, &names, "reset the offsets of", args.wait_empty).await;
+    let mut findings = Vec::new();
+    if args.pick.is_pattern() {
+        // A group may have expired since it was listed.
+        standing.retain(|_, group| group.state.is_some());
+    } else if !args.creates_groups {
+        findings.extend(unknown_groups::find(&client, &standing, &target, args).await);
+    }
+
     // The other group may have committed during the wait.
     let source = match (&target, args.wait_empty) {
         (Target::Group(other), Some(_)) => &Source::Group(offsets_of_other(&client, other).await?),
@@ -167,7 +175,7 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
         let unread = unread_topics(readers, &common_topics, &failures, &args.to);
         if args.topics.topics.is_empty() && !readers.topics_by_group.is_empty() {
             // A file or another group may have more topics than the selected groups read.
-            unread.iter().for_each(|topic| context.warn(&format!("warning: {}", topic.message)));
+            unread.iter().for_each(|topic| context.note(&topic.message));
         } else if !unread.is_empty() {
             wanted.values_mut().for_each(|wanted| wanted.is_complete = false);
             failures.extend(unread);
@@ -182,17 +190,32 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
         restore_saved(&client, file, &mut changes).await;
     }
 
-    check_position(&args.to, &changes)?;
-    warn_of_new_groups(&client, &changes, context).await;
-    if changes.is_empty() && failures.is_empty() {
-        let report = Report::<ResetRow> { applied: Some(!args.change.dry_run), ..Report::default() };
-        if readers.is_none() {
-            context.note("the groups have no committed offsets for the selected partitions");
-        }
-        return context.show(&report);
+    check_position(&args.to, &target, &changes)?;
+    findings.extend(findings::findings(&target, &changes, now.as_millisecond()));
+    if changes.is_empty() && failures.is_empty() && findings.is_empty() && readers.is_none() {
+        context.status("the groups have no committed offsets for the selected partitions");
     }
-    let words = Words { action: "reset the offsets of", step: Change::SetOffsets };
-    apply::run::<ResetRow>(context, &words, changes, failures, &args.change).await
+    let planned =
+        PlannedOffsets { action: "reset the offsets of", step: Change::SetOffsets, changes, findings };
+    apply::run::<ResetRow>(context, planned, failures, &args.change).await
+}
+
+/// Returns the groups that the arguments select, or otherwise those in the file.
+async fn selected_groups(
+    args: &ResetArgs,
+    file: Option<&FileOffsets>,
+    context: &mut Context,
+) -> Result<Vec<String>, CliError> {
+    let Some(file) = file else { return args.pick.read(context).await };
+    if args.pick.names.is_empty() && !args.pick.is_many() {
+        return named_in(file)
+            .ok_or_else(|| CliError::usage("specify a group: the file has no column for it"));
+    }
+
+    let names = args.pick.read(context).await?;
+    check_groups(file, &names, &args.to)?;
+    note_unused_groups(file, &names, context);
+    Ok(names)
 }
 
 /// Requests the offsets that a dialog of `kr tui` has shown, if the user has confirmed one.
@@ -234,7 +257,7 @@ fn note_skipped_groups(readers: &TopicReaders, context: &mut Context) {
     if !readers.others.is_empty() {
         let count = counted(readers.others.len(), "group");
         let named = first_few(&readers.others, GROUPS_NAMED);
-        context.note(&format!(
+        context.status(format!(
             "skipping {count} without offsets or subscriptions in the selected topics: {named}"
         ));
     }
@@ -249,8 +272,8 @@ fn note_skipped_groups(readers: &TopicReaders, context: &mut Context) {
 }
 
 /// Returns an error if `--to` is a number that is probably meant as a time. The form `offset:N` is explicit.
-pub fn check_position(to: &str, changes: &[changes::GroupChange]) -> Result<(), CliError> {
-    match parse_target(to)? {
+pub fn check_position(to: &str, target: &Target, changes: &[changes::GroupChange]) -> Result<(), CliError> {
+    match *target {
         Target::Offset(offset) if !to.starts_with("offset:") => {
             let ends = changes.iter().flat_map(|change| &change.rows).map(|row| row.end);
             check_offset(offset, ends).map_err(|error| CliError::usage(format!("--to {error}")))
@@ -260,8 +283,8 @@ pub fn check_position(to: &str, changes: &[changes::GroupChange]) -> Result<(), 
 }
 
 /// Parses `--to`.
-fn parse_target(text: &str) -> Result<Target, CliError> {
-    target::parse(text, Timestamp::now()).map_err(|error| match error {
+pub fn parse_target(text: &str, now: Timestamp) -> Result<Target, CliError> {
+    target::parse(text, now).map_err(|error| match error {
         PositionError::Ambiguous(why) => CliError::usage(format!("--to {why}")),
         PositionError::Unknown(_) => CliError::usage(format!("--to {text} is not a position")).hint(
             "use earliest, latest, current, an offset, +N, -N, a time such as -1h, 2026-01-31 or @1700000000, group:OTHER or file:FILE",
@@ -296,27 +319,12 @@ fn note_unused_groups(file: &FileOffsets, names: &[String], context: &mut Contex
     let unused: Vec<&str> = unused.collect();
     if !unused.is_empty() {
         let named = first_few(unused, GROUPS_NAMED);
-        context.note(&format!("the file also has offsets of other groups, which are not used: {named}"));
+        context.status(format!("the file also has offsets of other groups, which are not used: {named}"));
     }
 }
 
 /// Returns the groups in a file.
-fn named_in(file: Option<&FileOffsets>) -> Option<Vec<String>> {
-    let names: Vec<String> = file?.keys().flatten().cloned().collect();
+fn named_in(file: &FileOffsets) -> Option<Vec<String>> {
+    let names: Vec<String> = file.keys().flatten().cloned().collect();
     (!names.is_empty()).then_some(names)
-}
-
-/// Requests the same position in each partition.
-pub async fn positions_for_target(
-    client: &Client,
-    text: &str,
-    partitions: &BTreeSet<TopicPartition>,
-) -> Result<(BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>), CliError> {
-    match parse_target(text)? {
-        Target::Group(_) | Target::File(_) | Target::Current | Target::Shift(_) => {
-            Err(CliError::usage(format!("\"{text}\" does not work for a new group"))
-                .hint("use earliest, latest, an offset or a time; see also `kr group clone`"))
-        }
-        target => Ok(positions_in(client, &target, partitions).await),
-    }
 }

@@ -1,8 +1,8 @@
 //! Parses `--to POSITION`, the position at which a group continues to read.
 //!
 //! In addition to the forms of [`LogPosition`] there are `current` (the committed offset), `group:OTHER` (the offsets
-//! of another group) and `file:FILE` (the offsets in a file, `-` for standard input). `+5` and `-5` are relative to the
-//! committed offset.
+//! of another group) and `file:FILE` (the offsets in a file, `-` for standard input). `-5` counts from the committed
+//! offset, and `+5` from the next record.
 
 use jiff::Timestamp;
 use kr_ops::group::reset::positions::Target;
@@ -24,7 +24,8 @@ pub fn parse(text: &str, now: Timestamp) -> Result<Target, PositionError> {
         LogPosition::Earliest => Target::Earliest,
         LogPosition::Latest => Target::Latest,
         LogPosition::Offset(offset) => Target::Offset(offset),
-        LogPosition::Forward(count) => Target::Shift(count),
+        LogPosition::Forward(0) => Target::Shift(0),
+        LogPosition::Forward(count) => Target::Skip(count),
         LogPosition::Back(count) => Target::Shift(count.saturating_neg()),
         LogPosition::Time(ms) => Target::Timestamp(ms),
     })
@@ -45,7 +46,8 @@ mod tests {
             ("end", Target::Latest),
             ("current", Target::Current),
             ("17", Target::Offset(17)),
-            ("+5", Target::Shift(5)),
+            ("+5", Target::Skip(5)),
+            ("+0", Target::Shift(0)),
             ("-5", Target::Shift(-5)),
             ("-1h", Target::Timestamp(1_699_996_400_000)),
             ("PT1H", Target::Timestamp(1_699_996_400_000)),

@@ -133,22 +133,22 @@ impl FolderArg {
             let source = format!("ZooKeeper is read from the export {export}");
             let advice = "use --zookeeper for its current state";
             if folder.has_changed_nodes() {
-                context.warn(&format!(
-                    "warning: plan.sh has changed nodes, but {source}, so the phase may be outdated; {advice}"
+                context.warning(format!(
+                    "plan.sh has changed nodes, but {source}, so the phase may be outdated; {advice}"
                 ));
             } else {
-                context.note(&format!("note: {source}; {advice}"));
+                context.note(format!("{source}; {advice}"));
             }
         }
 
         folder.forget_upgraded_release(|names| read_nodes(names, context).ok());
         let options = resolve(&folder, &self.typed, reach, context)?;
         if let Some(first) = options.inputs.open_folder.iter().flat_map(|open| &open.outdated).next() {
-            context.warn(&format!(
-                "warning: the migration folder is out of date: {} {}",
+            context.warning(format!(
+                "the migration folder is out of date: {} {}",
                 first.subject, first.evidence
             ));
-            context.warn(&format!("hint: {}", first.fix.unwrap_or(PREPARE_AGAIN)));
+            context.hint(first.fix.unwrap_or(PREPARE_AGAIN));
         }
         Ok(Some(options))
     }

@@ -32,10 +32,8 @@ pub(super) async fn run(
     }
     let removed = remove_addresses(&mut conversion);
     if !removed.is_empty() {
-        context.note(&format!(
-            "note: broker configs that can contain addresses are left out: {}",
-            removed.join(", ")
-        ));
+        context
+            .note(format!("broker configs that can contain addresses are left out: {}", removed.join(", ")));
     }
 
     let cluster_id = model.cluster_id.clone().and_then(Result::ok);
@@ -49,7 +47,7 @@ pub(super) async fn run(
 
     // Free the memory before the cluster starts in this process.
     drop((inputs, conversion));
-    context.note("note: users, ACLs and quotas are stored and shown, but not enforced");
+    context.note("users, ACLs and quotas are stored and shown, but not enforced");
     let RehearseArgs { name, port, detach, .. } = args;
     start_copy(ClusterFromMetadata { name, port, detach, metadata, cluster_id }, context).await
 }

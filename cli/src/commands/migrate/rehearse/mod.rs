@@ -99,7 +99,7 @@ impl RehearseArgs {
             _ => inputs.verdict(),
         };
         for blocker in verdict.blockers(Step::Kraft) {
-            context.warn(&format!("warning: the real migration would fail: {blocker}"));
+            context.warning(format!("the real migration would fail: {blocker}"));
         }
         verdict
     }

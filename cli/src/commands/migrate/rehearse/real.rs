@@ -56,10 +56,10 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
     })
     .map_err(rehearsal_error)?;
 
-    context.note(&rehearsal.describe());
-    context.note(&format!("protection: {}", isolation.describe()));
+    context.status(rehearsal.describe());
+    context.status(format!("protection: {}", isolation.describe()));
     let result = tokio::select! {
-        result = rehearsal.run(|progress| context.note(progress)) => result.map_err(rehearsal_error)?,
+        result = rehearsal.run(|progress| context.status(progress)) => result.map_err(rehearsal_error)?,
         () = signals.next() => return Err(CliError::new(Kind::Interrupted, "interrupted")),
     };
 

@@ -193,7 +193,7 @@ fn show_results(
 ) -> Result<Exit, CliError> {
     let diverged: Vec<_> = report.items.iter().filter(|row| !row.same && !row.compacted).collect();
     if diverged.iter().any(|row| !policies.contains_key(&row.topic)) {
-        context.warn("warning: cleanup.policy is unknown: if the topic is compacted, differences between its replicas are harmless");
+        context.warning("cleanup.policy is unknown: if the topic is compacted, differences between its replicas are harmless");
     }
 
     // A failed comparison takes precedence over a difference, but a broker that was left out does not.

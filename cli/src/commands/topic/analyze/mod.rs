@@ -149,7 +149,7 @@ async fn measure_partitions(
     );
     // The client itself notes a denial as a gap.
     if let Some((broker, error)) = failed.iter().find(|(_, error)| error.class() != ErrorClass::Denied) {
-        context.warn(&format!("warning: no sizes from broker {broker}: {}", with_causes(error)));
+        context.warning(format!("no sizes from broker {broker}: {}", with_causes(error)));
     }
 
     let now_ms = Timestamp::now().as_millisecond();

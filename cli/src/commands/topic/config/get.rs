@@ -162,10 +162,7 @@ pub async fn run(args: &GetArgs, context: &mut Context) -> Result<Exit, CliError
             keys => keys.contains(&config.name),
         };
         for key in keys.iter().filter(|key| !configs.iter().any(|config| config.name == **key)) {
-            context.warn(&format!(
-                "warning: {}",
-                unknown_key::warning(&ConfigTarget::Topic(topic.name.clone()), key, &configs)
-            ));
+            context.warning(unknown_key::warning(&ConfigTarget::Topic(topic.name.clone()), key, &configs));
         }
         let configs = configs.into_iter().filter(is_wanted).map(ConfigRow::from).collect();
         report.items.push(TopicConfigRow { topic: topic.name, configs });

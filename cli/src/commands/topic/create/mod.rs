@@ -101,8 +101,8 @@ published!(TopicCreateRow, "topic create");
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
     let topics = wanted_topics(args, context).await?;
     for (one, other) in topic_creation::collisions(&topics) {
-        context.warn(&format!(
-            "warning: \"{one}\" and \"{other}\" have the same name in metrics, where . becomes _; use only one of . and _"
+        context.note(format!(
+            "\"{one}\" and \"{other}\" have the same name in metrics, where . becomes _; use only one of . and _"
         ));
     }
     let reviewed = change::review(context, Change::CreateTopics(topics.clone()).into()).await?;

@@ -76,7 +76,7 @@ impl DescribeArgs {
     fn wants(&self, section: Section) -> bool {
         match self.sections.as_slice() {
             [] => matches!(section, Section::Summary | Section::Configs | Section::Partitions),
-            sections => sections.contains(&section),
+            sections => sections.contains(&section) || section == Section::Configs && self.all_configs,
         }
     }
 }

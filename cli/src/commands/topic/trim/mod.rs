@@ -214,7 +214,7 @@ async fn preview(
             _ => None,
         })
         .collect();
-    let offsets_by_time = client.offsets_by_time(&times).await;
+    let offsets_by_time = client.records_by_time(&times).await;
 
     let mut rows = Vec::new();
     for (topic_partition, target) in targets {

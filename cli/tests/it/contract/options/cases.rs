@@ -20,9 +20,7 @@ pub enum Rule {
     /// They reach the parsed arguments.
     Parsed,
     /// Each one changes the result of a line.
-    Alone,
-    /// Each one also does so with and without each other one.
-    Pairs,
+    Acts,
 }
 
 /// Command with its options, and the lines that they are tried on.
@@ -45,8 +43,6 @@ pub struct Choice {
     pub words: Vec<String>,
     /// False if the option is only parsed, for example because the command would not end.
     pub can_run: bool,
-    /// False if the option replaces the command, as `--help` does.
-    pub is_paired: bool,
 }
 
 /// Command line with its surroundings.
@@ -66,11 +62,6 @@ impl Case {
     /// Returns the options that a test can run.
     pub fn running_choices(&self) -> impl Iterator<Item = &Choice> {
         self.choices.iter().filter(|choice| choice.can_run)
-    }
-
-    /// Returns the options that one is paired with.
-    pub fn partners<'a>(&'a self, choice: &'a Choice) -> impl Iterator<Item = &'a Choice> {
-        self.running_choices().filter(|other| other.is_paired && other.option != choice.option)
     }
 }
 
@@ -174,13 +165,14 @@ fn choices(arg: &Arg, listed: &[String]) -> Vec<Choice> {
         vec![option.clone()]
     };
 
+    // Hidden flags of other tools ask for what `kr` does anyway.
+    let is_habit = arg.is_hide_set() && !arg.get_action().takes_values();
     let choice = |name: &String, words: Vec<String>| Choice {
         name: name.clone(),
         option: option.clone(),
         spellings: spellings.clone(),
         words,
-        can_run: !marks.contains(&"!parsed"),
-        is_paired: !marks.contains(&"!alone"),
+        can_run: !marks.contains(&"!parsed") && !is_habit,
     };
     if option == "--output" && !words.is_empty() {
         words.iter().map(|word| choice(word, vec![word.clone()])).collect()
@@ -193,7 +185,7 @@ fn case(command: &str, definition: &clap::Command, text: &str) -> Case {
     let is_own = |arg: &&Arg| !arg.is_positional() && arg.is_global_set() == (command == GLOBAL);
     let args: Vec<&Arg> = definition.get_arguments().filter(is_own).collect();
     let mut case =
-        Case { command: command.to_owned(), rule: Rule::Pairs, lines: Vec::new(), choices: Vec::new() };
+        Case { command: command.to_owned(), rule: Rule::Acts, lines: Vec::new(), choices: Vec::new() };
     let mut values = BTreeMap::new();
     let mut applies = false;
     for entry in entries(text) {
@@ -205,8 +197,6 @@ fn case(command: &str, definition: &clap::Command, text: &str) -> Case {
             _ if !applies => {}
             ("$", line) => case.lines.push(Line::parse(command, line, &args)),
             ("rule", "parsed") => case.rule = Rule::Parsed,
-            ("rule", "alone") => case.rule = Rule::Alone,
-            ("rule", "pairs") => case.rule = Rule::Pairs,
             (option, listed) => drop(values.insert(option.to_owned(), split(listed))),
         }
     }

@@ -68,12 +68,9 @@ impl Outcome {
         self.is_empty || !matches!(self.code, 0 | 3)
     }
 
-    /// Returns the refusal, or a warning of an option without effect that the other result lacks.
-    pub fn objection_since(&self, other: &Self) -> Option<&str> {
-        self.stderr.lines().find(|line| {
-            let is_new_warning = line.contains(" no effect") && !other.stderr.contains(line);
-            is_new_warning || (self.is_usage_error() && line.starts_with("error: "))
-        })
+    /// Returns the message of a usage error.
+    pub fn refusal(&self) -> Option<&str> {
+        self.stderr.lines().find(|line| self.is_usage_error() && line.starts_with("error: "))
     }
 }
 
@@ -105,7 +102,9 @@ fn run(line: &Line) -> Outcome {
         None
     });
     injector.arm(scene.cluster(), None);
-    let ran = run_words(&scene, line.words(), &line.settings);
+    let mut ran = run_words(&scene, line.words(), &line.settings);
+    // A warning of an ignored option is no effect of it.
+    ran.stderr = ran.stderr.split_inclusive('\n').filter(|line| !line.starts_with("warning: ")).collect();
 
     let home = scene.test().home.path();
     let steady =

@@ -15,7 +15,7 @@ use crate::contract::TREE;
 const SAMPLED_COMMANDS: usize = 12;
 
 /// Options that act before a command gets its arguments.
-const READ_EARLIER: [&str; 2] = ["--watch", "--output-schema"];
+const READ_EARLIER: [&str; 3] = ["--watch", "--output-schema", "--unsafe"];
 
 /// Returns the words of a line. The value of a short option is a word of its own, as users type it.
 fn words(line: &Line) -> Vec<OsString> {

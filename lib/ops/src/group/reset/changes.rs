@@ -12,7 +12,7 @@ use super::offset_change::OffsetChange;
 use super::plan::{self, RequestedPosition};
 use crate::group::changeable::ChangeableGroup;
 use crate::group::hidden_offsets::note_if_all_hidden;
-use crate::group::record_times::record_times;
+use crate::group::record_times::first_records;
 use crate::report::{Failure, successes};
 use crate::review::shown::ShownReview;
 
@@ -68,21 +68,6 @@ pub async fn offsets_of(
     (offsets.into_iter().collect_map(), failures)
 }
 
-/// Returns the offsets of the first records with at least this timestamp; `None` if there is none.
-pub async fn at_time(
-    client: &Client,
-    partitions: &BTreeSet<TopicPartition>,
-    ms: i64,
-) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
-    let wanted: Vec<(TopicPartition, OffsetSpec)> =
-        partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Timestamp(ms))).collect();
-    let mut failures = Vec::new();
-    let found = client.offsets_by_time(&wanted).await;
-    let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
-    let found = successes(found, &mut failures).into_iter();
-    (found.map(|(partition, found)| (partition, position(found))).collect_map(), failures)
-}
-
 /// Replaces positions such as `latest` by the offsets that a review has shown, and omits the partitions that it has not.
 pub fn pin_positions(wanted: &mut BTreeMap<String, RequestedPositions>, shown: &ShownReview) {
     for (group, RequestedPositions { positions, offsets, .. }) in wanted {
@@ -108,6 +93,8 @@ pub async fn plan(
     let logs = logs(client, &partitions).await;
     let mut failures: Vec<Failure> = logs.values().filter_map(|log| log.as_ref().err().cloned()).collect();
 
+    let next_records = first_records(client, starts_of_skips(&wanted, &logs)).await;
+
     let mut changes = Vec::new();
     for (group, wanted) in wanted {
         let RequestedPositions { standing, positions, offsets, .. } = wanted;
@@ -119,7 +106,13 @@ pub async fn plan(
             let has_completed = standing.group_type == GroupType::Share
                 && offsets.get(&topic_partition).is_some_and(|old| old.lag.unwrap_or(0) < end - old.offset.0);
             let redelivers = |to: i64| has_completed && to < *end;
-            match plan::new_offset(position, plan::PartitionOffsets { committed, start: *start, end: *end }) {
+            let next_record = committed
+                .and_then(|offset| next_records.get(&(topic_partition.clone(), Offset(offset))))
+                .map(|record| record.map_or(*end, |record| record.offset.0));
+            match plan::new_offset(
+                position,
+                plan::PartitionOffsets { committed, next_record, start: *start, end: *end },
+            ) {
                 Ok(step) => rows.push(OffsetChange {
                     group: group.clone(),
                     topic: topic_partition.topic.to_string(),
@@ -146,8 +139,27 @@ pub async fn plan(
     }
 
     changes.retain(|change| !change.rows.is_empty());
-    add_times(client, &mut changes).await;
+    add_records(client, &mut changes).await;
     (changes, failures)
+}
+
+/// Returns the committed offsets inside their logs from which records are skipped by number.
+fn starts_of_skips(
+    wanted: &BTreeMap<String, RequestedPositions>,
+    logs: &LogBounds,
+) -> BTreeSet<(TopicPartition, Offset)> {
+    let mut starts = BTreeSet::new();
+    for RequestedPositions { positions, offsets, .. } in wanted.values() {
+        for (partition, committed) in offsets {
+            if let Some(RequestedPosition::Skip(_)) = positions.get(partition)
+                && let Some(&Ok((start, end))) = logs.get(partition)
+                && (start..end).contains(&committed.offset.0)
+            {
+                starts.insert((partition.clone(), committed.offset));
+            }
+        }
+    }
+    starts
 }
 
 fn refused(group: &str, partition: &TopicPartition, reason: &plan::ShiftError) -> Failure {
@@ -182,8 +194,8 @@ pub(crate) async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>)
     partitions.iter().map(log).collect_map()
 }
 
-/// Adds the timestamps of the records at the old and new positions.
-async fn add_times(client: &Client, changes: &mut [GroupChange]) {
+/// Adds the timestamps of the records at the old and new positions, and counts skipped records from the first real one.
+async fn add_records(client: &Client, changes: &mut [GroupChange]) {
     let mut wanted = BTreeSet::new();
     let rows = changes.iter().flat_map(|change| &change.rows);
     for row in rows.take(TIMES_MAX) {
@@ -193,11 +205,18 @@ async fn add_times(client: &Client, changes: &mut [GroupChange]) {
             }
         }
     }
-    let times = record_times(client, wanted).await;
+    let records = first_records(client, wanted).await;
     for row in changes.iter_mut().flat_map(|change| &mut change.rows) {
         let partition = row.topic_partition();
-        let time = |offset: i64| times.get(&(partition.clone(), Offset(offset))).copied().flatten();
-        row.current_record_ms = row.current.and_then(time);
-        row.new_record_ms = time(row.new);
+        let record_at = |offset: i64| records.get(&(partition.clone(), Offset(offset))).copied();
+        let next_record = row.current.and_then(record_at);
+        row.current_record_ms = next_record.flatten().and_then(|record| record.timestamp_ms);
+        row.new_record_ms = record_at(row.new).flatten().and_then(|record| record.timestamp_ms);
+
+        // The committed offset may be a transaction marker, or compaction may have removed its record.
+        if let Some(record) = next_record {
+            let first_unread = record.map_or(row.end, |record| record.offset.0);
+            row.skipped = Some(row.new.saturating_sub(first_unread).max(0));
+        }
     }
 }

@@ -2,10 +2,11 @@
 //!
 //! [`positions`] resolves what the user asked for, [`changes`] plans the new offsets with the rule in [`plan`], and [`commit`]
 //! commits and verifies them. [`readers`] limits a reset of groups that were not named, and [`whole`] omits
-//! the groups that would be changed partly.
+//! the groups that would be changed partly. [`findings`] judges the plan.
 
 pub mod changes;
 pub mod commit;
+pub mod findings;
 pub mod offset_change;
 pub mod plan;
 pub mod positions;

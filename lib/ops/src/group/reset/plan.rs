@@ -14,6 +14,8 @@ pub enum RequestedPosition {
     Current,
     /// Committed offset plus this number, which may be negative.
     Shift(i64),
+    /// Offset of the next record plus this positive number. Unlike a shift, it always passes a record.
+    Skip(i64),
     /// This offset.
     Exactly(i64),
     /// Result of a lookup by time; `None` means the end of the log.
@@ -25,6 +27,8 @@ pub enum RequestedPosition {
 pub struct PartitionOffsets {
     /// Committed offset.
     pub committed: Option<i64>,
+    /// Offset of the first record from the committed offset on, or the log end. It is only known if it was looked up.
+    pub next_record: Option<i64>,
     /// Log start offset.
     pub start: i64,
     /// High watermark.
@@ -57,21 +61,23 @@ pub fn new_offset(
     position: RequestedPosition,
     standing: PartitionOffsets,
 ) -> Result<PlannedCommit, ShiftError> {
-    let PartitionOffsets { committed, start, end } = standing;
+    let PartitionOffsets { committed, next_record, start, end } = standing;
     let wanted = match position {
         RequestedPosition::Earliest => start,
         RequestedPosition::Latest | RequestedPosition::ByTime(None) => end,
         RequestedPosition::Current => committed.unwrap_or(end),
         RequestedPosition::Shift(by) => committed.ok_or(ShiftError::NothingCommitted)?.saturating_add(by),
+        RequestedPosition::Skip(count) => {
+            next_record.or(committed).ok_or(ShiftError::NothingCommitted)?.saturating_add(count)
+        }
         RequestedPosition::Exactly(offset) | RequestedPosition::ByTime(Some(offset)) => offset,
     };
     let to = match position {
         RequestedPosition::Current => wanted,
-        // The log bounds come from two requests, so the start may exceed the end.
-        _ => wanted.min(end).max(start.min(end)),
+        _ => nearest_valid(wanted, start, end),
     };
     // Offsets outside the log contain no records to read again or skip.
-    let inside = |offset: i64| offset.min(end).max(start.min(end));
+    let inside = |offset: i64| nearest_valid(offset, start, end);
     let distance = committed.map(|committed| inside(to).saturating_sub(inside(committed)));
     Ok(PlannedCommit {
         to,
@@ -81,12 +87,19 @@ pub fn new_offset(
     })
 }
 
+/// Returns the offset in a log that is nearest to this one.
+pub fn nearest_valid(offset: i64, start: i64, end: i64) -> i64 {
+    // The log bounds come from two requests, so the start may exceed the end.
+    offset.max(start).min(end)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     /// Log with the offsets 10 to 99 and committed offset 50.
-    const OFFSETS: PartitionOffsets = PartitionOffsets { committed: Some(50), start: 10, end: 100 };
+    const OFFSETS: PartitionOffsets =
+        PartitionOffsets { committed: Some(50), next_record: None, start: 10, end: 100 };
 
     fn to(position: RequestedPosition) -> (i64, Option<i64>, Option<i64>, Option<i64>) {
         let PlannedCommit { to, wanted, read_again, skipped } = new_offset(position, OFFSETS).unwrap();
@@ -117,6 +130,14 @@ mod tests {
     }
 
     #[test]
+    fn skip_starts_at_the_next_record() {
+        let after_gap = PartitionOffsets { next_record: Some(53), ..OFFSETS };
+        assert_eq!(new_offset(RequestedPosition::Skip(1), after_gap).unwrap().to, 54);
+        assert_eq!(new_offset(RequestedPosition::Shift(1), after_gap).unwrap().to, 51);
+        assert_eq!(new_offset(RequestedPosition::Skip(1), OFFSETS).unwrap().to, 51);
+    }
+
+    #[test]
     fn time_after_the_last_record_is_the_end_of_the_log() {
         assert_eq!(to(RequestedPosition::ByTime(None)), (100, None, Some(0), Some(50)));
         assert_eq!(to(RequestedPosition::ByTime(Some(20))), (20, None, Some(30), Some(0)));
@@ -141,7 +162,7 @@ mod tests {
 
     #[test]
     fn inverted_log_bounds_cause_no_panic() {
-        let odd = PartitionOffsets { committed: Some(1), start: 10, end: 5 };
+        let odd = PartitionOffsets { committed: Some(1), next_record: None, start: 10, end: 5 };
         assert_eq!(new_offset(RequestedPosition::Exactly(7), odd).unwrap().to, 5);
     }
 }

@@ -3,11 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use kr_client::admin::{CommittedOffset, GroupType, Offsets, TopicPartition};
+use kr_client::admin::{CommittedOffset, FoundOffset, GroupType, OffsetSpec, Offsets, TopicPartition};
 use kr_client::{Attempt, Client, Error, ErrorCode};
 use kr_maps::CollectMap;
-use kr_text::count::counted;
-use kr_text::spelling;
 use kr_wire::ids::Offset;
 
 use super::changes::{self, RequestedPositions};
@@ -15,7 +13,6 @@ use super::plan::RequestedPosition;
 use crate::error::{Kind, OpsError};
 use crate::group::changeable::ChangeableGroup;
 use crate::group::topics::{self, TopicChoice};
-use crate::observer::{Event, Observer};
 use crate::report::{Failure, successes};
 
 /// New position of a group.
@@ -31,8 +28,12 @@ pub enum Target {
     Offset(i64),
     /// Committed offset plus this number, which may be negative.
     Shift(i64),
+    /// Offset of the next record plus this positive number.
+    Skip(i64),
     /// First record with at least this timestamp, in milliseconds since 1970.
     Timestamp(i64),
+    /// Like [`Target::Timestamp`], but a transaction marker also matches, as in Kafka's tool.
+    BrokerTimestamp(i64),
     /// Position of another group.
     Group(String),
     /// Offsets from a file; `-` is standard input.
@@ -41,8 +42,8 @@ pub enum Target {
 
 impl Target {
     /// Returns true if the position depends on the committed offset.
-    pub(super) fn is_relative(&self) -> bool {
-        matches!(self, Self::Current | Self::Shift(_))
+    pub fn is_relative(&self) -> bool {
+        matches!(self, Self::Current | Self::Shift(_) | Self::Skip(_))
     }
 }
 
@@ -273,38 +274,33 @@ pub async fn positions_in(
     partitions: &BTreeSet<TopicPartition>,
 ) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
     let position = match target {
-        Target::Timestamp(ms) => return changes::at_time(client, partitions, *ms).await,
+        Target::Timestamp(ms) => {
+            return found_positions(client.records_by_time(&lookups(partitions, *ms)).await);
+        }
+        Target::BrokerTimestamp(ms) => {
+            return found_positions(client.offsets_by_time(&lookups(partitions, *ms)).await);
+        }
         Target::Earliest => RequestedPosition::Earliest,
         Target::Latest => RequestedPosition::Latest,
         Target::Offset(offset) => RequestedPosition::Exactly(*offset),
         Target::Shift(by) => RequestedPosition::Shift(*by),
+        Target::Skip(count) => RequestedPosition::Skip(*count),
         // Groups and files come with offsets of their own.
         Target::Current | Target::Group(_) | Target::File(_) => RequestedPosition::Current,
     };
     (partitions.iter().map(|partition| (partition.clone(), position)).collect_map(), Vec::new())
 }
 
-/// Warns about groups that do not exist and will be created, because their names may be misspelled.
-pub async fn warn_of_new_groups(
-    client: &Client,
-    changes: &[changes::GroupChange],
-    observer: &mut dyn Observer,
-) {
-    let created: Vec<_> = changes.iter().filter(|change| change.state.is_none()).collect();
-    if created.is_empty() {
-        return;
-    }
-    // Without the list of groups, only the suggestion is missing.
-    let known = client.visible_groups().await.map(|(groups, _)| groups).unwrap_or_default();
-    for changes::GroupChange { group: name, group_type, .. } in created.iter().take(GROUPS_NAMED) {
-        let kind = if *group_type == GroupType::Share { "share" } else { "consumer" };
-        observer.warn(format!("group \"{name}\" does not exist: it will be created as a {kind} group"));
-        if let Some(near) = spelling::nearest(name, known.iter().map(|group| group.id.as_str())) {
-            observer.notify(Event::Hint(format!("did you mean \"{near}\"?")));
-        }
-    }
-    if created.len() > GROUPS_NAMED {
-        let more = counted(created.len() - GROUPS_NAMED, "more group");
-        observer.warn(format!("{more} will be created"));
-    }
+fn lookups(partitions: &BTreeSet<TopicPartition>, time_ms: i64) -> Vec<(TopicPartition, OffsetSpec)> {
+    partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Timestamp(time_ms))).collect()
+}
+
+/// Splits the results of lookups by time into positions and failures.
+fn found_positions(
+    found: BTreeMap<TopicPartition, Result<FoundOffset, Error>>,
+) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
+    let mut failures = Vec::new();
+    let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
+    let found = successes(found, &mut failures).into_iter();
+    (found.map(|(partition, found)| (partition, position(found))).collect_map(), failures)
 }

@@ -28,7 +28,8 @@ pub async fn plan(
     observer: &mut dyn Observer,
 ) -> Vec<GroupChange> {
     let mut positions = wanted.values().flat_map(|wanted| wanted.positions.values());
-    let is_relative = positions.any(|position| matches!(position, RequestedPosition::Shift(_)));
+    let is_relative = positions
+        .any(|position| matches!(position, RequestedPosition::Shift(_) | RequestedPosition::Skip(_)));
     let complete = wanted.iter().filter(|(_, wanted)| wanted.is_complete);
     let partition_counts =
         complete.map(|(group, wanted)| (group.clone(), wanted.positions.len())).collect_map();
@@ -42,7 +43,7 @@ pub async fn plan(
     }
 
     if is_relative && !failures.is_empty() && !changes.is_empty() {
-        observer.warn("no offsets are changed, because a retry would shift them again".to_owned());
+        observer.incomplete("no offsets are changed, because a retry would shift them again".to_owned());
         return Vec::new();
     }
 
@@ -54,7 +55,7 @@ pub async fn plan(
     let omitted: Vec<String> = changes.extract_if(.., is_partial).map(|change| change.group).collect();
     if !omitted.is_empty() {
         let names = first_few(&omitted, GROUPS_NAMED);
-        observer.warn(format!("no offsets of {names} are changed, because some of them cannot be set"));
+        observer.incomplete(format!("no offsets of {names} are changed, because some of them cannot be set"));
     }
     changes
 }

@@ -128,6 +128,11 @@ impl Change {
         }
     }
 
+    /// Returns true if the change only sets a password that the credential may have already.
+    pub fn may_change_nothing(&self) -> bool {
+        matches!(self, Self::SetCredential { before, iterations, .. } if *before == Some(*iterations))
+    }
+
     /// Returns the stage in which the change is sent.
     pub fn stage(&self) -> Stage {
         match self {
@@ -162,7 +167,7 @@ impl Change {
         let number = |value: &Option<f64>| value.map(|value| value.to_string());
         let (key, before, after) = match self {
             Self::SetCredential { mechanism, before, iterations: after, .. } => {
-                let note = if before.is_some() { ", new password" } else { "" };
+                let note = if before.is_some() { ", password of the file" } else { "" };
                 (Some(mechanism.name()), before.as_ref().map(iterations), Some(iterations(after) + note))
             }
             Self::DeleteCredential { mechanism, iterations: before, .. } => {

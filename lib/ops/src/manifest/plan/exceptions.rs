@@ -1,11 +1,12 @@
 //! Finds mistakes in the patterns of a scope, above all exceptions that do not protect what they were meant to.
 //!
-//! A doubtful exception gets a warning. It also stops a deletion if it is malformed, or if it matches nothing and
+//! A doubtful exception gets a finding. It also stops a deletion if it is malformed, or if it matches nothing and
 //! another plausible reading of it covers the deleted object.
 
 use kr_kafka::topic_name;
 
 use super::{Change, ChangePlan, Impossible};
+use crate::finding::{Finding, Loss};
 use crate::manifest::model::{Manifest, Object, Section};
 use crate::manifest::scope::{Selector, value_of};
 use crate::topic::internal::application_patterns;
@@ -14,7 +15,7 @@ use crate::topic::pattern::NamePattern;
 const HINT: &str =
     "correct or remove it under scope.except; * stands for any text, and is the only special character";
 
-/// Adds the warnings about the scope to a plan, and refuses the deletions that an exception may have been meant to prevent.
+/// Adds the findings about the scope to a plan, and refuses the deletions that an exception may have been meant to prevent.
 pub(super) fn check(wanted: &Manifest, actual: &Manifest, plan: &mut ChangePlan) {
     for section in Section::ALL.into_iter().filter(|section| wanted.has(*section) && actual.has(*section)) {
         let Some(included) = wanted.scope.included.get(&section) else { continue };
@@ -22,7 +23,8 @@ pub(super) fn check(wanted: &Manifest, actual: &Manifest, plan: &mut ChangePlan)
 
         for selector in included {
             if let Some(why) = why_nothing_is_pruned(section, selector, &objects) {
-                plan.scope_warnings.push(format!("the scope {selector} prunes nothing: {why}"));
+                plan.scope_findings
+                    .push(Finding::note(format!("the scope {selector} prunes nothing: {why}")));
             }
         }
 
@@ -31,7 +33,7 @@ pub(super) fn check(wanted: &Manifest, actual: &Manifest, plan: &mut ChangePlan)
                 continue;
             }
             if matches_any(exception, &objects) {
-                warn_if_meant_as_regex(wanted, section, exception, plan);
+                report_if_meant_as_regex(wanted, section, exception, plan);
             } else {
                 report_unused_exception(wanted, section, exception, plan);
             }
@@ -61,8 +63,13 @@ fn why_nothing_is_pruned(section: Section, selector: &Selector, objects: &[Objec
     if matches_any(selector, objects) { None } else { Some(flaw) }
 }
 
-/// Warns if an exception looks like a regular expression, and another reading of it would protect an object from pruning.
-fn warn_if_meant_as_regex(wanted: &Manifest, section: Section, exception: &Selector, plan: &mut ChangePlan) {
+/// Reports if an exception looks like a regular expression, and another reading of it would protect an object from pruning.
+fn report_if_meant_as_regex(
+    wanted: &Manifest,
+    section: Section,
+    exception: &Selector,
+    plan: &mut ChangePlan,
+) {
     let looks_like_regex = exception.0.values().any(|pattern| pattern.contains(".*"));
     if !looks_like_regex {
         return;
@@ -72,15 +79,20 @@ fn warn_if_meant_as_regex(wanted: &Manifest, section: Section, exception: &Selec
     let may_be_meant = |change: &&Change| {
         is_pruning(change, wanted) && change.object().section() == section && readings.cover(&change.object())
     };
-    if let Some(change) = plan.changes.iter().chain(&plan.unpruned).find(may_be_meant) {
-        plan.scope_warnings.push(format!(
+    let text = |change: &Change| {
+        format!(
             "the exception {exception} does not protect {}: it is not a regular expression",
             change.object()
-        ));
+        )
+    };
+    if let Some(change) = plan.changes.iter().find(may_be_meant) {
+        plan.scope_findings.push(Finding::consequence(Loss::SideEffect, text(change)).unsaved());
+    } else if let Some(change) = plan.unpruned.iter().find(may_be_meant) {
+        plan.scope_findings.push(Finding::note(text(change)));
     }
 }
 
-/// Warns about an exception that matches no object, and refuses the deletions that it may have been meant to prevent.
+/// Reports an exception that matches no object, and refuses the deletions that it may have been meant to prevent.
 fn report_unused_exception(wanted: &Manifest, section: Section, exception: &Selector, plan: &mut ChangePlan) {
     let flaw = flaw(section, exception);
     let mut problem = format!("the exception {exception} matches none of the {}", section.name());
@@ -93,7 +105,7 @@ fn report_unused_exception(wanted: &Manifest, section: Section, exception: &Sele
     let refused =
         plan.changes.extract_if(.., |change| is_pruning(change, wanted) && may_be_meant(&change.object()));
     plan.impossible.extend(refused.map(|change| Impossible { change, reason: problem.clone(), hint: HINT }));
-    plan.scope_warnings.push(problem);
+    plan.scope_findings.push(Finding::note(problem));
 }
 
 /// Returns true if the change deletes an object, or a part of one, because the files do not list it.
@@ -197,7 +209,8 @@ mod tests {
             manifest(&format!("scope: {{topics: '*', users: '*', except: {except}}}\ntopics: []\nusers: []"));
         let cluster = ClusterState { content, ..ClusterState::default() };
         let plan = plan(&wanted, &cluster, PlanOptions { prune: true, ..PlanOptions::default() });
-        (plan.impossible.iter().map(|refused| refused.change.object().name()).collect(), plan.scope_warnings)
+        let refused = plan.impossible.iter().map(|refused| refused.change.object().name()).collect();
+        (refused, plan.scope_findings.into_iter().map(|finding| finding.text).collect())
     }
 
     #[test]

@@ -18,12 +18,13 @@ use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_maps::CollectMap;
 
 pub use self::change::{Action, Change, Difference, Stage};
+use crate::finding::Finding;
 use crate::manifest::config_value::is_throttle;
 use crate::manifest::model::{Manifest, Object, Topic, User};
 use crate::manifest::scope::Scope;
 
 /// Kafka's default number of iterations for a SCRAM credential.
-const DEFAULT_ITERATIONS: i32 = 4096;
+pub const DEFAULT_ITERATIONS: i32 = 4096;
 
 /// Known state of a cluster.
 #[derive(Clone, Debug, Default)]
@@ -36,11 +37,11 @@ pub struct ClusterState {
 
 /// Changes that are made only on request.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct PlanOptions {
+pub struct PlanOptions<'a> {
     /// True to delete the objects in the scope that are not declared.
     pub prune: bool,
-    /// True to set the passwords of existing users. They cannot be compared.
-    pub reset_passwords: bool,
+    /// Users whose password is given. It cannot be compared, so it is set for each of their mechanisms.
+    pub given_passwords: &'a [String],
 }
 
 /// Differences between a cluster and a manifest.
@@ -54,10 +55,8 @@ pub struct ChangePlan {
     pub has_undeclared: bool,
     /// Changes that cannot be made.
     pub impossible: Vec<Impossible>,
-    /// Number of users whose password is declared, but neither known nor set.
-    pub uncompared_passwords: usize,
-    /// Patterns of the scope that are probably mistakes.
-    pub scope_warnings: Vec<String>,
+    /// Findings about patterns of the scope that have no effect, or not the intended one.
+    pub scope_findings: Vec<Finding>,
 }
 
 /// Change that cannot be made.
@@ -72,7 +71,7 @@ pub struct Impossible {
 }
 
 /// Returns the plan. Sections that only one side has are skipped.
-pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions) -> ChangePlan {
+pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions<'_>) -> ChangePlan {
     let mut planner = Planner { plan: ChangePlan::default(), scope: &wanted.scope, options };
     let actual = &cluster.content;
 
@@ -97,7 +96,7 @@ pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions) -> 
 struct Planner<'a> {
     plan: ChangePlan,
     scope: &'a Scope,
-    options: PlanOptions,
+    options: PlanOptions<'a>,
 }
 
 impl Planner<'_> {
@@ -220,28 +219,10 @@ impl Planner<'_> {
         }
     }
 
-    /// Plans to set the declared SCRAM credentials that are missing or have other iterations, and to prune the undeclared ones.
-    /// Passwords cannot be compared: they are set with `reset_passwords`, and otherwise only counted.
+    /// Plans to set the SCRAM credentials of the declared users, and to prune the undeclared ones.
     fn users(&mut self, wanted: &BTreeMap<String, User>, actual: &BTreeMap<String, User>) {
         for (name, user) in wanted {
-            let changes_before = self.plan.changes.len();
-            for (&mechanism, &wanted_iterations) in &user.credentials {
-                let before = actual.get(name).and_then(|user| *user.credentials.get(&mechanism)?);
-                let iterations = wanted_iterations.or(before).unwrap_or(DEFAULT_ITERATIONS);
-                if before != Some(iterations) || self.options.reset_passwords {
-                    self.plan.changes.push(Change::SetCredential {
-                        user: name.clone(),
-                        mechanism,
-                        before,
-                        iterations,
-                    });
-                }
-            }
-
-            let is_unchanged = self.plan.changes.len() == changes_before;
-            if user.password.is_some() && is_unchanged {
-                self.plan.uncompared_passwords += 1;
-            }
+            self.credentials(name, user, actual.get(name).unwrap_or(&User::default()));
         }
 
         for (name, user) in actual {
@@ -251,6 +232,33 @@ impl Planner<'_> {
                     let iterations = count.unwrap_or(DEFAULT_ITERATIONS);
                     self.prune(Change::DeleteCredential { user: name.clone(), mechanism, iterations });
                 }
+            }
+        }
+    }
+
+    /// Plans the credentials of a user. A given password is set for every mechanism that stays, so that no earlier one
+    /// remains valid. Without it, only the credentials that are missing or have other iterations change.
+    fn credentials(&mut self, name: &str, wanted: &User, actual: &User) {
+        let is_given = self.options.given_passwords.iter().any(|user| user == name);
+        let is_pruned = self.options.prune && self.scope.may_prune(&Object::User(name.to_owned()));
+        let mut credentials = wanted.credentials.clone();
+        if !is_pruned {
+            for mechanism in actual.credentials.keys() {
+                credentials.entry(*mechanism).or_default();
+            }
+        }
+
+        for (mechanism, wanted_iterations) in credentials {
+            let before = actual.credentials.get(&mechanism).copied().flatten();
+            let iterations = wanted_iterations.or(before).unwrap_or(DEFAULT_ITERATIONS);
+            let is_different = wanted.credentials.contains_key(&mechanism) && before != Some(iterations);
+            if is_given || is_different {
+                self.plan.changes.push(Change::SetCredential {
+                    user: name.to_owned(),
+                    mechanism,
+                    before,
+                    iterations,
+                });
             }
         }
     }

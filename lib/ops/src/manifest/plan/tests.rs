@@ -9,7 +9,7 @@ use super::*;
 use crate::manifest::write::to_yaml;
 use crate::manifest::{Source, read};
 
-const PRUNE: PlanOptions = PlanOptions { prune: true, reset_passwords: false };
+const PRUNE: PlanOptions<'_> = PlanOptions { prune: true, given_passwords: &[] };
 
 fn manifest(text: &str) -> Manifest {
     read(vec![Source::new("c", text)]).unwrap_or_else(|errors| panic!("{}\n{text}", errors[0])).manifest
@@ -76,15 +76,26 @@ fn configs_are_compared_by_value_and_throttles_stay() {
 }
 
 #[test]
-fn existing_password_is_set_only_on_request() {
-    let (wanted, actual) =
-        (manifest("users: [{name: a, password: 'env:A'}]"), cluster("users: [{name: a, iterations: 8192}]"));
-    let kept = plan(&wanted, &actual, PRUNE);
-    assert_eq!((kept.changes.len(), kept.uncompared_passwords), (0, 1));
-    let reset = plan(&wanted, &actual, PlanOptions { reset_passwords: true, ..PRUNE });
+fn given_password_is_set_for_every_mechanism_that_stays() {
+    let wanted = manifest("scope: {users: '*'}\nusers: [{name: a}, {name: b}]");
+    let actual = cluster(
+        "users: [{name: a, mechanisms: [SCRAM-SHA-256, SCRAM-SHA-512], iterations: 8192}, {name: b, iterations: 4096}]",
+    );
+    let given = ["a".to_owned()];
+    let changes = |prune, given_passwords| {
+        lines(&plan(&wanted, &actual, PlanOptions { prune, given_passwords }).changes)
+    };
+    let set = |bits| {
+        format!(
+            "update user \"a\": SCRAM-SHA-{bits}: 8192 iterations -> 8192 iterations, password of the file"
+        )
+    };
+
+    assert!(changes(false, &[]).is_empty());
+    assert_eq!(changes(false, &given), [set(256), set(512)]);
     assert_eq!(
-        lines(&reset.changes),
-        ["update user \"a\": SCRAM-SHA-512: 8192 iterations -> 8192 iterations, new password"]
+        changes(true, &given),
+        [set(512), "delete user \"a\": SCRAM-SHA-256: 8192 iterations -> not set".to_owned()]
     );
 }
 
@@ -232,7 +243,7 @@ fn random_pairs_of_files_converge_and_touch_nothing_outside_their_scope() {
         assert_eq!(manifest(&to_yaml(&state.content, &[])), state.content, "seed {seed}");
         let prefix = *["a", "b", ""].choose(&mut random).unwrap();
         let wanted = manifest(&random_file(prefix, &mut random));
-        let options = PlanOptions { prune: random.random_bool(0.8), reset_passwords: false };
+        let options = PlanOptions { prune: random.random_bool(0.8), given_passwords: &[] };
         let planned = plan(&wanted, &state, options);
         if !planned.impossible.is_empty() {
             continue;

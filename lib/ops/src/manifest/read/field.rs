@@ -76,9 +76,15 @@ impl<'a> Field<'a> {
         Ok(())
     }
 
-    /// Checks that every key has a value, in a mapping where a missing one would widen the meaning.
+    /// Checks that every key has a value. An unset variable of a template leaves none, and must not select a default.
     pub(super) fn refuse_empty_values(&self) -> Parsed<()> {
-        let empty = self.value.as_object().into_iter().flatten().find(|(_, value)| value.is_null());
+        self.refuse_empty_values_except(&[])
+    }
+
+    /// Checks that every key has a value, except these, whose entries may all be commented out.
+    pub(super) fn refuse_empty_values_except(&self, optional: &[&str]) -> Parsed<()> {
+        let mut entries = self.value.as_object().into_iter().flatten();
+        let empty = entries.find(|(key, value)| value.is_null() && !optional.contains(&key.as_str()));
         empty.map_or(Ok(()), |(key, _)| Err(self.origin.key(key).error("the value is missing")))
     }
 

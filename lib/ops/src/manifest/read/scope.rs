@@ -23,6 +23,7 @@ pub(super) fn scope(scope: &Field<'_>) -> Parsed<Scope> {
 }
 
 fn selectors(mapping: &Field<'_>) -> Parsed<BTreeMap<Section, Vec<Selector>>> {
+    mapping.refuse_empty_values()?;
     let mut found = BTreeMap::new();
     for section in Section::ALL {
         let Some(list) = mapping.get(section.name()) else { continue };

@@ -22,6 +22,7 @@ const ITERATIONS: RangeInclusive<i32> = 4096..=16384;
 pub(super) fn topic(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     let known = ["name", "partitions", "replication_factor", "configs", "assign"];
     entry.allow_also(&known, |key| key == "replicas")?;
+    entry.refuse_empty_values_except(&["configs"])?;
     let replicas = match (entry.get("replication_factor"), entry.get("replicas")) {
         (Some(_), Some(alias)) => return Err(alias.error("replication_factor is given twice")),
         (replicas, alias) => replicas.or(alias),
@@ -248,6 +249,7 @@ pub(super) fn quota_value(key: &str, field: &Field<'_>) -> Parsed<f64> {
 
 pub(super) fn user(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     entry.allow(&["name", "password", "mechanisms", "iterations"])?;
+    entry.refuse_empty_values()?;
     let mechanism = |name: &str, at: &Field<'_>| {
         ScramMechanism::named(name)
             .ok_or_else(|| at.error(format!("`{name}` is neither SCRAM-SHA-256 nor SCRAM-SHA-512")))

@@ -53,6 +53,7 @@ pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<(
     let mut topic = Topic { configs: Some([].into()), ..Topic::default() };
     if let Some(spec) = resource.get("spec") {
         spec.allow(&["topicName", "partitions", "replicas", "config"])?;
+        spec.refuse_empty_values_except(&["config"])?;
         name_in_spec = spec.get("topicName");
         topic.partitions = spec.optional("partitions", partition_count)?;
         topic.replication_factor = spec.optional("replicas", replica_count)?;
@@ -131,6 +132,7 @@ pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()
 
     let Some(quotas) = spec.get("quotas") else { return Ok(()) };
     quotas.allow(&QUOTAS.map(|(field, _)| field))?;
+    quotas.refuse_empty_values()?;
     let mut values = QuotaValues::new();
     for (field, key) in QUOTAS {
         values.extend(
@@ -146,9 +148,11 @@ pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()
 /// Reads an ACL rule of a `KafkaUser`, and adds one ACL for each of its operations.
 fn acls(collector: &mut Collector, rule: &Field<'_>, user: &str) -> Parsed<()> {
     rule.allow(&["resource", "operations", "operation", "type", "host"])?;
+    rule.refuse_empty_values()?;
 
     let resource = rule.require("resource")?;
     resource.allow(&["type", "name", "patternType"])?;
+    resource.refuse_empty_values()?;
     let resource_type: ResourceType = resource.require("type")?.parse()?;
     let (resource_name, pattern) = match resource_type {
         ResourceType::Cluster => (CLUSTER_NAME.to_owned(), None),

@@ -7,6 +7,7 @@ use crate::manifest::model::{GroupOffset, OffsetPosition, RecordFile};
 
 pub(super) fn record_file(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     entry.allow(&["topic", "file", "format", "key_delimiter"])?;
+    entry.refuse_empty_values()?;
     let is_json = entry.optional("format", |format| match format.text()? {
         "json" => Ok(true),
         "lines" => Ok(false),
@@ -28,6 +29,7 @@ pub(super) fn record_file(collector: &mut Collector, entry: &Field<'_>) -> Parse
 
 pub(super) fn group_offset(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     entry.allow(&["group", "topic", "partition", "offset"])?;
+    entry.refuse_empty_values()?;
     let offset = entry.require("offset")?;
     let position = match offset.text()? {
         "earliest" => OffsetPosition::Earliest,

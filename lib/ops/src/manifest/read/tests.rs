@@ -77,6 +77,33 @@ users:
 "#;
 
 #[test]
+fn blank_field_is_an_error_and_omitted_field_is_not() {
+    let strimzi_topic =
+        "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaTopic\nmetadata: {name: a}\nspec:\n  config:\n  ";
+    for (start, keys) in [
+        (
+            "topics:\n  - name: a\n    configs:\n    ",
+            &["partitions", "replication_factor", "replicas", "assign"][..],
+        ),
+        ("users:\n  - name: a\n    ", &["password", "mechanisms", "iterations"]),
+        ("records:\n  - topic: a\n    file: a.txt\n    ", &["format", "key_delimiter"]),
+        ("offsets:\n  - group: g\n    topic: a\n    offset: 1\n    ", &["partition"]),
+        ("scope:\n  topics: [a]\n  except:\n    users: [b]\n    ", &["topics"]),
+        (strimzi_topic, &["partitions", "replicas", "topicName"]),
+    ] {
+        manifest(start);
+        for key in keys {
+            let found = errors(&format!("{start}{key}:\n"));
+            let position = format!("c.yaml:{}:", start.lines().count());
+            assert!(
+                found[0].starts_with(&position) && found[0].contains("the value is missing"),
+                "{found:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn written_file_is_read_back_as_yaml_and_as_json() {
     let read = manifest(EXPORT);
     assert_eq!(to_yaml(&read, &[]), format!("{FIRST_LINE}\n{EXPORT}\n{LAST_LINE}\n"));

@@ -14,6 +14,7 @@ use super::leaders;
 use super::moves::{Move, cost};
 use super::request::{BalanceMeasure, PlanRequest, Strategy};
 use super::scope::Scope;
+use crate::finding::{Finding, Loss};
 
 /// Fact about a plan that its user should know before running it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +70,24 @@ impl Caveat {
     /// Returns true if the plan may do harm or is not what was asked for, rather than being imperfect.
     pub fn is_warning(&self) -> bool {
         !matches!(self, Self::Shortened { .. } | Self::Uneven(_) | Self::UnevenLeaders(_))
+    }
+
+    /// Returns the finding for a change that follows the plan.
+    pub fn finding(&self) -> Finding {
+        match self {
+            Self::FewerRacks(_) => Finding::consequence(Loss::FaultTolerance, self.to_string()).unsaved(),
+            Self::ExcludedLeader(_) => Finding::consequence(Loss::SideEffect, self.to_string()).unsaved(),
+            Self::Overfull { .. }
+            | Self::Shortened { .. }
+            | Self::DeadGiver(_)
+            | Self::UnavailableTarget(_)
+            | Self::UnknownRack(_)
+            | Self::FillsEmpty(_)
+            | Self::PromotesDemoted(_)
+            | Self::NotEmptied { .. }
+            | Self::UnevenLeaders(_)
+            | Self::Uneven(_) => Finding::note(self.to_string()),
+        }
     }
 }
 

@@ -16,7 +16,8 @@ use super::store::ThrottleStore;
 use crate::config::edit::Edits;
 use crate::config::key_change::KeyChange;
 use crate::error::{Kind, OpsError};
-use crate::observer::{Event, Observer, warn_each};
+use crate::finding::Finding;
+use crate::observer::Observer;
 use crate::report::Failure;
 
 /// Maximum number of resources that a message names.
@@ -103,18 +104,18 @@ impl Restoration {
     /// Says which throttles stay, and why.
     pub fn explain(&self, observer: &mut dyn Observer) {
         if !self.needed.is_empty() {
-            observer.note(format!(
+            observer.status(format!(
                 "running reassignments still need the throttle of {}; when they finish, check `kr throttle list`",
                 first_few(&self.needed, NAMED_MAX)
             ));
         }
-        for broker in &self.down {
-            observer.note(format!(
+        observer.report(self.down.iter().map(|broker| {
+            Finding::incomplete(format!(
                 "{broker} is down and keeps its throttle; if it returns, run `kr throttle clear --stale`"
-            ));
-        }
+            ))
+        }));
         if !self.standing.is_empty() {
-            observer.note(format!(
+            observer.status(format!(
                 "kept the throttle of {}, which was set before a reassignment; `kr throttle clear --all` removes it too",
                 first_few(&self.standing, NAMED_MAX)
             ));
@@ -137,24 +138,20 @@ fn lasting_value(
     (!kept.is_empty()).then_some(kept)
 }
 
-/// Restores the unneeded throttles of `kr`. A failure is only a warning, because a later command can try again.
+/// Restores the unneeded throttles of `kr`. After a failure, a later command can try again.
 pub(crate) async fn restore(client: &Client, store: &mut ThrottleStore, observer: &mut dyn Observer) {
-    let reasons = match try_restore(client, store, observer).await {
-        Ok(failures) => failures.into_iter().map(|failure| failure.message).collect(),
-        Err(error) => vec![with_causes(&error)],
-    };
-    if !reasons.is_empty() {
-        warn_each(observer, reasons.iter().map(|reason| format!("a throttle may remain: {reason}")));
-        observer
-            .notify(Event::Hint("restore the earlier values with `kr throttle clear --stale`".to_owned()));
-    }
+    let findings = try_restore(client, store, observer).await.unwrap_or_else(|error| {
+        vec![Finding::incomplete(format!("a throttle may remain: {}", with_causes(&error)))]
+    });
+    let hint = "restore the earlier values with `kr throttle clear --stale`";
+    observer.report(findings.into_iter().map(|finding| finding.hint(hint)));
 }
 
 async fn try_restore(
     client: &Client,
     store: &mut ThrottleStore,
     observer: &mut dyn Observer,
-) -> Result<Vec<Failure>, OpsError> {
+) -> Result<Vec<Finding>, OpsError> {
     let _lock = store.lock().await?;
     let mut restoration = Restoration::of_saved(client, store).await?;
     let failed: BTreeMap<_, _> = requests::write(client, &restoration.values).await;
@@ -162,17 +159,20 @@ async fn try_restore(
 
     restoration.values.retain(|(target, _), _| !failed.contains_key(target));
     for note in outcome_notes(store, &restoration.values) {
-        observer.note(note);
+        observer.status(note);
     }
     restoration.explain(observer);
-    warn_of_foreign(store, &restoration.unneeded, observer);
+    note_foreign(store, &restoration.unneeded, observer);
 
     forget(store, &restoration.unneeded)?;
-    Ok(restoration.failures.into_iter().chain(failed.into_values()).collect())
+    // A move whose configs cannot be read may still need its throttle.
+    let text = |failure: &Failure| format!("a throttle may remain: {}", failure.message);
+    let unread = restoration.failures.iter().map(text).map(Finding::note);
+    Ok(unread.chain(failed.values().map(text).map(Finding::incomplete)).collect())
 }
 
 /// Names the unneeded throttles that stay, because `kr` has not set them on this machine.
-fn warn_of_foreign(store: &ThrottleStore, unneeded: &NewValues, observer: &mut dyn Observer) {
+fn note_foreign(store: &ThrottleStore, unneeded: &NewValues, observer: &mut dyn Observer) {
     let shown =
         |value: &str| value.parse().map_or(value.to_owned(), |rate| format!("{}/s", human_bytes(rate)));
     let mut kept = BTreeSet::new();
@@ -185,12 +185,12 @@ fn warn_of_foreign(store: &ThrottleStore, unneeded: &NewValues, observer: &mut d
     }
 
     if !kept.is_empty() {
-        observer.warn(format!(
+        let text = format!(
             "kept a throttle that was set by hand or from another machine: {}",
             first_few(&kept, NAMED_MAX)
-        ));
+        );
         let hint = "remove it with `kr throttle clear --stale`; on the machine that set it, this also restores the earlier rates";
-        observer.notify(Event::Hint(hint.to_owned()));
+        observer.report([Finding::note(text).hint(hint)]);
     }
 }
 

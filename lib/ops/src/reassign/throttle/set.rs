@@ -87,7 +87,7 @@ impl<'a> Throttler<'a> {
         {
             wanted.retain(|(target, _), _| target != broker);
             if is_first {
-                observer.note(format!("{broker} does not answer, so it is not throttled"));
+                observer.status(format!("{broker} does not answer, so it is not throttled"));
             }
         }
 
@@ -160,7 +160,7 @@ impl<'a> Throttler<'a> {
             for (broker, (rate, wanted)) in kept_rates {
                 let (_, id) = broker.resource();
                 let pairs = RATES.map(|name| format!("{name}={wanted}")).join(" ");
-                observer.note(format!(
+                observer.status(format!(
                     "{broker} keeps {}/s for another reassignment; to speed up both, run `kr broker config set {id} {pairs}`",
                     human_bytes(rate)
                 ));

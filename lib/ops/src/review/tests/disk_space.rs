@@ -9,10 +9,11 @@ use super::{of, refusal, warnings};
 use crate::change::{Change, DirectoryMove, Intent, ReplicaMoves};
 use crate::cluster::disks::Directory;
 use crate::cluster::disks::tests::{dir, partition};
+use crate::finding::Overrides;
 use crate::reassign::disk_demand::Disks;
 use crate::reassign::plan::Move;
 use crate::review::state::State;
-use crate::review::{Review, Risk, disk_space, review};
+use crate::review::{Review, disk_space, review};
 
 const SOURCE: NodeId = NodeId(1);
 const TARGET: NodeId = NodeId(2);
@@ -34,7 +35,7 @@ fn plan(sizes: &[u64]) -> ReplicaMoves {
 fn verdict(disks: &Disks, change: Change) -> String {
     let mut review = Review::default();
     disk_space::check(&[change], disks, &mut review);
-    assert_eq!(review.risk, Risk::Routine);
+    review.refuse_mistakes(|_| false);
     match refusal(&review) {
         Some(reason) => format!("refused: {reason}"),
         None => warnings(&review).first().unwrap_or(&"fits").to_string(),
@@ -144,7 +145,7 @@ fn unsafe_overrides_the_refusal_of_a_saved_plan() {
     let accepted = of(&state(9000), [change.clone()]).consequences();
     assert!(of(&state(10), [change.clone()]).check().is_err());
 
-    let overridden = review(&state(10), &Intent { is_unsafe: true, ..change.into() });
+    let overridden = review(&state(10), &Intent { overrides: Overrides::All, ..change.into() });
     assert!(overridden.check().is_ok() && overridden.check_accepted(&accepted).is_ok());
     assert!(warnings(&overridden).concat().contains("disk space"));
 }

@@ -15,6 +15,7 @@ use super::state::{AccessState, Caller, ScramLogin, State};
 use super::{Review, Risk, review};
 use crate::acl::right::Right;
 use crate::change::{Change, DeletedGroup, FeatureLevel, Intent, NewCredential, Password, Source};
+use crate::finding::{Mistake, Overrides};
 use crate::manifest::{Source as FileSource, read};
 use crate::topic::usage::TopicUsage;
 
@@ -23,11 +24,11 @@ fn of(state: &State, changes: impl Into<Vec<Change>>) -> Review {
 }
 
 fn warnings(review: &Review) -> Vec<&str> {
-    review.warnings.iter().flatten().map(|warning| warning.text.as_str()).collect()
+    review.all_findings().map(|finding| finding.text.as_str()).collect()
 }
 
 fn refusal(review: &Review) -> Option<&str> {
-    review.refusals.first().map(|refusal| refusal.reason.as_str())
+    review.refusals.first().map(|refusal| refusal.text.as_str())
 }
 
 fn deletion(name: &str, records: i64, written: i64) -> Change {
@@ -182,7 +183,7 @@ fn first_and_last_acl_of_a_resource_change_the_access_of_everybody() {
     );
     let removed = of(&state, [Change::RemoveAcls(acls(literal))]);
     assert_eq!(warnings(&removed), ["topic \"o\" keeps no ACL: everyone gets full access"]);
-    assert_eq!(added.risk, Risk::Careful);
+    assert_eq!(added.risk, Risk::Lossy);
     state.access.allow_everyone = Some(false);
     assert_eq!(
         of(&state, [Change::AddAcls(acls("{principal: c, deny: read, topic: o}"))]).risk,
@@ -200,7 +201,7 @@ fn removed_acls_name_the_access_that_no_other_acl_keeps() {
     );
     let state = secured(&format!("{OPS}, {own}, {prefix}"), Some("User:ops"), ALTER);
     assert_eq!(
-        warnings(&of(&state, [Change::RemoveAcls(acls(own))])),
+        of(&state, [Change::RemoveAcls(acls(own))]).effects[2..],
         ["User:b loses write on topic \"orders\""]
     );
 }
@@ -233,8 +234,38 @@ fn removed_denial_names_only_the_access_that_is_gained() {
 #[test]
 fn right_that_a_later_step_needs_must_not_be_lost() {
     let first = Change::AddAcls(acls("{principal: b, allow: read, topic: t}"));
-    let review = of(&open("User:ops", None), [first, deletion("t", 0, 0)]);
+    let review = of(&open("User:ops", Some(&[])), [first, deletion("t", 0, 0)]);
     assert!(refusal(&review).unwrap().ends_with("User:ops would lose delete on topic \"t\""));
+}
+
+#[test]
+fn hidden_super_user_is_recognised_by_a_topic_of_others() {
+    let of_others = "{principal: b, allow: read, topic: theirs}";
+    let onboarding = |sees_theirs: bool| {
+        let mut state = open("User:ops", None);
+        state.access.acls = Some(acls(of_others).into_iter().collect());
+        state.access.caller.observed.push((Right::on_topic(AclOperation::Describe, "theirs"), sees_theirs));
+        replaced(&state, &format!("{of_others}, {{principal: c, allow: read, topic: t}}"))
+    };
+
+    let super_user = onboarding(true);
+    assert_eq!(refusal(&super_user), None);
+    assert_eq!(
+        warnings(&super_user),
+        ["this is the first ACL for topic \"t\": all other principals lose access"]
+    );
+    assert!(refusal(&onboarding(false)).unwrap().ends_with("User:ops would lose describe on topic \"t\""));
+}
+
+#[test]
+fn possible_super_user_may_lose_an_open_topic_but_not_the_cluster() {
+    let state = open("User:ops", None);
+
+    let topic = replaced(&state, "{principal: c, allow: read, topic: t}");
+    assert_eq!((refusal(&topic), topic.risk), (None, Risk::Lossy));
+    assert!(warnings(&topic)[1].starts_with("unless this user is a super user"));
+
+    assert!(refusal(&replaced(&state, OTHER)).is_some());
 }
 
 #[test]
@@ -252,7 +283,7 @@ fn loss_of_cluster_action_is_refused_only_on_evidence_of_a_node() {
     for principal in ["alice", "kafka-ui", "CN=kafka-connect", "mortgage-broker"] {
         let review = without(principal, "all");
         assert_eq!(refusal(&review), None);
-        assert!(warnings(&review)[1].starts_with(&format!("User:{principal} would lose cluster-action")));
+        assert!(warnings(&review)[0].starts_with(&format!("User:{principal} would lose cluster-action")));
     }
 }
 
@@ -285,6 +316,7 @@ fn own_password_may_be_replaced_only_by_name() {
             user: "ops".to_owned(),
             mechanism,
             replaces: true,
+            may_be_unchanged: false,
             iterations: 4096,
             password,
         }]);
@@ -301,8 +333,26 @@ fn own_password_may_be_replaced_only_by_name() {
 }
 
 #[test]
-fn overridden_refusal_becomes_a_warning() {
-    let intent = Intent { is_unsafe: true, ..Change::RemoveAcls(acls(OPS)).into() };
-    let review = review(&secured(OPS, Some("User:ops"), ALTER), &intent);
-    assert!(review.check().is_ok() && warnings(&review)[1].contains("lock out this user"));
+fn override_covers_only_the_mistakes_that_it_names() {
+    let with = |overrides| {
+        let intent = Intent { overrides, ..Change::RemoveAcls(acls(OPS)).into() };
+        review(&secured(OPS, Some("User:ops"), ALTER), &intent)
+    };
+
+    for overrides in [Overrides::All, Overrides::Named(vec![Mistake::Lockout])] {
+        let review = with(overrides);
+        assert!(review.check().is_ok() && warnings(&review)[0].contains("lock out this user"));
+    }
+    let error = with(Overrides::Named(vec![Mistake::DiskSpace])).check().unwrap_err();
+    assert_eq!(error.hints.last().unwrap(), "if this is intended, add --unsafe=lockout");
+}
+
+#[test]
+fn wrong_input_is_accepted_only_from_scripts_of_kafka_and_undos() {
+    let addition = || Intent::from(Change::AddAcls(acls("{principal: b, deny: read, topic: 'pay-*'}")));
+    let check = |intent| review(&secured(OPS, Some("User:ops"), ALTER), &intent).check();
+
+    assert!(check(addition()).unwrap_err().hints[0].contains("begin with \"pay-\""));
+    assert!(check(Intent { source: Source::Script, ..addition() }).is_ok());
+    assert!(check(Intent { undoes: Some("id".to_owned()), ..addition() }).is_ok());
 }

@@ -219,7 +219,14 @@ fn configs_that_delete_or_reject_records_are_named() {
     for (key, before, after, risk, text) in [
         ("retention.ms", "9", "5", Risk::Lossy, "older records will be deleted (7 at present)"),
         ("cleanup.policy", "compact", "compact,delete", Risk::Lossy, "older records will be deleted"),
-        ("max.message.bytes", "900", "50", Risk::Careful, "larger record batches will be rejected"),
+        ("max.message.bytes", "900", "500", Risk::Careful, "larger record batches will be rejected"),
+        (
+            "max.message.bytes",
+            "900",
+            "50",
+            Risk::Lossy,
+            "the limit is in bytes, so nearly all writes will be rejected",
+        ),
         (
             "min.compaction.lag.ms",
             "9",
@@ -314,7 +321,7 @@ fn new_findings_of_the_diagnosis_are_warnings() {
         (moved(&[1, 2, 3], &[1, 3], 0), Some("P09")),
         (moved(&[1, 2, 3], &[1], 0), Some("P05")),
         (moved(&[1, 2, 3], &[1, 2, 4], 0), None),
-        (create(&[&[1, 2]]), Some("P07")),
+        (create(&[&[1, 2]]), None),
         (create(&[&[1, 2, 9]]), Some("afterwards, broker 9 is down")),
         (create(&[&[1, 2, 3]]), None),
     ] {
@@ -434,7 +441,12 @@ fn saved_plan_is_refused_if_its_move_can_no_longer_finish() {
 fn cordoned_broker_can_only_be_left() {
     let state = State { cordoned: [NodeId(2)].into(), ..cluster(&[1, 2], &[1, 2], 1) };
     for (to, is_refused) in [(&[2, 1], true), (&[3, 2], true), (&[1, 4], false)] {
-        assert_eq!(of(&state, [moved(&[1, 2], to, 1)]).check().is_err(), is_refused, "{to:?}");
+        let hints = of(&state, [moved(&[1, 2], to, 1)]).check().err().map(|error| error.hints.concat());
+        assert_eq!(
+            hints.map(|hints| hints.ends_with("--unsafe=impossible-move")),
+            is_refused.then_some(true),
+            "{to:?}"
+        );
     }
 }
 
