@@ -21,10 +21,6 @@ use crate::context::cluster_identity::cluster_identity;
 use crate::context::review_dialog::ReviewDialog;
 use crate::error::CliError;
 
-/// Note of a dry run on a server that might make a change instead of validating it.
-const NOT_VALIDATED: &str =
-    "the server has not validated this change, because only Apache Kafka is known to do so without making it";
-
 /// Maximum number of failed targets that the question lists.
 const FAILURES_MAX: usize = 15;
 
@@ -100,7 +96,12 @@ async fn permit(
         if let Some(client) = &servers.client {
             client.check_operations(&review.operations).await?;
             if changes.iter().any(Change::has_validation) && !client.can_validate().await? {
-                context.note(NOT_VALIDATED);
+                let reason = if context.config.safety.read_only {
+                    "the context is read-only"
+                } else {
+                    "it is not known to do so without making the change"
+                };
+                context.note(format!("the server has not validated this change, because {reason}"));
             }
         }
         return Ok(None);

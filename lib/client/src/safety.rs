@@ -5,8 +5,8 @@
 //! the caller does, and then records the confirmation with [`Guard::consent`].
 //! The clients of the schema registry and of Kafka Connect check their requests with the same guard.
 //!
-//! By default, no change is allowed. Requests that only read or validate (`validate_only`) are always allowed. The client
-//! sends the latter only if [`crate::Client::can_validate`] is true.
+//! By default, no change is allowed. Requests that only read are always allowed. Those that only validate (`validate_only`)
+//! need no consent, but a read-only guard blocks them. The client sends them only if [`crate::Client::can_validate`] is true.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -211,9 +211,14 @@ impl Guard {
         }
     }
 
-    /// Checks if all operations of a request are allowed now.
-    pub(crate) fn admit(&self, operations: &[Operation]) -> Result<(), Refusal> {
-        operations.iter().try_for_each(|operation| self.check(*operation))
+    /// Checks if an encoded request is allowed now.
+    pub(crate) fn admit(&self, key: i16, version: i16, body: &Bytes) -> Result<(), Refusal> {
+        let RequestEffect { operations, only_validates } = effect_of(key, version, body);
+        // A server may ignore `validate_only`.
+        if only_validates && !self.read_only {
+            return Ok(());
+        }
+        operations.into_iter().try_for_each(|operation| self.check(operation))
     }
 
     /// Locks the state, even after a panic of another thread: the sets are never left in an invalid state.
@@ -274,14 +279,25 @@ fn config_operation(resource_type: i8) -> Operation {
     }
 }
 
+/// Operations that a request asks for.
+struct RequestEffect {
+    operations: Vec<Operation>,
+    only_validates: bool,
+}
+
 /// Returns the operations that an encoded request performs; empty if it only reads or validates.
 pub fn operations_of(key: i16, version: i16, body: &Bytes) -> Vec<Operation> {
-    let Ok(api) = ApiKey::try_from(key) else { return vec![Operation::OTHER] };
-    let one = |operation| vec![operation];
+    let effect = effect_of(key, version, body);
+    if effect.only_validates { Vec::new() } else { effect.operations }
+}
+
+fn effect_of(key: i16, version: i16, body: &Bytes) -> RequestEffect {
+    let one = |operation| RequestEffect { operations: vec![operation], only_validates: false };
+    let Ok(api) = ApiKey::try_from(key) else { return one(Operation::OTHER) };
     let unless_validating = |operation| match message::decode_request(key, version, body.clone()) {
-        Ok(request) => operations_by_content(&request, operation),
+        Ok(request) => effect_by_content(&request, operation),
         // A request that cannot be read counts as a change.
-        Err(_) => vec![operation],
+        Err(_) => one(operation),
     };
     match api {
         ApiKey::CreateTopics => unless_validating(Operation::TOPIC_CREATE),
@@ -323,14 +339,14 @@ pub fn operations_of(key: i16, version: i16, body: &Bytes) -> Vec<Operation> {
         ApiKey::CreateDelegationToken | ApiKey::RenewDelegationToken | ApiKey::ExpireDelegationToken => {
             one(Operation::TOKEN)
         }
-        _ if READS.contains(&api) => Vec::new(),
+        _ if READS.contains(&api) => RequestEffect { operations: Vec::new(), only_validates: false },
         _ => one(Operation::OTHER),
     }
 }
 
 /// Returns the operations of a request that has `validate_only`. A change of configs is one operation per resource.
-fn operations_by_content(request: &RequestKind, operation: Operation) -> Vec<Operation> {
-    let (validate_only, operations) = match request {
+fn effect_by_content(request: &RequestKind, operation: Operation) -> RequestEffect {
+    let (only_validates, operations) = match request {
         RequestKind::CreateTopics(request) => (request.validate_only, vec![operation]),
         RequestKind::CreatePartitions(request) => (request.validate_only, vec![operation]),
         RequestKind::UpdateFeatures(request) => (request.validate_only, vec![operation]),
@@ -351,7 +367,7 @@ fn operations_by_content(request: &RequestKind, operation: Operation) -> Vec<Ope
         }
         _ => (false, vec![operation]),
     };
-    if validate_only { Vec::new() } else { operations }
+    RequestEffect { operations, only_validates }
 }
 
 #[cfg(test)]
@@ -379,42 +395,50 @@ mod tests {
         assert_eq!(operations, [Operation::TOPIC_CREATE]);
     }
 
-    fn deletion() -> Vec<Operation> {
-        operations(DeleteTopicsRequest::default())
+    fn admit<R: Call>(guard: &Guard, request: R) -> Result<(), Refusal> {
+        let (_, version) = our_versions(R::KEY);
+        guard.admit(R::KEY, version, &request.encode_body(version).expect("the last version has every field"))
+    }
+
+    fn deletion() -> DeleteTopicsRequest {
+        DeleteTopicsRequest::default()
     }
 
     #[test]
     fn an_open_guard_allows_everything() {
-        assert_eq!(Guard::open().admit(&deletion()), Ok(()));
+        assert_eq!(admit(&Guard::open(), deletion()), Ok(()));
     }
 
     #[test]
     fn a_strict_guard_requires_consent_for_each_operation() {
         let guard = Guard::strict(false);
         guard.consent(Operation::TOPIC_CREATE);
-        assert_eq!(guard.admit(&deletion()), Err(Refusal::NoConsent(Operation::TOPIC_DELETE)));
+        assert_eq!(admit(&guard, deletion()), Err(Refusal::NoConsent(Operation::TOPIC_DELETE)));
         guard.consent(Operation::TOPIC_DELETE);
-        assert_eq!(guard.admit(&deletion()), Ok(()));
+        assert_eq!(admit(&guard, deletion()), Ok(()));
     }
 
     #[test]
     fn consent_does_not_override_read_only_contexts_and_dry_runs() {
         let guard = Guard::strict(true);
         guard.consent(Operation::TOPIC_DELETE);
-        assert_eq!(guard.admit(&deletion()), Err(Refusal::ReadOnly(Operation::TOPIC_DELETE)));
+        assert_eq!(admit(&guard, deletion()), Err(Refusal::ReadOnly(Operation::TOPIC_DELETE)));
         let guard = Guard::strict(false);
         guard.consent(Operation::TOPIC_DELETE);
         guard.begin_dry_run();
-        assert_eq!(guard.admit(&deletion()), Err(Refusal::DryRun(Operation::TOPIC_DELETE)));
+        assert_eq!(admit(&guard, deletion()), Err(Refusal::DryRun(Operation::TOPIC_DELETE)));
     }
 
     #[test]
-    fn reading_and_validating_are_always_allowed() {
-        let guard = Guard::strict(true);
-        guard.begin_dry_run();
-        let validation = CreateTopicsRequest::default().with_validate_only(true);
-        assert_eq!(guard.admit(&operations(validation)), Ok(()));
-        assert_eq!(guard.admit(&operations(MetadataRequest::default())), Ok(()));
+    fn dry_run_may_validate_unless_it_is_read_only() {
+        let validation = || CreateTopicsRequest::default().with_validate_only(true);
+        let [writable, read_only] = [false, true].map(Guard::strict);
+        writable.begin_dry_run();
+        read_only.begin_dry_run();
+
+        assert_eq!(admit(&writable, validation()), Ok(()));
+        assert_eq!(admit(&read_only, validation()), Err(Refusal::ReadOnly(Operation::TOPIC_CREATE)));
+        assert_eq!(admit(&read_only, MetadataRequest::default()), Ok(()));
     }
 
     #[test]
@@ -447,7 +471,7 @@ mod tests {
 
     #[test]
     fn default_guard_admits_only_requests_that_are_known_to_read() {
-        let admits = |key| Guard::default().admit(&operations_of(key, 0, &Bytes::new())).is_ok();
+        let admits = |key| Guard::default().admit(key, 0, &Bytes::new()).is_ok();
         let keys = [ApiKey::Metadata as i16, ApiKey::DeleteTopics as i16, ApiKey::AlterPartition as i16, 999];
         assert_eq!(keys.map(admits), [true, false, false, false]);
     }

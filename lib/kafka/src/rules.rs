@@ -18,6 +18,8 @@ pub enum Rule {
     ReplacesMoveFromOrigin,
     /// The name of a deleted topic stays taken until all its brokers have deleted their replicas.
     DeletesInBackground,
+    /// The server is known to check a request with `validate_only` without making the change. An unknown release is not.
+    HonoursValidateOnly,
 }
 
 impl ClusterProfile {
@@ -39,6 +41,10 @@ impl ClusterProfile {
             Rule::ReplacesMoveFromOrigin => has_zookeeper,
             // `TopicDeletionManager`.
             Rule::DeletesInBackground => has_zookeeper,
+            // KAFKA-13324 and KAFKA-13861. Kafka 3.2.1 has both fixes, but cannot be told from 3.2.0.
+            Rule::HonoursValidateOnly => {
+                has_zookeeper || self.release.is_some_and(|range| range.oldest >= ReleaseLine(3, 3))
+            }
         }
     }
 }
@@ -46,6 +52,15 @@ impl ClusterProfile {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_zookeeper_and_recent_kraft_honour_validate_only() {
+        let honours = |store, release| ClusterProfile::new(store, release).follows(Rule::HonoursValidateOnly);
+
+        assert!(honours(MetadataStore::ZooKeeper, "2.8") && honours(MetadataStore::KRaft, "3.3"));
+        assert!(!honours(MetadataStore::KRaft, "3.2") && !honours(MetadataStore::KRaft, ""));
+        assert!(!honours(MetadataStore::Undisclosed, ""));
+    }
 
     #[test]
     fn kraft_awaits_all_replicas_only_in_some_releases() {

@@ -106,11 +106,11 @@ impl Client {
         }
     }
 
-    /// Returns true if the server is known to honour `validate_only`. Some other implementations make the change instead,
-    /// so they get no such request.
+    /// Returns true if requests with `validate_only` may be sent. Some servers make the change instead, so only those get
+    /// them that are known not to, and a read-only client sends none.
     pub async fn can_validate(&self) -> Result<bool, Error> {
-        Ok(self.node_versions(Route::Any).await?.profile().store
-            != kr_kafka::profile::MetadataStore::Undisclosed)
+        let profile = self.node_versions(Route::Any).await?.profile();
+        Ok(profile.follows(kr_kafka::rules::Rule::HonoursValidateOnly) && !self.options().guard.read_only)
     }
 
     /// Returns the kind and the release of the cluster, which an open connection already knows. Without one, they are unknown.

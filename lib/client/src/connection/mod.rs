@@ -381,7 +381,7 @@ impl Connection {
     ) -> BoxFuture<'_, Result<Bytes, Error>> {
         Box::pin(async move {
             let body = request.map_err(|source| Error::Encode { api: name_of(key), version, source })?;
-            self.guard.admit(&safety::operations_of(key, version, &body))?;
+            self.guard.admit(key, version, &body)?;
 
             let encode = |header: &RequestHeader| Ok(message::frame_request(header, body.clone()));
             let dependency = Dependency::from_request(self.versions(), key, version, &body);
