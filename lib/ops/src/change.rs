@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_client::Address;
 use kr_client::admin::{
     Acl, CommittedOffset, ConfigTarget, Election, GroupType, MemberName, NewOffset, NewTopic,
-    OpenTransaction, Principal, Reassignment, TopicPartition, UpgradeType,
+    OpenTransaction, Principal, Reassignment, TopicPartition, TransactionDescription, UpgradeType,
 };
 use kr_client::cluster_view::Topic;
 use kr_client::options::Secret;
@@ -129,8 +129,8 @@ pub enum Change {
     GenerateRecords(GeneratedLoad),
     /// Aborts transactions with markers in their partitions.
     AbortTransactions(Vec<OpenTransaction>),
-    /// Fences the producer of a transactional id, and aborts its transaction in these partitions if one is open.
-    FenceProducer { transactional_id: String, producer_id: i64, is_open: bool, partitions: Vec<String> },
+    /// Fences the producer of a transactional id, and aborts its transaction if that is still possible.
+    FenceProducer { transactional_id: String, transaction: TransactionDescription },
     /// Changes the levels of features.
     SetFeatures(UpgradeType, Vec<FeatureLevel>),
     /// Adds a voter to a quorum that has the tolerance `before`.

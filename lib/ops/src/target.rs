@@ -32,6 +32,8 @@ pub enum Target {
     Offset(String, TopicPartition),
     /// Open transaction of a producer id.
     Transaction(TopicPartition, i64),
-    /// Member, token, transactional id or subject.
+    /// Transactional id.
+    TransactionalId(String),
+    /// Member, token or subject.
     Named(String),
 }

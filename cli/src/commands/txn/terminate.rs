@@ -1,7 +1,7 @@
 //! `kr txn terminate`: lets the coordinator abort the open transaction of a transactional id in all partitions. This
 //! also fences the producer, even if its process cannot be stopped.
 
-use kr_client::admin::{Listing, TransactionDescription, is_open_transaction};
+use kr_client::admin::{Listing, TransactionDescription};
 use kr_ops::send::Target;
 
 use crate::commands::prelude::*;
@@ -35,34 +35,32 @@ struct TerminateRow {
     /// Partitions in which its records are aborted, as `TOPIC-PARTITION`.
     partitions: Vec<String>,
     #[serde(skip)]
-    is_dry_run: bool,
+    outcome: &'static str,
 }
 
 impl TerminateRow {
     fn of(id: &str, transaction: &TransactionDescription, is_dry_run: bool) -> Self {
+        let aborted = transaction.partitions.iter().filter(|_| transaction.can_be_aborted());
         Self {
             id: id.to_owned(),
             state: transaction.state.clone(),
             producer_id: transaction.producer_id,
             producer_epoch: transaction.producer_epoch,
-            partitions: transaction.partitions.iter().map(ToString::to_string).collect(),
-            is_dry_run,
+            partitions: aborted.map(ToString::to_string).collect(),
+            outcome: outcome(transaction, is_dry_run),
         }
     }
+}
 
-    /// Returns true if a transaction is open. Otherwise, only the producer is fenced.
-    fn is_open(&self) -> bool {
-        is_open_transaction(&self.state)
-    }
-
-    fn outcome(&self) -> &'static str {
-        match (self.is_open(), self.is_dry_run) {
-            (true, true) => "would be terminated",
-            (true, false) => "terminated",
-            (false, true) => "no open transaction, producer would be fenced",
-            (false, false) => "no open transaction, producer fenced",
-        }
-    }
+fn outcome(transaction: &TransactionDescription, is_dry_run: bool) -> &'static str {
+    let (planned, done) = if transaction.can_be_aborted() {
+        ("would be terminated", "terminated")
+    } else if transaction.is_committing() {
+        ("already committed, producer would be fenced", "already committed, producer fenced")
+    } else {
+        ("no open transaction, producer would be fenced", "no open transaction, producer fenced")
+    };
+    if is_dry_run { planned } else { done }
 }
 
 impl Item for TerminateRow {
@@ -73,7 +71,7 @@ impl Item for TerminateRow {
         ("PRODUCER ID", |row| Cell::number(row.producer_id)),
         ("EPOCH|PRODUCER EPOCH", |row| Cell::number(row.producer_epoch)),
         ("PARTITIONS", |row| Cell::number(row.partitions.len())),
-        ("OUTCOME", |row| Cell::text(row.outcome())),
+        ("OUTCOME", |row| Cell::text(row.outcome)),
     ];
 }
 
@@ -85,18 +83,13 @@ pub async fn run(args: &TerminateArgs, context: &mut Context) -> Result<Exit, Cl
     // Terminating an unknown id would create it, so check first that it exists.
     let transaction = client.describe_transaction(&args.id).await?;
     let row = TerminateRow::of(&args.id, &transaction, args.change.dry_run);
-    if row.is_open() {
+    if transaction.can_be_aborted() {
         client.hidden(Listing::TransactionPartitions).await;
     }
-    let fence = Change::FenceProducer {
-        transactional_id: args.id.clone(),
-        producer_id: row.producer_id,
-        is_open: row.is_open(),
-        partitions: row.partitions.clone(),
-    };
+    let fence = Change::FenceProducer { transactional_id: args.id.clone(), transaction };
     let reviewed = change::review(context, fence.into()).await?;
     change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |row| {
-        Target::Named(row.id.clone())
+        Target::TransactionalId(row.id.clone())
     })
     .await
 }
@@ -108,18 +101,20 @@ mod tests {
     #[test]
     fn only_an_open_transaction_is_terminated() {
         let outcome = |state: &str| {
-            let row = TerminateRow {
-                id: "billing-7".to_owned(),
+            let transaction = TransactionDescription {
+                coordinator: None,
                 state: state.to_owned(),
                 producer_id: 7,
                 producer_epoch: 1,
-                partitions: Vec::new(),
-                is_dry_run: false,
+                timeout_ms: 60_000,
+                started_ms: None,
+                partitions: [].into(),
             };
-            row.outcome()
+            outcome(&transaction, false)
         };
         assert_eq!(outcome("Ongoing"), "terminated");
         assert_eq!(outcome("PrepareAbort"), "terminated");
+        assert_eq!(outcome("PrepareCommit"), "already committed, producer fenced");
         assert_eq!(outcome("CompleteCommit"), "no open transaction, producer fenced");
         assert_eq!(outcome("Empty"), "no open transaction, producer fenced");
     }

@@ -71,6 +71,18 @@ pub struct TransactionDescription {
     pub partitions: BTreeSet<TopicPartition>,
 }
 
+impl TransactionDescription {
+    /// Returns true if the coordinator has decided to commit, and is still writing the markers. Nothing can abort it then.
+    pub fn is_committing(&self) -> bool {
+        self.state == "PrepareCommit"
+    }
+
+    /// Returns true if a new producer with this transactional id would find a transaction that ends as aborted.
+    pub fn can_be_aborted(&self) -> bool {
+        is_open_transaction(&self.state) && !self.is_committing()
+    }
+}
+
 /// Transactions of all brokers, and the brokers that did not answer.
 #[derive(Debug, Default)]
 pub struct ListedTransactions {

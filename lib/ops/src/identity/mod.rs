@@ -5,6 +5,7 @@
 
 mod read;
 mod replicas;
+mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,6 +46,12 @@ enum Identity {
     RunningBroker,
     /// Schema id by version.
     Versions(BTreeMap<i32, i32>),
+    /// Producer, with the start of its transaction unless that has ended. The start is a time, or an offset in a partition.
+    Transaction {
+        producer_id: i64,
+        epoch: i32,
+        start: Option<i64>,
+    },
 }
 
 /// Identities of the targets of changes. Those that could not be read are missing.
@@ -128,6 +135,11 @@ impl Identities {
         self.0.extend(replicas::planned(changes, under_way));
     }
 
+    /// Adds the transactions that the changes show.
+    pub(crate) fn add_transactions(&mut self, changes: &[Change]) {
+        self.0.extend(transactions::planned(changes));
+    }
+
     /// Describes the targets that could not be read, and that are therefore not compared.
     pub fn unread(&self, changes: &[Change]) -> Vec<String> {
         read::targets(changes).iter().filter(|target| !self.0.contains_key(target)).map(describe).collect()
@@ -197,6 +209,7 @@ impl Identities {
                     &format!("was given the replicas {} after the review", comma_separated(now))
                 }
                 (_, Some(Identity::SomeRecords)) => "is no longer empty",
+                (_, Some(Identity::Transaction { .. })) => "has ended or was replaced after the review",
                 (_, Some(Identity::RunningBroker)) => "has started after the review",
                 (Identity::Absent, _) if matches!(target, Target::Offset(..) | Target::Configs(_)) => {
                     "was set after the review"
@@ -223,7 +236,9 @@ fn describe(target: &Target) -> String {
         Target::Connector(name) => format!("connector \"{name}\""),
         Target::Named(subject) => format!("subject \"{subject}\""),
         Target::Partition(name) => name.to_string(),
-        Target::Replica(..) | Target::Acl(_) | Target::Transaction(..) => "a target".to_owned(),
+        Target::Transaction(partition, id) => format!("the transaction of producer {id} in {partition}"),
+        Target::TransactionalId(id) => format!("the transaction of \"{id}\""),
+        Target::Replica(..) | Target::Acl(_) => "a target".to_owned(),
     }
 }
 

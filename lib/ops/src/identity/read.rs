@@ -10,7 +10,7 @@ use kr_connect::Connect;
 use kr_maps::CollectMap;
 use kr_registry::{Deleted, Registry, Version};
 
-use super::{Identity, replicas};
+use super::{Identity, replicas, transactions};
 use crate::change::Change;
 use crate::target::Target;
 use crate::topic::lookup::is_unknown;
@@ -87,6 +87,9 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
             Change::SetQuotas(quotas) => {
                 targets.extend(quotas.iter().map(|quota| Target::Quota(QuotaEntity(quota.entity.clone()))))
             }
+            Change::AbortTransactions(_) | Change::FenceProducer { .. } => {
+                targets.extend(transactions::planned(std::slice::from_ref(change)).into_keys())
+            }
             Change::UnregisterBroker(id) => targets.extend([Target::Node(*id)]),
             Change::DeleteSchemas(deleted) => {
                 targets.extend(deleted.iter().map(|schemas| Target::Named(schemas.target.clone())))
@@ -112,6 +115,7 @@ async fn of_brokers(client: &Client, changes: &[Change], targets: &BTreeSet<Targ
     let mut found: Found = [topics, configs, offsets, users, quotas].into_iter().flatten().collect_map();
     found.extend(records(client, targets, &found).await);
     found.extend(replicas::of_changes(client, changes).await);
+    found.extend(transactions::current(client, targets).await);
     for target in targets {
         // The request for the topics has also updated the list of the running brokers.
         if let Target::Node(id) = target {

@@ -180,8 +180,8 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::ResendRecords(records) => resend::send(records, review),
         Change::GenerateRecords(generated) => load::generate(generated, review),
         Change::AbortTransactions(open) => transactions::abort(open, review),
-        Change::FenceProducer { transactional_id, producer_id, is_open, partitions } => {
-            transactions::fence(transactional_id, *producer_id, *is_open, partitions)
+        Change::FenceProducer { transactional_id, transaction } => {
+            transactions::fence(transactional_id, transaction, state)
         }
         Change::SetFeatures(direction, levels) => nodes::set_features(*direction, levels, state, review),
         Change::AddVoter { id, directory, endpoints, before } => {

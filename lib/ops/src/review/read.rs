@@ -61,6 +61,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     // The changes were planned for the topics that the client has seen until now.
     let mut identities = Identities::default();
     identities.add_known_topics(client, changes);
+    identities.add_transactions(changes);
 
     // Reading the ACLs discards the client's notes of data that it could not read, so it comes first.
     let access = access(client, changes).await?;

@@ -1,9 +1,14 @@
 //! Steps that abort transactions.
 
-use kr_client::admin::{OpenTransaction, TransactionVerdict};
+use std::time::Duration;
+
+use kr_client::admin::{OpenTransaction, TransactionDescription, TransactionVerdict};
 use kr_client::safety::Operation;
 use kr_text::count::counted;
+use kr_text::duration::show_duration;
+use kr_text::list::comma_separated;
 
+use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use crate::finding::{Finding, Mistake};
 
@@ -39,15 +44,26 @@ pub fn abort(transactions: &[OpenTransaction], review: &mut Review) -> Step {
     step
 }
 
-pub fn fence(transactional_id: &str, producer_id: i64, is_open: bool, partitions: &[String]) -> Step {
+pub fn fence(transactional_id: &str, transaction: &TransactionDescription, state: &State) -> Step {
+    let producer_id = transaction.producer_id;
     let mut effects = vec![format!("producer {producer_id} of this id is fenced: its next request fails")];
-    if !partitions.is_empty() {
-        let partitions = partitions.join(", ");
-        effects
-            .push(format!("consumers with read_committed will never see its open records in {partitions}"));
+    if transaction.is_committing() {
+        effects.push("its transaction is already committing, so consumers will see its records".to_owned());
+    } else if transaction.can_be_aborted() {
+        let age_ms =
+            transaction.started_ms.and_then(|ms| u64::try_from(state.now.as_millisecond() - ms).ok());
+        let age = age_ms.map(|ms| show_duration(Duration::from_secs(ms / 1000)));
+        effects.extend(age.map(|age| format!("its transaction has been open for {age}")));
+        if !transaction.partitions.is_empty() {
+            let partitions = comma_separated(&transaction.partitions);
+            effects.push(format!(
+                "consumers with read_committed will never see its open records in {partitions}"
+            ));
+        }
     }
+
     Step {
-        action: match is_open {
+        action: match transaction.can_be_aborted() {
             true => format!("terminate the transaction of \"{transactional_id}\""),
             false => format!("fence the producer of \"{transactional_id}\""),
         },

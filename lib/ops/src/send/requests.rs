@@ -101,7 +101,7 @@ async fn send_to_groups_and_nodes(client: &Client, change: &Change, sent: &mut S
             }
         }
         Change::FenceProducer { transactional_id: id, .. } => {
-            sent.record([(id.clone(), client.terminate_transaction(id).await)], Target::Named)
+            sent.record([(id.clone(), client.terminate_transaction(id).await)], Target::TransactionalId)
         }
         Change::AddVoter { id, directory, endpoints, .. } => {
             client.add_voter(*id, *directory, endpoints).await?
