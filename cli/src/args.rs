@@ -107,6 +107,14 @@ pub struct GlobalArgs {
     /// Option that has set `bootstrap`, if that is not `-b`.
     #[arg(skip)]
     pub bootstrap_option: Option<&'static str>,
+
+    /// True for one of two clusters of a command, other than the selected one. The shell's credentials are not meant for it.
+    #[arg(skip)]
+    pub is_second_cluster: bool,
+
+    /// Descriptions of the options that name a server, and that another one contradicts.
+    #[arg(skip)]
+    pub contradictions: Vec<String>,
 }
 
 /// Part of the context of `$KR_CONTEXT` that applies to an address which is not its own.

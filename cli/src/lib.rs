@@ -118,7 +118,7 @@ fn run_parsed(
 ) -> Exit {
     let surroundings = Surroundings { environment: &environment, stdin_is_terminal: io.stdin_is_terminal };
     let reject = |exit| rejected(exit, &typed_words(&args), &environment);
-    let (cli, matches) = match parsed {
+    let (mut cli, matches) = match parsed {
         Ok(parsed) => parsed,
         Err(error) => return reject(finish_parse(&error, &args, surroundings, &mut io)),
     };
@@ -128,16 +128,14 @@ fn run_parsed(
         return reject(error::report(error, &mut io));
     }
 
-    let (path, _) = args::innermost(&matches);
-    let overridden = match repeated_options::check(&args, path.split(' ').count(), &cli.global) {
-        Ok(warnings) => warnings,
-        Err(error) => return reject(error::report(error, &mut io)),
-    };
+    if let Err(error) = repeated_options::merge(&args, &matches, &mut cli.global) {
+        return reject(error::report(error, &mut io));
+    }
 
     // The time zone applies until this guard is dropped.
     let _zone = zone::choose(cli.global.utc);
     // A fixture must start whatever the user has configured.
-    let empty_environment = (path == "dev fixture start").then(Environment::default);
+    let empty_environment = (args::innermost(&matches).0 == "dev fixture start").then(Environment::default);
     let config = match Config::load(&cli.global, empty_environment.as_ref().unwrap_or(&environment)) {
         Ok(config) => config,
         Err(mut error) => {
@@ -155,9 +153,6 @@ fn run_parsed(
     context.typed_words = typed_words(&args);
     if selects_nothing {
         return show_nothing(&matches, &mut context).unwrap_or_else(|error| context.report_error(&error));
-    }
-    for warning in overridden {
-        context.warning(warning);
     }
     note_unknown_zone(&mut context);
     carry_out(cli.command, &matches, context)

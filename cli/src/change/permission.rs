@@ -40,7 +40,7 @@ pub(super) async fn check_and_confirm(
     left_out: &[Failure],
 ) -> Result<Option<PermittedChange>, CliError> {
     let operations = &reviewed.review().operations;
-    match context.config.check_project(operations) {
+    match context.config.check_target(operations) {
         Err(refusal) if change.dry_run => {
             context.statement(format!("a real run would be refused: {}", refusal.message))
         }

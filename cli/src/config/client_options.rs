@@ -89,7 +89,12 @@ impl Config {
             // An ignored setting may be the cause, so these warnings become hints.
             let failed = CliError::new(Kind::Config, error.to_string());
             let hint = kr_client::Error::from(error).hint().map(str::to_owned);
-            return Err(warnings.into_iter().chain(unsupported).chain(hint).fold(failed, CliError::hint));
+            return Err(warnings
+                .into_iter()
+                .chain(unsupported)
+                .chain(self.withheld_credentials.clone())
+                .chain(hint)
+                .fold(failed, CliError::hint));
         }
 
         warnings.extend(unsupported.into_iter().map(|what| format!("{what} and is ignored")));

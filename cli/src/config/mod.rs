@@ -27,12 +27,15 @@
 //! ([`project`]) takes precedence over the user's file, which takes precedence over `/etc/kr/config.toml`. [`store`]
 //! modifies the file, and [`property_file`] parses properties files.
 //!
-//! `sources` reads the files once, `precedence` selects the target from them, and [`place`] names it.
+//! `sources` reads the files once, `precedence` selects the target from them, and [`place`] names it. `doubts`
+//! refuses changes if the user may mean another target, and `credentials` keeps passwords with their clusters.
 
 mod client_options;
 pub mod controller_listener;
+mod credentials;
 pub(crate) mod dev_context;
 pub(crate) mod dev_login;
+mod doubts;
 mod expected_cluster;
 pub mod export;
 pub mod import;
@@ -201,8 +204,10 @@ pub struct Config {
     /// Brokers in the properties, even if they are overridden.
     named_by_properties: Option<SourcedValue<Vec<String>>>,
     unusable: Option<MissingCluster>,
-    /// File of the project that would select another cluster if the user accepted its change.
-    overruled_project: Option<PathBuf>,
+    /// Reasons to refuse changes.
+    doubts: Vec<doubts::Doubt>,
+    /// Hint for a failed connection, if credentials were not used because they may belong to another cluster.
+    pub withheld_credentials: Option<String>,
     sources: Arc<Sources>,
     timeout: Option<std::time::Duration>,
     password_stdin: bool,
@@ -248,7 +253,7 @@ impl Config {
 
     /// Returns the configuration for a client that is connected to another cluster than the selected one.
     pub fn without_rules(&self) -> Self {
-        Self { safety: Safety::default(), overruled_project: None, ..self.clone() }
+        Self { safety: Safety::default(), doubts: Vec::new(), ..self.clone() }
     }
 
     /// Returns an error if the configuration does not specify a cluster.

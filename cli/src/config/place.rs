@@ -4,15 +4,13 @@
 
 use std::fmt;
 
+use kr_client::options::Address;
 use kr_client::options::secret::redact;
 use kr_client::options::service::Service;
-use kr_client::options::{Address, properties};
 use kr_client::safety::Operation;
 use kr_devcluster::is_localhost;
-use kr_ops::error::Kind;
 
 use super::{Config, ValueSource, are_among, dev_login};
-use crate::error::CliError;
 
 /// Server that is not that of a context.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,7 +55,7 @@ impl fmt::Display for Place {
 }
 
 /// Returns the kinds of servers that these operations change. Without operations, these are the brokers.
-fn changed_servers(operations: &[Operation]) -> impl Iterator<Item = Option<Service>> {
+pub(super) fn changed_servers(operations: &[Operation]) -> impl Iterator<Item = Option<Service>> {
     let is_changed = |service: &Option<Service>| {
         (operations.is_empty() && service.is_none())
             || operations.iter().any(|operation| operation.service() == *service)
@@ -69,7 +67,8 @@ impl Config {
     /// Returns the target of a change with these operations.
     pub fn place(&self, operations: &[Operation]) -> Place {
         let servers = changed_servers(operations).filter_map(|service| self.named_server(service));
-        Place { context: self.context_name().map(str::to_owned), servers: servers.collect() }
+        let context = self.context_name().filter(|_| self.assumed_context().is_none());
+        Place { context: context.map(str::to_owned), servers: servers.collect() }
     }
 
     /// Returns the brokers or a service, unless they are those of the context or not configured.
@@ -114,8 +113,8 @@ impl Config {
             && (is_source || are_among(&self.bootstrap.value, &entry.bootstrap_servers))
     }
 
-    /// Returns the current context if it applies to `--bootstrap-controller`, although nothing shows that these are the
-    /// controllers of its cluster.
+    /// Returns the current context if nothing shows that those of `--bootstrap-controller` are the controllers of its
+    /// cluster. Only its safety rules apply then.
     pub fn assumed_context(&self) -> Option<&str> {
         let name = &self.context.as_ref().filter(|context| context.source.is_default())?.value.name;
         let entry = self.store.contexts.get(name).filter(|_| !self.controllers.is_empty())?;
@@ -132,33 +131,5 @@ impl Config {
             }
         };
         (!self.controllers.iter().all(|server| server.parse().is_ok_and(is_own))).then_some(name)
-    }
-
-    /// Returns true if the secret for SASL is that of the context.
-    pub fn has_login_of_context(&self) -> bool {
-        let secrets =
-            self.properties().filter(|(key, _)| key.starts_with("sasl.") && properties::is_secret(key));
-        let source = secrets.last().map(|(_, value)| &value.source);
-        !self.password_stdin && matches!(source, Some(ValueSource::Context { .. }))
-    }
-
-    /// Returns an error if these operations would go to a fallback, because the file of the project has changed.
-    pub fn check_project(&self, operations: &[Operation]) -> Result<(), CliError> {
-        let Some(file) = &self.overruled_project else { return Ok(()) };
-        let is_fallback = |service: Option<Service>| match service {
-            Some(service) => self.has_service_of_context(service),
-            None => self.controllers.is_empty(),
-        };
-        if !changed_servers(operations).any(is_fallback) {
-            return Ok(());
-        }
-
-        let message = format!(
-            "changes {} are refused, because {} has changed and may select another cluster",
-            self.place(operations),
-            file.display()
-        );
-        Err(CliError::new(Kind::Refused, message)
-            .hint("read the file, then run `kr context trust`; or name another context with -c"))
     }
 }

@@ -1,11 +1,9 @@
-//! Selects the target of a command from options, variables and contexts. No other module reads these variables.
+//! Selects the target of a command from options, variables and contexts, in the order of [`PRECEDENCE`].
 //!
-//! The brokers come from the first of: `-b`, the context of `-c`, `bootstrap.servers` in `-X` or `--command-config`,
-//! `$KR_BOOTSTRAP_SERVERS` and `$KR_BOOTSTRAP`, the context of `$KR_CONTEXT`, the current context,
-//! `$KAFKA_BOOTSTRAP_SERVERS` and `$KAFKA_BROKERS`, [`DEFAULT_BOOTSTRAP`]. The safety rules of a context selected by `-c` or
-//! `$KR_CONTEXT` always apply, even if another source replaces its addresses.
+//! The properties and safety rules of a context that `-c` or `$KR_CONTEXT` names apply even if another source replaces its
+//! addresses.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use kr_client::options::properties;
@@ -16,10 +14,12 @@ use kr_text::causes::with_causes;
 use kr_text::spelling;
 
 use super::paths::PathBase;
+use super::servers::overlap;
 use super::sources::Sources;
 use super::{
     ChosenContext, Config, ContextEntry, DEFAULT_BOOTSTRAP, MissingCluster, Property, Safety, SourcedValue,
-    ValueSource, are_among, dev_login, property_file, secrets, services, split, tunnel, variable_of_property,
+    ValueSource, are_among, dev_login, doubts, property_file, secrets, services, split, tunnel,
+    variable_of_property,
 };
 use crate::args::{GlobalArgs, ShellContext};
 use crate::error::CliError;
@@ -28,8 +28,40 @@ use crate::process::environment::Environment;
 /// Variable with the name of a context.
 pub(crate) const CONTEXT_VARIABLE: &str = "KR_CONTEXT";
 
-/// Variables of other tools with brokers. They apply only if there is no context.
-const FALLBACK_VARIABLES: [&str; 2] = ["KAFKA_BOOTSTRAP_SERVERS", "KAFKA_BROKERS"];
+/// Variables of `kr` with brokers.
+pub(super) const BROKER_VARIABLES: [&str; 2] = ["KR_BOOTSTRAP_SERVERS", "KR_BOOTSTRAP"];
+
+/// Variables of other tools with brokers.
+pub(super) const FALLBACK_VARIABLES: [&str; 2] = ["KAFKA_BOOTSTRAP_SERVERS", "KAFKA_BROKERS"];
+
+/// Place that can name the brokers.
+#[derive(Clone, Copy)]
+enum BrokerSource {
+    /// `-b`.
+    BootstrapOption,
+    /// The context of `-c`.
+    ContextOption,
+    /// `bootstrap.servers` of `-X` or `--command-config`.
+    Properties,
+    /// [`BROKER_VARIABLES`].
+    Variables,
+    /// The context of `$KR_CONTEXT`.
+    ContextVariable,
+    CurrentContext,
+    /// [`FALLBACK_VARIABLES`].
+    FallbackVariables,
+}
+
+/// The first of these that is set selects the brokers, as in the manual. Without any, they are [`DEFAULT_BOOTSTRAP`].
+const PRECEDENCE: [BrokerSource; 7] = [
+    BrokerSource::BootstrapOption,
+    BrokerSource::ContextOption,
+    BrokerSource::Properties,
+    BrokerSource::Variables,
+    BrokerSource::ContextVariable,
+    BrokerSource::CurrentContext,
+    BrokerSource::FallbackVariables,
+];
 
 /// Returns the variables that select a context, a schema registry or workers of Kafka Connect.
 pub(crate) fn selecting_variables() -> impl Iterator<Item = String> {
@@ -85,6 +117,10 @@ impl FoundContext {
         self.entry.properties.iter().map(property).collect()
     }
 
+    fn servers(&self) -> SourcedValue<Vec<String>> {
+        SourcedValue { value: self.entry.bootstrap_servers.clone(), source: self.value_source() }
+    }
+
     fn chosen(&self) -> SourcedValue<ChosenContext> {
         let cluster = self.entry.dev.cluster_name(&self.name);
         let value = ChosenContext { name: self.name.clone(), is_dev: self.entry.is_dev(), cluster };
@@ -99,21 +135,6 @@ struct SelectedCluster {
 }
 
 impl SelectedCluster {
-    fn of_context(context: FoundContext) -> Self {
-        let servers =
-            SourcedValue { value: context.entry.bootstrap_servers.clone(), source: context.value_source() };
-        Self { servers, context: Some(context) }
-    }
-
-    /// Returns true if no option or variable of `kr` has named the brokers.
-    fn is_from_files(&self) -> bool {
-        match &self.servers.source {
-            ValueSource::Default | ValueSource::Context { .. } => true,
-            ValueSource::Variable(name) => FALLBACK_VARIABLES.contains(&name.as_str()),
-            ValueSource::File(_) | ValueSource::Flag(_) => false,
-        }
-    }
-
     /// Returns an error if the context is that of a development cluster in another data directory.
     fn check_data_dir(&self) -> Result<(), CliError> {
         let Some(context) = &self.context else { return Ok(()) };
@@ -125,14 +146,25 @@ impl SelectedCluster {
     }
 }
 
-/// Removes `bootstrap.servers` from the properties and returns the value with the highest precedence.
-fn take_bootstrap(properties: &mut Vec<Property>) -> Option<SourcedValue<Vec<String>>> {
-    let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
-    let found = properties.iter().rev().find(|property| is_bootstrap(&property.key)).map(|property| {
-        SourcedValue { value: split(&property.value.value), source: property.value.source.clone() }
-    });
-    properties.retain(|property| !is_bootstrap(&property.key));
-    found
+/// Client properties of variables and options, in increasing order of precedence.
+struct GivenProperties {
+    /// Those that name brokers.
+    bootstrap: Vec<Property>,
+    others: Vec<Property>,
+}
+
+impl GivenProperties {
+    fn new(all: Vec<Property>) -> Self {
+        let names_brokers =
+            |property: &Property| matches!(&*property.key, "bootstrap.servers" | "metadata.broker.list");
+        let (bootstrap, others) = all.into_iter().partition(names_brokers);
+        Self { bootstrap, others }
+    }
+
+    fn servers(&self) -> Option<SourcedValue<Vec<String>>> {
+        let SourcedValue { value, source } = &self.bootstrap.last()?.value;
+        Some(SourcedValue { value: split(value), source: source.clone() })
+    }
 }
 
 /// Returns true for rpk's way to name a cluster with `-X`. With a mere warning, a command would change another cluster.
@@ -173,34 +205,25 @@ impl Layers<'_> {
         let Self { global, environment, sources } = *self;
         // These warnings concern an unused project file, which does not matter if `-b` names the cluster.
         let mut warnings = if global.bootstrap.is_empty() { sources.warnings.clone() } else { Vec::new() };
+        warnings.extend_from_slice(&global.contradictions);
 
         let command_config = global.command_config.as_deref().map(|file| sources.client_file(file));
         let command_config = command_config.transpose()?.unwrap_or_default();
-        let mut properties = self.properties_of_environment();
-        properties.extend(self.properties_of_flags(command_config.expose(), &mut warnings)?);
+        let of_flags = self.properties_of_flags(command_config.expose(), &mut warnings)?;
+        let given = GivenProperties::new([self.properties_of_environment(), of_flags].concat());
 
-        let named = self.named_context();
-        let named_by_properties = take_bootstrap(&mut properties);
-        let (selected, usable) =
-            match self.select_cluster(named.as_ref(), named_by_properties.clone(), &properties) {
-                Ok(selected) => {
-                    let usable = selected.check_data_dir();
-                    (selected, usable)
-                }
-                Err(error) if global.context.is_some() => return Err(error),
-                // The error is kept until a command needs the cluster.
-                Err(error) => (SelectedCluster::of_default(Vec::new()), Err(error)),
-            };
-        check_servers(&selected.servers)?;
-        let overruled_project = self.overruled_project(&selected);
-        let SelectedCluster { servers, context } = selected;
-
-        // Later properties override earlier ones, so those of a dev cluster or a context go to the front.
-        let cluster_properties = match &context {
-            Some(context) => self.properties_of_context(context),
-            None => self.properties_of_dev_cluster(&servers.value),
+        let (selected, usable) = match self.select_cluster(&given) {
+            Ok(selected) => {
+                let usable = selected.check_data_dir();
+                (selected, usable)
+            }
+            Err(error) if global.context.is_some() => return Err(error),
+            // The error is kept until a command needs the cluster.
+            Err(error) => (SelectedCluster::of_default(Vec::new()), Err(error)),
         };
-        properties.splice(0..0, cluster_properties);
+        check_servers(&selected.servers)?;
+        let properties = [self.properties_of_cluster(&selected), given.others.clone()].concat();
+        let SelectedCluster { servers, context } = selected;
 
         let entry = context.as_ref().map(|context| context.entry.clone()).unwrap_or_default();
         let mut config = Config {
@@ -217,15 +240,17 @@ impl Layers<'_> {
             file: sources.file.clone(),
             command_config,
             properties,
-            named_by_properties,
+            named_by_properties: given.servers(),
             unusable: usable.err().map(|error| MissingCluster { message: error.message, hints: error.hints }),
-            overruled_project,
+            doubts: Vec::new(),
+            withheld_credentials: None,
             sources: Arc::clone(sources),
             timeout: global.timeout,
             password_stdin: global.sasl_password_stdin,
         };
         config.expand_servers(environment);
-        config.warnings.extend(self.doubt_about_login(&config));
+        config.withhold_credentials(global, environment);
+        config.doubts = doubts::find(&config, global, &given.bootstrap, environment);
         if config.has_brokers_of_context() {
             config.dev_cluster = entry.dev.directory().cloned();
         } else if config.context.is_none() {
@@ -238,27 +263,6 @@ impl Layers<'_> {
         let command = config.context_command(global);
         Arc::make_mut(&mut config.expectations).context = Some(command);
         Ok(config)
-    }
-
-    /// Returns a warning if the brokers of a context get a password from variables that name other brokers.
-    fn doubt_about_login(&self, config: &Config) -> Option<String> {
-        let last = |keys: &[&str]| config.properties().filter(|(key, _)| keys.contains(key)).last();
-        let (_, login) = last(&["sasl.password", "sasl.jaas.config"])?;
-        let (_, protocol) = last(&["security.protocol"])?;
-        let other = self.of_variables(["KR_BOOTSTRAP_SERVERS", "KR_BOOTSTRAP"]).ok()??;
-        let SourcedValue { value: servers, source } = &config.bootstrap;
-        // The variables of a dev cluster have no password.
-        let is_overruled = matches!(source, ValueSource::Context { .. })
-            && self.environment.var(dev_login::NAME_VARIABLE).is_none()
-            && !other.value.chunks(1).any(|server| are_among(server, servers));
-        let is_sent = matches!(login.source, ValueSource::Variable(_))
-            && protocol.value.to_ascii_uppercase().contains("SASL");
-        (is_overruled && is_sent).then(|| {
-            format!(
-                "{} is not used, but the login in {} goes to the brokers of {source}",
-                other.source, login.source
-            )
-        })
     }
 
     /// Returns the context of `-c`, of `$KR_CONTEXT`, or else the current one.
@@ -279,110 +283,84 @@ impl Layers<'_> {
 
     /// Returns the part of the context of `$KR_CONTEXT` that applies. That is all of it at one of its own addresses.
     fn shell_context(&self, context: &str) -> ShellContext {
-        let has_address = |entry: &ContextEntry| {
-            self.global.bootstrap.chunks(1).any(|server| are_among(server, &entry.bootstrap_servers))
-        };
+        let has_address = |entry: &ContextEntry| overlap(&self.global.bootstrap, &entry.bootstrap_servers);
         let is_own_cluster = self.sources.store.contexts.get(context).is_some_and(has_address);
         if is_own_cluster { ShellContext::Whole } else { self.global.shell_context }
     }
 
-    /// Returns the client properties of a context that apply.
-    fn properties_of_context(&self, context: &FoundContext) -> Vec<Property> {
+    /// Returns the client properties that are stored for the selected cluster: in its context, or by `kr dev env`.
+    fn properties_of_cluster(&self, SelectedCluster { servers, context }: &SelectedCluster) -> Vec<Property> {
+        let Some(context) = context else { return self.properties_of_dev_cluster(&servers.value) };
         let mut properties = context.properties();
         if self.shell_context(&context.name) == ShellContext::WithoutServices {
             properties.retain(|property| Service::of_property(&property.key).is_none());
         }
+        if matches!(servers.source, ValueSource::Variable(_)) {
+            properties.extend(self.properties_of_dev_cluster(&servers.value));
+        }
         properties
     }
 
-    /// Returns the changed file of the project if it used to select, or now selects, something else than `selected`.
-    fn overruled_project(&self, selected: &SelectedCluster) -> Option<PathBuf> {
-        let project = self.sources.changed_project.as_ref()?;
-        let context = selected.context.as_ref();
-        let name = context.map(|context| context.name.as_str());
-        let is_named = context.is_some_and(|context| !context.selected_by.is_default());
-        let selects_other = !is_named && selected.is_from_files() && project.selects_other_than(name);
-        let defines_context = name.is_some_and(|name| project.defines(name));
-        (selects_other || defines_context).then(|| project.file.clone())
+    /// Returns the brokers of the first source that has any, and the context that applies.
+    fn select_cluster(&self, given: &GivenProperties) -> Result<SelectedCluster, CliError> {
+        let named = self.named_context().filter(|name| !name.source.is_default());
+        let named = named.map(|name| self.find_context(&name)).transpose()?;
+
+        for source in PRECEDENCE {
+            let of_named = || named.as_ref().map(FoundContext::servers);
+            let servers = match source {
+                BrokerSource::BootstrapOption => self.servers_of_option(),
+                BrokerSource::ContextOption => of_named().filter(|_| self.global.context.is_some()),
+                BrokerSource::Properties => {
+                    given.servers().filter(|servers| servers.source.is_of_command_line())
+                }
+                BrokerSource::Variables => self.of_variables(BROKER_VARIABLES)?.or(given.servers()),
+                BrokerSource::ContextVariable => {
+                    self.refuse_empty(CONTEXT_VARIABLE, "the name of a context")?;
+                    of_named()
+                }
+                BrokerSource::CurrentContext => match self.current_context(given)? {
+                    Some(current) => {
+                        return Ok(SelectedCluster { servers: current.servers(), context: Some(current) });
+                    }
+                    None => None,
+                },
+                BrokerSource::FallbackVariables => self.of_variables(FALLBACK_VARIABLES)?,
+            };
+            if let Some(servers) = servers {
+                return Ok(SelectedCluster { servers, context: named });
+            }
+        }
+        Ok(SelectedCluster::of_default(vec![DEFAULT_BOOTSTRAP.to_owned()]))
     }
 
-    /// Returns the brokers and the context that applies. The brokers are the first of: `-b`, the context of `-c`, properties
-    /// and variables, the context of `$KR_CONTEXT`, and the fallbacks.
-    ///
-    /// `named` is the context of `-c`, of `$KR_CONTEXT`, or else the current one of the file. `from_properties` is
-    /// the value of `bootstrap.servers` in the properties.
-    fn select_cluster(
-        &self,
-        named: Option<&SourcedValue<String>>,
-        from_properties: Option<SourcedValue<Vec<String>>>,
-        properties: &[Property],
-    ) -> Result<SelectedCluster, CliError> {
-        // A context of `-c` or `$KR_CONTEXT` applies even if the brokers come from another source.
-        let explicit_context = match named {
-            Some(name) if !name.source.is_default() => Some(self.find_context(name)?),
-            _ => None,
-        };
+    fn servers_of_option(&self) -> Option<SourcedValue<Vec<String>>> {
+        let source = ValueSource::Flag(self.global.bootstrap_option.unwrap_or("--bootstrap-server"));
+        let value = self.global.bootstrap.clone();
+        (!value.is_empty()).then_some(SourcedValue { value, source })
+    }
 
-        if !self.global.bootstrap.is_empty() {
-            let source = ValueSource::Flag(self.global.bootstrap_option.unwrap_or("--bootstrap-server"));
-            let servers = SourcedValue { value: self.global.bootstrap.clone(), source };
-            return Ok(SelectedCluster { servers, context: explicit_context });
-        }
-        let is_context_on_command_line = self.global.context.is_some();
-        if is_context_on_command_line && let Some(context) = explicit_context {
-            return Ok(SelectedCluster::of_context(context));
-        }
-        if let Some(servers) = self.servers_of_properties_or_variables(from_properties)? {
-            return Ok(SelectedCluster { servers, context: explicit_context });
-        }
-
-        // Only from here on does `$KR_CONTEXT` choose the brokers, so an empty one has done no harm so far.
-        self.refuse_empty(CONTEXT_VARIABLE, "the name of a context")?;
-        if let Some(context) = explicit_context {
-            return Ok(SelectedCluster::of_context(context));
-        }
-
-        // Falling back to the current context could send a change to the wrong cluster. With the addresses of
-        // controllers, the user has named the cluster, and the file needs no brokers.
+    /// Returns the current context. Fails if the user has named a file that should have selected the cluster.
+    fn current_context(&self, given: &GivenProperties) -> Result<Option<FoundContext>, CliError> {
+        // With the addresses of controllers, the user has named the cluster, and the file needs no brokers.
         if let Some(file) = &self.global.command_config
             && self.global.bootstrap_controllers.is_empty()
         {
-            return Err(without_servers(file, properties));
+            return Err(without_servers(file, &given.others));
         }
-        self.fallback_cluster(named)
-    }
-
-    /// Returns the first of: `bootstrap.servers` on the command line, the variables of `kr` for brokers, and that
-    /// property in the environment.
-    fn servers_of_properties_or_variables(
-        &self,
-        from_properties: Option<SourcedValue<Vec<String>>>,
-    ) -> Result<Option<SourcedValue<Vec<String>>>, CliError> {
-        if from_properties.as_ref().is_some_and(|servers| servers.source.is_of_command_line()) {
-            return Ok(from_properties);
-        }
-        Ok(self.of_variables(["KR_BOOTSTRAP_SERVERS", "KR_BOOTSTRAP"])?.or(from_properties))
-    }
-
-    /// Returns the cluster for a command that selects none: the current context of the file, the variables of other
-    /// tools, or the default address.
-    fn fallback_cluster(&self, current: Option<&SourcedValue<String>>) -> Result<SelectedCluster, CliError> {
         if self.global.config.is_none() {
             self.refuse_empty("KR_CONFIG", "the path of a configuration")?;
         }
-        if let Some(name) = current {
-            return Ok(SelectedCluster::of_context(self.find_context(name)?));
+
+        if let Some(name) = self.named_context() {
+            return self.find_context(&name).map(Some);
         }
         if let (None, Some(file)) = (&self.global.config, self.environment.var("KR_CONFIG"))
             && !Path::new(file).exists()
         {
             return Err(CliError::new(Kind::Config, format!("$KR_CONFIG is {file}, which does not exist")));
         }
-
-        Ok(match self.of_variables(FALLBACK_VARIABLES)? {
-            Some(servers) => SelectedCluster { servers, context: None },
-            None => SelectedCluster::of_default(vec![DEFAULT_BOOTSTRAP.to_owned()]),
-        })
+        Ok(None)
     }
 
     /// Returns the servers in the first of these variables that contains any.

@@ -24,44 +24,69 @@ pub struct ProjectFile {
     text: String,
 }
 
-/// File of a project that the user has accepted, but that is no longer used.
+/// File of a project that `kr` does not use, although the user may expect it to.
 #[derive(Clone, Debug)]
-pub(super) struct ChangedProject {
+pub(super) struct IgnoredProject {
     /// Path of the file.
     pub file: PathBuf,
-    /// Contexts of the accepted text and of the present one, as far as they are valid.
-    versions: Vec<Store>,
+    /// Cause.
+    pub reason: IgnoredBecause,
+    /// Contexts of the present text and of the accepted one. An invalid text may select anything, and is `None`.
+    pub versions: Vec<Option<Store>>,
 }
 
-impl ChangedProject {
-    /// Finds the nearest file that was ever accepted. It has changed, is unreadable, or is hidden by a new one.
-    pub fn find(environment: &Environment) -> Option<Self> {
+/// Reason why the file of a project is not used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum IgnoredBecause {
+    NotAccepted,
+    Changed,
+    /// A nearer file or the root of a repository has ended the search.
+    Hidden,
+}
+
+impl IgnoredProject {
+    /// Finds the files in the current directory and its parents, except the one in use. A file outside all repositories counts
+    /// only if the search reaches it, or if it was accepted.
+    pub fn find_all(used: Option<&Path>, environment: &Environment) -> Vec<Self> {
+        let dirs = environment.current_dir().into_iter().flat_map(Path::ancestors);
+        let files: Vec<PathBuf> =
+            dirs.map(|dir| dir.join(PROJECT_FILE)).filter(|file| file.exists()).collect();
+        if files.iter().all(|file| Some(file.as_path()) == used) {
+            return Vec::new();
+        }
+
         let accepted = accepted_texts(environment);
-        let file = candidates(environment).find(|file| file.exists() && accepted.contains_key(&key(file)))?;
+        let searched: Vec<PathBuf> = candidates(environment).collect();
+        let mut ignored = Vec::new();
+        for (index, file) in files.iter().enumerate().filter(|(_, file)| Some(file.as_path()) != used) {
+            let accepted_text = accepted.get(&key(file));
+            let is_in_repository = file.ancestors().skip(1).any(is_repository);
+            if !searched.contains(file) && !is_in_repository && accepted_text.is_none() {
+                continue;
+            }
 
-        let present = find_project_file(environment).ok().flatten().map(|found| found.text);
-        let texts = accepted.get(&key(&file)).into_iter().chain(&present);
-        let versions = texts.filter_map(|text| Store::of_text(text, &file).ok()).collect();
-        Some(Self { file, versions })
+            let reason = match accepted_text {
+                _ if index > 0 || !searched.contains(file) => IgnoredBecause::Hidden,
+                Some(_) => IgnoredBecause::Changed,
+                None => IgnoredBecause::NotAccepted,
+            };
+            let texts =
+                [kr_text::file::read_toml(file).ok()].into_iter().chain(accepted_text.cloned().map(Some));
+            let versions = texts.map(|text| Store::of_text(&text?, file).ok()).collect();
+            ignored.push(Self { file: file.clone(), reason, versions });
+        }
+        ignored
     }
+}
 
-    /// Returns true if a version of the file makes another context the current one.
-    pub fn selects_other_than(&self, context: Option<&str>) -> bool {
-        self.versions.iter().any(|store| store.current.is_some() && store.current.as_deref() != context)
-    }
-
-    /// Returns true if a version of the file replaces the user's context with this name.
-    pub fn defines(&self, context: &str) -> bool {
-        let mut entries = self.versions.iter().filter_map(|store| store.contexts.get(context));
-        entries.any(|entry| !entry.bootstrap_servers.is_empty())
-    }
+fn is_repository(dir: &Path) -> bool {
+    dir.join(".git").exists()
 }
 
 /// Returns the possible paths of the file, from the current directory up to the root of the repository.
 fn candidates(environment: &Environment) -> impl Iterator<Item = PathBuf> {
-    let dirs = std::iter::successors(environment.current_dir(), |dir| {
-        if dir.join(".git").exists() { None } else { dir.parent() }
-    });
+    let dirs =
+        std::iter::successors(environment.current_dir(), |dir| dir.parent().filter(|_| !is_repository(dir)));
     dirs.map(|dir| dir.join(PROJECT_FILE))
 }
 

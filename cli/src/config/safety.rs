@@ -40,6 +40,20 @@ impl Safety {
         )))
     }
 
+    /// Adds the rules of another context, so that nothing is allowed that either of them forbids.
+    pub(super) fn add(&mut self, other: &Self) {
+        self.read_only |= other.read_only;
+        self.type_name |= other.type_name;
+        self.tui_deletes &= other.tui_deletes;
+        self.max_blast = self.max_blast.into_iter().chain(other.max_blast).min();
+        self.expect_cluster_id = other.expect_cluster_id.clone().or(self.expect_cluster_id.take());
+        for rule in &other.protected {
+            if !self.protected.contains(rule) {
+                self.protected.push(rule.clone());
+            }
+        }
+    }
+
     /// Describes the mismatch if `expect_cluster_id` names another cluster.
     pub fn unexpected_cluster(&self, found: Option<&str>) -> Option<String> {
         let expected = self.expect_cluster_id.as_deref().filter(|expected| found != Some(*expected))?;

@@ -17,3 +17,8 @@ pub(crate) fn are_among(addresses: &[String], known: &[String]) -> bool {
     let known: Vec<Address> = known.iter().filter_map(parse).collect();
     addresses.iter().all(|server| parse(server).is_some_and(|address| known.contains(&address)))
 }
+
+/// Returns true if two lists share an address, so that they lead to one cluster.
+pub(super) fn overlap(one: &[String], other: &[String]) -> bool {
+    one.chunks(1).any(|server| other.contains(&server[0]) || are_among(server, other))
+}

@@ -128,7 +128,8 @@ impl Config {
         url: &SourcedValue<String>,
         environment: &Environment,
     ) -> Option<String> {
-        let (name, variable) = (service.name(), variable_of_property(service.url_property()));
+        let name = service.name();
+        let variable = variable_of_property(service.url_property());
         let current = self.context.as_ref().filter(|context| context.source.is_default());
         if let Some(current) =
             current.filter(|_| is_of_context(&url.source) && environment.is_empty(&variable))
@@ -139,13 +140,14 @@ impl Config {
             ));
         }
 
-        let is_sent = |(index, property): &(usize, &Property)| {
-            self.is_login_of_overruled_variable(property, service)
-                && self.applies_to_service(*index, service, url)
-        };
-        let (_, login) = self.properties.iter().enumerate().find(is_sent)?;
+        let (withheld, others): (Vec<_>, Vec<_>) = self
+            .properties
+            .iter()
+            .filter(|property| service.has_login_property(&property.key))
+            .partition(|property| self.is_login_of_overruled_variable(property, service));
+        let login = withheld.first().filter(|_| others.is_empty())?;
         Some(format!(
-            "${variable} is not used, but the login in {} goes to the {name} of {}",
+            "{} is not sent to the {name} of {}, because ${variable} names another one",
             login.value.source, url.source
         ))
     }
@@ -161,16 +163,6 @@ impl Config {
                 .any(|url| is_of_shell(&url.source) && !is_same_url(&url.value, &selected.value))
     }
 
-    /// Returns true if a login in the variables belongs to another server, and the selected one has its own in the context.
-    fn yields_to_context(&self, property: &Property, service: Service) -> bool {
-        let is_login = |key: &str| {
-            selects_login(service, key) || (service.has_login_property(key) && key.ends_with(".username"))
-        };
-        self.is_login_of_overruled_variable(property, service)
-            && self.has_service_of_context(service)
-            && self.properties().any(|(key, value)| is_of_context(&value.source) && is_login(key))
-    }
-
     /// Returns true if the property at this index configures the service at the selected URL.
     fn applies_to_service(&self, index: usize, service: Service, url: &SourcedValue<String>) -> bool {
         let Property { key, value } = &self.properties[index];
@@ -179,7 +171,7 @@ impl Config {
             return std::ptr::eq(value, url);
         }
         let is_overridden = selects_login(service, key) && self.is_login_overridden(index, service);
-        if is_overridden || self.yields_to_context(&self.properties[index], service) {
+        if is_overridden || self.is_login_of_overruled_variable(&self.properties[index], service) {
             return false;
         }
         // The login that is stored with one server must not go to another.
@@ -196,7 +188,7 @@ impl Config {
         let has_credentials = |property: &Property| {
             selects_login(service, &property.key)
                 && !property.key.ends_with(".source")
-                && !self.yields_to_context(property, service)
+                && !self.is_login_of_overruled_variable(property, service)
         };
         let Some(last) = self.properties.iter().rposition(has_credentials) else { return false };
         index < last && self.properties[last].value.source != self.properties[index].value.source

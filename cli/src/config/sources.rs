@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use kr_client::options::Secret;
 use kr_text::causes::with_causes;
 
-use super::project::{self, ChangedProject};
+use super::project::{self, IgnoredProject};
 use super::store::{self, Store};
 use super::{dev_context, property_file};
 use crate::args::GlobalArgs;
@@ -25,8 +25,10 @@ pub(super) struct Sources {
     pub store: Arc<Store>,
     /// Warnings about a file of the project that is not used.
     pub warnings: Vec<String>,
-    /// File of the project that was accepted, and has changed since.
-    pub changed_project: Option<ChangedProject>,
+    /// Files of projects that are not used.
+    pub ignored_projects: Vec<IgnoredProject>,
+    /// True if the file of the project sets the current context.
+    pub is_current_of_project: bool,
     /// True if the directory of the user's file cannot be entered, as in the home of another user.
     is_home_inaccessible: bool,
     /// Texts of the files of `--command-config` that were read so far.
@@ -60,18 +62,20 @@ impl Sources {
     }
 
     fn add_project(&mut self, store: &mut Store, environment: &Environment) -> Result<(), CliError> {
-        let warning = match project::find_project_file(environment) {
-            Ok(None) => return Ok(()),
+        let mut used = None;
+        match project::find_project_file(environment) {
+            Ok(None) => {}
             Ok(Some(found)) if found.is_trusted(environment) => {
-                store.overlay(found.store()?);
-                return Ok(());
+                let project = found.store()?;
+                self.is_current_of_project = project.current.is_some();
+                store.overlay(project);
+                used = Some(found.file);
             }
-            Ok(Some(found)) => found.warning(environment),
-            Err(error) => with_causes(&error),
-        };
+            Ok(Some(found)) => self.warnings.push(found.warning(environment)),
+            Err(error) => self.warnings.push(with_causes(&error)),
+        }
 
-        self.warnings.push(warning);
-        self.changed_project = ChangedProject::find(environment);
+        self.ignored_projects = IgnoredProject::find_all(used.as_deref(), environment);
         Ok(())
     }
 

@@ -19,6 +19,7 @@ use kr_text::duration::parse_with_unit;
 use toml_edit::{DocumentMut, Item, Table, TableLike, Value, value};
 
 use super::dev_context::{DATA_DIRS_KEY, DevBinding};
+use super::servers::overlap;
 use super::{Safety, secrets, split, topic_formats};
 use crate::error::{CliError, ownership_hint};
 use crate::process::environment::Environment;
@@ -226,16 +227,32 @@ impl Store {
         }
     }
 
-    /// Adds the contexts of a file with higher precedence. They are not written.
-    pub fn overlay(&mut self, stronger: Self) {
-        self.current = stronger.current.or_else(|| self.current.take());
-        for (name, entry) in stronger.contexts {
-            if !entry.bootstrap_servers.is_empty() {
-                self.contexts.insert(name, entry);
-            } else if let Some(known) = self.contexts.get_mut(&name) {
-                known.topic_formats.0.extend(entry.topic_formats.0);
+    /// Adds the contexts of a project. They are not written. Each keeps the safety rules of the context with its name, and of
+    /// the current one that it displaces for the same brokers.
+    pub fn overlay(&mut self, project: Self) {
+        let old_current = self.current.as_ref().and_then(|name| self.contexts.get(name)).cloned();
+        for (name, mut entry) in project.contexts {
+            if entry.bootstrap_servers.is_empty() {
+                if let Some(known) = self.contexts.get_mut(&name) {
+                    known.topic_formats.0.extend(entry.topic_formats.0);
+                }
+                continue;
             }
+
+            let is_current = project.current.as_ref() == Some(&name);
+            let displaced = old_current
+                .as_ref()
+                .filter(|old| is_current && overlap(&old.bootstrap_servers, &entry.bootstrap_servers));
+            for old in self.contexts.get(&name).into_iter().chain(displaced) {
+                // The TUI may always delete in a dev cluster.
+                entry.safety.add(&Safety {
+                    tui_deletes: old.safety.tui_deletes || old.is_dev(),
+                    ..old.safety.clone()
+                });
+            }
+            self.contexts.insert(name, entry);
         }
+        self.current = project.current.or_else(|| self.current.take());
     }
 
     /// Returns the error for a missing context.

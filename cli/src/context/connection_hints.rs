@@ -31,9 +31,7 @@ impl Context {
 fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<String> {
     if !global.bootstrap_controllers.is_empty() {
         let mut hints = vec!["the address was set by --bootstrap-controller".to_owned()];
-        hints.extend(config.assumed_context().map(|name| {
-            format!("the settings of the current context \"{name}\" were used; select another one with -c")
-        }));
+        hints.extend(config.withheld_credentials.clone());
         return hints;
     }
     let source = &config.bootstrap.source;
@@ -42,6 +40,7 @@ fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<Str
     } else {
         format!("the address was set by {source}")
     }];
+    hints.extend(config.withheld_credentials.clone());
 
     let is_unreachable = Kind::from(error.class()) == Kind::Unreachable;
     let proxy_hint = if is_unreachable { config.proxy_advice() } else { None };

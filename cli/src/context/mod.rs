@@ -40,7 +40,6 @@ use kr_ops::finding::Overrides;
 use kr_ops::reassign::throttle_alarm::ThrottleAlarm;
 use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
-use kr_text::message::Level;
 use kr_text::settings_file::SettingsFile;
 
 use self::open_change::JournalEntry;
@@ -223,8 +222,13 @@ impl Context {
     /// Returns a client for reading another cluster, given by the name of its context or the HOST:PORT of a broker.
     pub async fn client_of(&mut self, name: &str) -> Result<Client, CliError> {
         let GlobalArgs { bootstrap, context, .. } = self.options_for(name, None);
-        let global =
-            GlobalArgs { bootstrap, bootstrap_controllers: Vec::new(), context, ..self.global.clone() };
+        let global = GlobalArgs {
+            bootstrap,
+            bootstrap_controllers: Vec::new(),
+            context,
+            is_second_cluster: true,
+            ..self.global.clone()
+        };
         let config = self.config.select(&global, &self.environment)?;
         let mut options = self.options_of(&config)?;
         options.guard = Arc::new(Guard::strict(true));
@@ -233,6 +237,7 @@ impl Context {
             let mut error = CliError::from(error);
             let target = Target::of(&global, &config, &self.environment);
             error.hints.iter_mut().for_each(|hint| *hint = target.in_text(hint));
+            error.hints.extend(config.withheld_credentials.clone());
             error.hint(format!("the address was set by {}", config.bootstrap.source))
         })?;
         self.other_clients.push((name.to_owned(), client.clone()));
@@ -296,22 +301,10 @@ impl Context {
                 CliError::usage(error.to_string()).hint("the address was set by --bootstrap-controller")
             })?;
             options.controllers = true;
-            if options.security.protocol().is_sasl() && config.has_login_of_context() {
-                self.warn_of_assumed_context("gets the login");
-            }
         }
         options.guard = guard;
         options.deadline = self.deadline.clone();
         Ok(options)
-    }
-
-    /// Warns once that the current context is used for controllers that may belong to another cluster.
-    fn warn_of_assumed_context(&mut self, effect: &str) {
-        let Some(name) = self.config.assumed_context() else { return };
-        let text = format!(
-            "--bootstrap-controller {effect} of the current context \"{name}\"; select the context of these controllers with -c"
-        );
-        self.print_once(&Level::Warning.message(text));
     }
 
     /// Returns the client of the schema registry, or `None` if none is configured. It does not connect. Cheap to clone.
@@ -396,7 +389,7 @@ impl Context {
     /// rejected in a context that is read-only or expects another cluster.
     pub async fn client_for(&mut self, operations: &[Operation]) -> Result<Client, CliError> {
         if !operations.is_empty() {
-            self.config.check_project(operations)?;
+            self.config.check_target(operations)?;
         }
         let client = self.client().await?;
         let mismatch = self.config.safety.unexpected_cluster(client.view().cluster_id.as_deref());

@@ -63,14 +63,14 @@ pub fn open_journal_entry(
 ) -> Option<JournalEntry> {
     signals::expect_cleanup();
     let journal = context.journal()?;
-    context.warn_of_assumed_context("journals this change under the name");
     let review = reviewed.review();
+    let place = context.config.place(&review.operations);
     let begun = ChangeStart {
         at: Timestamp::now().to_string(),
         user: context.environment.var("USER").or(context.environment.var("USERNAME")).map(str::to_owned),
-        context: context.config.context_name().map(str::to_owned),
+        context: place.context,
         bootstrap: context.config.addresses().to_vec(),
-        servers: context.config.place(&review.operations).servers.iter().map(ToString::to_string).collect(),
+        servers: place.servers.iter().map(ToString::to_string).collect(),
         cluster_id,
         command: context.attempted_command.clone(),
         action: review.action.clone(),

@@ -32,7 +32,11 @@ impl Context {
 
     /// Selects another cluster. Gaps in the data of the previous one are reported under its name.
     pub(crate) fn switch_cluster(&mut self, global: GlobalArgs, previous: &str) -> Result<(), CliError> {
-        self.config = self.config.select(&global, &self.environment)?;
+        let mut config = self.config.select(&global, &self.environment)?;
+        if self.client.is_some() {
+            config.add_doubts_about_source(&self.config);
+        }
+        self.config = config;
         self.global = global;
         self.other_clients.extend(self.client.take().map(|client| (previous.to_owned(), client)));
         self.registry = None;

@@ -11,7 +11,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use super::consent::Consent;
 use super::options::ScriptOptions;
 use crate::args::GlobalArgs;
-use crate::config::{ValueSource, split};
+use crate::config::{ValueSource, are_among, split};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::output::Format;
@@ -268,8 +268,12 @@ pub(super) fn take_connection(
     let controllers = options.value("bootstrap-controller C")?;
     let names_cluster = brokers.is_some() || controllers.is_some();
     if names_cluster {
+        let earlier = global.bootstrap.clone();
         global.bootstrap = addresses(brokers);
         global.bootstrap_controllers = addresses(controllers);
+        if !are_among(&earlier, &global.bootstrap) {
+            global.contradictions.push("-b and the option of the script name different brokers".to_owned());
+        }
     }
 
     if let Some(file) = options.value("command-config c producer.config consumer.config")? {

@@ -6,6 +6,7 @@ use clap::{Args as _, Command, FromArgMatches as _};
 
 use super::Script;
 use crate::args::GlobalArgs;
+use crate::parse::repeated_options;
 
 /// Command line that names a script.
 pub(crate) struct Invocation<'a> {
@@ -34,7 +35,8 @@ impl<'a> Invocation<'a> {
             let script = Script::named(&args[index]).filter(|script| script.implementation.is_some())?;
             let parser = GlobalArgs::augment_args(Command::new("kr"));
             let matches = parser.try_get_matches_from(&args[..index]).ok()?;
-            let global = GlobalArgs::from_arg_matches(&matches).ok()?;
+            let mut global = GlobalArgs::from_arg_matches(&matches).ok()?;
+            repeated_options::merge(&args[..index], &matches, &mut global).ok()?;
             Some(Self { script, is_link: false, global, leading: &args[1..index], words: &args[index + 1..] })
         })
     }

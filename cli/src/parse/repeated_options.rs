@@ -1,43 +1,67 @@
-//! Global options that a line has both before and after its command. clap keeps only the later values.
+//! Global options that a line has more than once. clap joins the lists on one side of the command, and otherwise keeps only the
+//! later values.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::{Args as _, Command, FromArgMatches as _};
+use clap::{ArgMatches, Args as _, Command, FromArgMatches as _};
 
 use super::tree::OTHER_NAMES;
-use crate::args::GlobalArgs;
+use crate::args::{self, GlobalArgs};
+use crate::config::are_among;
 use crate::error::CliError;
 
-/// Returns a warning for each option that selects a target and is overridden by a later one. `depth` is the number of words
-/// that name the command, and `effective` has the values that apply.
+/// Completes the options that clap has parsed: it restores the earlier `-X` and `--address-map`, and notes each other option
+/// that is repeated with another value.
 ///
 /// Returns a usage error for two different contexts.
-pub(crate) fn check(
+pub(crate) fn merge(
     args: &[OsString],
-    depth: usize,
-    effective: &GlobalArgs,
-) -> Result<Vec<String>, CliError> {
-    let mut warnings = Vec::new();
-    for earlier in leading_options(args, depth) {
-        if let (Some(first), Some(last)) = (&earlier.context, &effective.context)
+    matches: &ArgMatches,
+    global: &mut GlobalArgs,
+) -> Result<(), CliError> {
+    let (path, own) = args::innermost(matches);
+    let mut repeated = Vec::new();
+    for (id, option) in [("bootstrap", "-b"), ("bootstrap_controllers", "--bootstrap-controller")] {
+        if has_different_lists(own, id) {
+            repeated.push(option);
+        }
+    }
+
+    for earlier in leading_options(args, path.split(' ').count()).into_iter().rev() {
+        if let (Some(first), Some(last)) = (&earlier.context, &global.context)
             && first != last
         {
             let message = format!("-c names two contexts: \"{first}\" and \"{last}\"");
             return Err(CliError::usage(message).hint("use only one of them"));
         }
 
-        for ((option, first), (_, last)) in
-            target_options(&earlier).into_iter().zip(target_options(effective))
-        {
-            if first.iter().any(|value| !last.contains(value)) {
-                warnings.push(format!(
-                    "{option} before the command has no effect, because a later {option} replaces it"
-                ));
+        for ((option, first), (_, last)) in target_options(&earlier).into_iter().zip(target_options(global)) {
+            if first.iter().any(|value| !last.contains(value)) && !repeated.contains(&option) {
+                repeated.push(option);
             }
         }
+        prepend(earlier.properties, &mut global.properties);
+        prepend(earlier.address_map, &mut global.address_map);
     }
-    Ok(warnings)
+
+    global
+        .contradictions
+        .extend(repeated.iter().map(|option| format!("{option} is given twice, with different values")));
+    Ok(())
+}
+
+/// Returns true if a list of addresses is given twice on one side of the command, and the first lacks one of the second.
+fn has_different_lists(matches: &ArgMatches, id: &str) -> bool {
+    let occurrences = matches.try_get_occurrences::<String>(id).ok().flatten().into_iter().flatten();
+    let lists: Vec<Vec<String>> = occurrences.map(|values| values.cloned().collect()).collect();
+    lists.iter().any(|list| *list != lists[0] && !are_among(list, &lists[0]))
+}
+
+/// Puts the earlier values first, unless clap has kept them.
+fn prepend(mut earlier: Vec<String>, values: &mut Vec<String>) {
+    earlier.retain(|value| !values.contains(value));
+    values.splice(0..0, earlier);
 }
 
 /// Returns the options before each word of the command.
@@ -64,8 +88,8 @@ fn leading_options(args: &[OsString], depth: usize) -> Vec<GlobalArgs> {
     found
 }
 
-/// Returns the options other than `-c` that select a cluster or say how to reach it, each with its values.
-fn target_options(global: &GlobalArgs) -> [(&'static str, Vec<String>); 10] {
+/// Returns the options other than `-c` that cannot be merged and that select a cluster or say how to reach it, each with its values.
+fn target_options(global: &GlobalArgs) -> [(&'static str, Vec<String>); 8] {
     let text = |value: &Option<String>| Vec::from_iter(value.clone());
     let path = |value: &Option<PathBuf>| value.iter().map(|path| path.display().to_string()).collect();
     [
@@ -73,8 +97,6 @@ fn target_options(global: &GlobalArgs) -> [(&'static str, Vec<String>); 10] {
         ("--bootstrap-controller", global.bootstrap_controllers.clone()),
         ("--config", path(&global.config)),
         ("--command-config", path(&global.command_config)),
-        ("-X", global.properties.clone()),
-        ("--address-map", global.address_map.clone()),
         ("--proxy", text(&global.proxy)),
         ("--proxy-command", text(&global.proxy_command)),
         ("--schema-registry-url", text(&global.schema_registry_url)),

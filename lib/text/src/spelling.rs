@@ -15,6 +15,11 @@ pub fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&
     (best.0 >= MIN_SIMILARITY).then_some(best.1)
 }
 
+/// Returns the number of typing errors between two words.
+pub fn distance(one: &str, other: &str) -> usize {
+    strsim::damerau_levenshtein(one, other)
+}
+
 /// Returns true if a word is a known name with one typing error, or the start of it. Short words that differ in one letter,
 /// such as `seek` and `peek`, are different words.
 pub fn is_typo(word: &str, known: &str) -> bool {

@@ -9,7 +9,7 @@ use crate::config::{Config, SourcedValue, Store, ValueSource};
 pub(super) fn of_selection(name: &str, context: &Context) -> Vec<String> {
     // The next command reports a configuration that is invalid.
     let Ok(next) = next_config(None, context) else { return Vec::new() };
-    if let Err(error) = next.check().and_then(|()| next.check_project(&[])) {
+    if let Err(error) = next.check().and_then(|()| next.check_target(&[])) {
         return vec![error.message];
     }
 

@@ -215,6 +215,7 @@ pub async fn run(args: &CopyArgs, context: &mut Context) -> Result<Exit, CliErro
         let of_source = context.config.context_name().filter(|_| args.from_archive.is_none());
         let target = args.to.as_deref().map_or(selected, |to| GlobalArgs {
             bootstrap_option: Some("--to"),
+            is_second_cluster: args.from_archive.is_none() && args.from.as_deref().or(of_source) != Some(to),
             ..context.options_for(to, of_source)
         });
         context

@@ -105,7 +105,11 @@ async fn of_cluster(
     if let Some(from) = &args.from {
         let of_target = args.to.as_deref().or(context.config.context_name());
         let source = context.options_for(from, of_target.filter(|_| args.to_archive.is_none()));
-        context.switch_cluster(GlobalArgs { bootstrap_option: Some("--from"), ..source }, "")?;
+        let is_second_cluster = args.to_archive.is_none() && of_target != Some(from);
+        context.switch_cluster(
+            GlobalArgs { bootstrap_option: Some("--from"), is_second_cluster, ..source },
+            "",
+        )?;
     }
 
     let client = context.client().await?;

@@ -122,7 +122,7 @@ fn naming(explicit_name: Option<&str>, context: &Context) -> Result<Naming, CliE
     Ok(match explicit_name {
         Some(_) => Naming::Explicit,
         None => {
-            context.config.check_project(&[])?;
+            context.config.check_target(&[])?;
             Naming::Implied([DEFAULT_NAME.to_owned(), current_cluster(context)?].into())
         }
     })

@@ -95,6 +95,23 @@ pub enum Trust {
     NeverAccepted,
     Accepted,
     ChangedSinceAccepted,
+    /// The same text was accepted in another checkout.
+    Copied,
+    /// The file is accepted, but the command runs in a repository below it, such as a submodule.
+    AboveRepository,
+}
+
+/// Option at the end of the line, which may repeat or contradict an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExtraOption {
+    /// `-b`, which may be the second one.
+    BootstrapServer(Cluster),
+    /// `--schema-registry-url`, which may be the second one.
+    Registry(Cluster),
+    /// `-X bootstrap.server`, without the final letter.
+    MisspelledProperty(Cluster),
+    /// `-X client.id`, which must not displace an earlier `-X`.
+    OtherProperty,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,6 +135,7 @@ pub struct Options {
     pub config: Option<ConfigFile>,
     pub registry: Option<Cluster>,
     pub are_after_command: bool,
+    pub extra: Option<ExtraOption>,
 }
 
 /// Environment variables that select a cluster or a registry.
@@ -179,7 +197,8 @@ fn draw_options(random: &mut StdRng, command: Command, names: &[&'static str]) -
     let is_context_repeated = takes_options && context.is_some() && random.random_bool(0.25);
     let file_kinds = [FileKind::Regular, FileKind::Pipe];
 
-    Options {
+    let are_after_command = takes_options && !is_context_repeated && random.random_bool(0.5);
+    let mut options = Options {
         bootstrap_server: maybe(random, 0.15, any_cluster),
         context,
         second_context: is_context_repeated.then(|| any_of(random, names)),
@@ -187,8 +206,35 @@ fn draw_options(random: &mut StdRng, command: Command, names: &[&'static str]) -
         command_config: maybe(random, 0.2, |random| (any_cluster(random), any_of(random, &file_kinds))),
         config: None,
         registry: maybe(random, 0.15, any_cluster),
-        are_after_command: takes_options && !is_context_repeated && random.random_bool(0.5),
+        are_after_command,
+        extra: None,
+    };
+    if takes_options && random.random_bool(0.4) {
+        add_extra_option(random, &mut options);
     }
+    options
+}
+
+/// Adds an option at the end of the line, and the earlier one that it repeats.
+fn add_extra_option(random: &mut StdRng, options: &mut Options) {
+    let first = Some(any_cluster(random));
+    let second = any_cluster(random);
+    options.extra = Some(match random.random_range(0..4) {
+        0 => {
+            options.bootstrap_server = first;
+            ExtraOption::BootstrapServer(second)
+        }
+        // The parser rejects a second one on the same side of the command.
+        1 if !options.are_after_command => {
+            options.registry = first;
+            ExtraOption::Registry(second)
+        }
+        2 => ExtraOption::MisspelledProperty(second),
+        _ => {
+            options.property = first;
+            ExtraOption::OtherProperty
+        }
+    });
 }
 
 fn draw_personal_file(random: &mut StdRng) -> ConfigFile {
@@ -214,7 +260,8 @@ fn draw_personal_file(random: &mut StdRng) -> ConfigFile {
 fn draw_project_file(random: &mut StdRng) -> (ConfigFile, Trust) {
     let names = ["staging", "team"];
     let file = ConfigFile { current: Some(any_of(random, &names)), ..draw_file(random, &names) };
-    (file, any_of(random, &[Trust::NeverAccepted, Trust::Accepted, Trust::ChangedSinceAccepted]))
+    let ignored = [Trust::NeverAccepted, Trust::ChangedSinceAccepted, Trust::Copied, Trust::AboveRepository];
+    (file, if random.random_bool(0.4) { Trust::Accepted } else { any_of(random, &ignored) })
 }
 
 fn draw_file(random: &mut StdRng, names: &[&'static str]) -> ConfigFile {

@@ -2,11 +2,12 @@
 
 use std::fmt::Write;
 use std::fs;
+use std::path::{Path, PathBuf};
 use std::process::{Command as Process, Stdio};
 
 use tempfile::TempDir;
 
-use super::case::{Case, Command, ConfigFile, CopyEnd, FileKind, Trust};
+use super::case::{Case, Command, ConfigFile, CopyEnd, ExtraOption, FileKind, Trust};
 use super::clusters::{Clusters, SOURCE_TOPIC};
 use crate::pty::Terminal;
 use crate::{environment, text, words};
@@ -52,12 +53,13 @@ impl<'a> Invocation<'a> {
 
         let config = case.options.config.as_ref().map(|file| invocation.to_toml(file));
         let brokers = case.options.command_config.map_or("", |(cluster, _)| clusters.address(cluster));
+        // The search for `.kr.toml` ends at the root of a repository.
+        fs::create_dir(invocation.project_dir.path().join(".git")).unwrap();
+        fs::create_dir_all(invocation.working_dir().join(".git")).unwrap();
         invocation.write("config.toml", &config.unwrap_or_default());
         invocation.write("client.properties", &format!("bootstrap.servers={brokers}\n"));
         invocation.write("schema.avsc", "\"string\"");
 
-        // The search for `.kr.toml` ends at the root of a repository.
-        fs::create_dir(invocation.project_dir.path().join(".git")).unwrap();
         if let Some((file, trust)) = &case.project {
             invocation.write_project_file(file, *trust);
         }
@@ -89,7 +91,7 @@ impl<'a> Invocation<'a> {
     pub fn command_config_path(&self) -> String {
         match self.case.options.command_config {
             Some((_, FileKind::Pipe)) => "/dev/fd/4".to_owned(),
-            _ => self.project_dir.path().join("client.properties").display().to_string(),
+            _ => self.working_dir().join("client.properties").display().to_string(),
         }
     }
 
@@ -100,22 +102,38 @@ impl<'a> Invocation<'a> {
         format!("{}kr {}", variables.collect::<String>(), self.args().join(" "))
     }
 
+    fn working_dir(&self) -> PathBuf {
+        let is_nested = matches!(self.case.project, Some((_, Trust::AboveRepository)));
+        self.project_dir.path().join(if is_nested { "submodule" } else { "" })
+    }
+
     fn write(&self, file_name: &str, content: &str) {
-        fs::write(self.project_dir.path().join(file_name), content).unwrap();
+        fs::write(self.working_dir().join(file_name), content).unwrap();
     }
 
     fn write_project_file(&self, file: &ConfigFile, trust: Trust) {
         let content = self.to_toml(file);
-        self.write(".kr.toml", &content);
+        match trust {
+            Trust::NeverAccepted => self.write(".kr.toml", &content),
+            Trust::Accepted | Trust::AboveRepository => {
+                self.write_accepted(self.project_dir.path(), &content)
+            }
+            Trust::ChangedSinceAccepted => {
+                self.write_accepted(self.project_dir.path(), &content);
+                self.write(".kr.toml", &format!("{content}# A comment of a colleague.\n"));
+            }
+            Trust::Copied => {
+                self.write_accepted(tempfile::tempdir().unwrap().path(), &content);
+                self.write(".kr.toml", &content);
+            }
+        }
+    }
 
-        if trust != Trust::NeverAccepted {
-            let mut accept = self.clusters.user.command(&words("context trust --yes"));
-            let output = accept.current_dir(self.project_dir.path()).output().unwrap();
-            assert!(output.status.success(), "{output:?}");
-        }
-        if trust == Trust::ChangedSinceAccepted {
-            self.write(".kr.toml", &format!("{content}# A comment of a colleague.\n"));
-        }
+    fn write_accepted(&self, dir: &Path, content: &str) {
+        fs::write(dir.join(".kr.toml"), content).unwrap();
+        let output =
+            self.clusters.user.command(&words("context trust --yes")).current_dir(dir).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
     }
 
     /// Formats a file without its dev contexts.
@@ -155,7 +173,8 @@ impl<'a> Invocation<'a> {
     }
 
     fn shell_args(&self) -> Vec<String> {
-        let start = ["-c", LAUNCHER, self.project_dir.path().to_str().unwrap(), KR];
+        let working_dir = self.working_dir();
+        let start = ["-c", LAUNCHER, working_dir.to_str().unwrap(), KR];
         [start.map(str::to_owned).into(), self.args()].concat()
     }
 
@@ -169,7 +188,22 @@ impl<'a> Invocation<'a> {
         if let Some(name) = options.second_context {
             args.extend(["-c".to_owned(), name.to_owned()]);
         }
+        args.extend(options.extra.into_iter().flat_map(|extra| self.extra_words(extra)));
         args
+    }
+
+    fn extra_words(&self, extra: ExtraOption) -> [String; 2] {
+        let (option, value) = match extra {
+            ExtraOption::BootstrapServer(cluster) => ("-b", self.clusters.address(cluster).to_owned()),
+            ExtraOption::Registry(cluster) => {
+                ("--schema-registry-url", self.clusters.registry_url(cluster).to_owned())
+            }
+            ExtraOption::MisspelledProperty(cluster) => {
+                ("-X", format!("bootstrap.server={}", self.clusters.address(cluster)))
+            }
+            ExtraOption::OtherProperty => ("-X", "client.id=test".to_owned()),
+        };
+        [option.to_owned(), value]
     }
 
     fn global_options(&self) -> Vec<String> {

@@ -2,13 +2,16 @@
 //!
 //! A model predicts the target among three clusters and their schema registries, or a refusal. The change must happen
 //! there and nowhere else. The dry run, the question, the journal and the TUI's header must name that target.
+//! [`credentials`] checks which server receives which password.
 //!
 //! `KR_TEST_SEEDS=0..200` selects other seeds.
 
 mod case;
 mod clusters;
+mod credentials;
 mod invocation;
 mod model;
+mod recorder;
 mod terminal;
 mod wording;
 
@@ -103,6 +106,12 @@ fn check_command(invocation: &Invocation<'_>, before: &BTreeSet<Resource>) {
         return;
     }
 
+    // The line names two targets, so either may be shown.
+    if prediction.refusals.contains(&Refusal::IgnoredOption) {
+        assert!(dry_run.shown.contains("would be refused"), "the dry run does not warn:\n{}", dry_run.shown);
+        return;
+    }
+
     let wording = Wording::new(invocation, &prediction);
     wording.assert_in_question(&dry_run.shown);
     if prediction.target.is_fallback {
@@ -124,6 +133,9 @@ fn check_tui(invocation: &Invocation<'_>, before: &BTreeSet<Resource>) {
     assert_changes(invocation, before, &expected_changes(invocation, &prediction), &dialog);
     assert_eq!(session.code, if prediction.is_usage_error() { 2 } else { 0 }, "exit code of the TUI");
     let Some(header) = session.header else { return };
+    if prediction.refusals.contains(&Refusal::IgnoredOption) {
+        return;
+    }
 
     let wording = Wording::new(invocation, &prediction);
     assert_eq!(header.contains("DEV"), prediction.target.is_dev(), "DEV in the header:\n{header}");

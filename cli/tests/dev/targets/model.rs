@@ -1,6 +1,6 @@
 //! Model of "Which cluster a command uses" in `docs/admin/configuration.md`. It shares no code with `kr`.
 
-use super::case::{Case, Cluster, Command, ConfigFile, Context, CopyEnd, Options, Trust};
+use super::case::{Case, Cluster, Command, ConfigFile, Context, CopyEnd, ExtraOption, Options, Trust};
 
 /// Origin of an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct Target {
     pub registry: Option<Endpoint>,
     /// Context whose rules apply, with its name.
     pub context: Option<(&'static str, Context)>,
-    /// True if a `.kr.toml` would select the context, had it not changed since it was accepted.
+    /// True if a `.kr.toml` that is not used would select another cluster.
     pub is_fallback: bool,
 }
 
@@ -38,7 +38,8 @@ impl Target {
 pub enum Refusal {
     ConflictingOptions,
     NoRegistry,
-    ChangedProject,
+    IgnoredOption,
+    IgnoredProject,
     ReadOnly,
     NoTuiDeletes,
 }
@@ -91,7 +92,8 @@ pub fn predict(case: &Case) -> Prediction {
     let rules = [
         (Refusal::ConflictingOptions, has_conflicting_options(case)),
         (Refusal::NoRegistry, case.command.changes_only_schemas() && target.registry.is_none()),
-        (Refusal::ChangedProject, target.is_fallback),
+        (Refusal::IgnoredOption, has_ignored_option(&case.options, &selected)),
+        (Refusal::IgnoredProject, target.is_fallback || copied_from.is_some_and(|source| source.is_fallback)),
         (Refusal::ReadOnly, context.is_some_and(|context| context.is_read_only)),
         (Refusal::NoTuiDeletes, case.command == Command::Tui && !may_delete_in_tui),
     ];
@@ -108,6 +110,18 @@ fn has_conflicting_options(case: &Case) -> bool {
 
     let own = find_context(case, name).brokers;
     options.bootstrap_server.is_none() && property_brokers(options).is_some_and(|given| given.cluster != own)
+}
+
+/// Returns true if the line names a server that it does not use.
+fn has_ignored_option(options: &Options, selected: &Target) -> bool {
+    let is_property_replaced = options.property.is_some_and(|cluster| cluster != selected.brokers.cluster);
+    is_property_replaced
+        || match options.extra {
+            Some(ExtraOption::BootstrapServer(second)) => options.bootstrap_server != Some(second),
+            Some(ExtraOption::Registry(second)) => options.registry != Some(second),
+            Some(ExtraOption::MisspelledProperty(cluster)) => cluster != selected.brokers.cluster,
+            Some(ExtraOption::OtherProperty) | None => false,
+        }
 }
 
 fn resolve(case: &Case, options: &Options) -> Target {
@@ -136,9 +150,13 @@ fn resolve(case: &Case, options: &Options) -> Target {
         .or(endpoint(variables.kr_schema_registry_url, Source::Variable("KR_SCHEMA_REGISTRY_URL")))
         .or(endpoint(own_registry, Source::Context));
 
-    let is_fallback = project_file(case, Trust::ChangedSinceAccepted).is_some_and(|project| match named {
-        Some(name) => project.contexts.contains_key(name),
-        None => given_brokers.is_none(),
+    let is_fallback = ignored_project_file(case).is_some_and(|(project, trust)| {
+        let current = project.current.filter(|_| named.is_none() && given_brokers.is_none());
+        let Some(meant) = current.or(name).and_then(|name| project.contexts.get(name)) else { return false };
+        if case.command.changes_only_schemas() {
+            return own_registry.is_some() && own_registry == registry.map(|registry| registry.cluster);
+        }
+        *trust == Trust::ChangedSinceAccepted || meant.is_read_only || meant.brokers != brokers.cluster
     });
     Target {
         brokers: unless_own(brokers, own_brokers),
@@ -189,7 +207,22 @@ fn unless_own(given: Endpoint, own: Option<Cluster>) -> Endpoint {
 }
 
 fn find_context(case: &Case, name: &str) -> Context {
-    *files_in_effect(case).find_map(|file| file.contexts.get(name)).expect("cases name only defined contexts")
+    let mut versions = files_in_effect(case).filter_map(|file| file.contexts.get(name));
+    let mut context = *versions.next().expect("cases name only defined contexts");
+
+    // A context of the project keeps the rules of the personal ones that it displaces.
+    let Some(project) = accepted_project_file(case).filter(|file| file.contexts.contains_key(name)) else {
+        return context;
+    };
+    let personal = &case.personal;
+    let old_current = personal.current.filter(|_| project.current == Some(name));
+    let old_current =
+        old_current.map(|name| &personal.contexts[name]).filter(|old| old.brokers == context.brokers);
+    for old in versions.chain(old_current) {
+        context.is_read_only |= old.is_read_only;
+        context.has_tui_deletes &= old.has_tui_deletes || old.is_dev;
+    }
+    context
 }
 
 fn current_context(case: &Case) -> Option<&'static str> {
@@ -199,11 +232,18 @@ fn current_context(case: &Case) -> Option<&'static str> {
 /// Returns the configuration files. The first one overrides the second.
 fn files_in_effect(case: &Case) -> impl Iterator<Item = &ConfigFile> {
     let main_file = case.options.config.as_ref().unwrap_or(&case.personal);
-    project_file(case, Trust::Accepted).into_iter().chain([main_file])
+    accepted_project_file(case).into_iter().chain([main_file])
 }
 
-/// Returns the `.kr.toml` if it is in this state. With `--config`, it does not count.
-fn project_file(case: &Case, state: Trust) -> Option<&ConfigFile> {
-    let (file, trust) = case.project.as_ref()?;
-    (*trust == state && case.options.config.is_none()).then_some(file)
+fn accepted_project_file(case: &Case) -> Option<&ConfigFile> {
+    project_file(case).filter(|(_, trust)| *trust == Trust::Accepted).map(|(file, _)| file)
+}
+
+fn ignored_project_file(case: &Case) -> Option<&(ConfigFile, Trust)> {
+    project_file(case).filter(|(_, trust)| *trust != Trust::Accepted)
+}
+
+/// Returns the `.kr.toml`. With `--config`, it does not count.
+fn project_file(case: &Case) -> Option<&(ConfigFile, Trust)> {
+    case.project.as_ref().filter(|_| case.options.config.is_none())
 }

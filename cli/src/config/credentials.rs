@@ -1,0 +1,99 @@
+//! Keeps credentials away from the clusters that they do not belong to.
+//!
+//! Those of a context belong to its cluster, and to an address that the user puts in its place. Those in variables belong to
+//! the cluster that the variables name, or else to the selected one.
+
+use kr_client::options::properties;
+use kr_client::options::service::Service;
+
+use super::precedence::{BROKER_VARIABLES, CONTEXT_VARIABLE};
+use super::servers::overlap;
+use super::{Config, Property, ValueSource, dev_login, split};
+use crate::args::GlobalArgs;
+use crate::process::environment::Environment;
+
+impl Config {
+    /// Removes the properties that are meant for another cluster, and keeps a hint for the failure that may follow.
+    pub(super) fn withhold_credentials(&mut self, global: &GlobalArgs, environment: &Environment) {
+        if let Some(name) = self.assumed_context() {
+            self.withheld_credentials = Some(format!(
+                "the settings of the current context \"{name}\" are not used for these controllers; select their context with -c"
+            ));
+            self.properties.retain(|property| !is_of_context(property));
+        }
+
+        if global.is_second_cluster
+            && !matches!(self.bootstrap.source, ValueSource::Context { .. })
+            && !self.has_address_of_context()
+        {
+            self.withhold(is_of_context);
+        }
+        if !self.may_use_variables(global, environment) {
+            let has_url_variable = |service: &Service| {
+                self.properties
+                    .iter()
+                    .any(|property| property.key == service.url_property() && is_of_shell(property))
+            };
+            // A variable with the URL of a service says where the credentials for that service belong.
+            let named: Vec<Service> = Service::ALL.into_iter().filter(has_url_variable).collect();
+            self.withhold(|property| {
+                is_of_shell(property)
+                    && !named.iter().any(|service| service.has_login_property(&property.key))
+            });
+        }
+    }
+
+    fn has_address_of_context(&self) -> bool {
+        let entry = self.context_name().and_then(|name| self.store.contexts.get(name));
+        entry.is_some_and(|entry| overlap(&entry.bootstrap_servers, &self.bootstrap.value))
+    }
+
+    /// Returns true if the credentials in variables are meant for the selected brokers.
+    fn may_use_variables(&self, global: &GlobalArgs, environment: &Environment) -> bool {
+        // A dev cluster takes no password from variables, so they do not belong to it.
+        let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name));
+        let of_brokers =
+            of_brokers.filter(|_| environment.var(dev_login::NAME_VARIABLE).is_none()).map(split);
+        let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
+        let of_context = context.filter(|entry| !entry.is_dev()).map(|entry| entry.bootstrap_servers.clone());
+
+        let named: Vec<Vec<String>> = of_brokers.into_iter().chain(of_context).collect();
+        if named.iter().any(|servers| overlap(servers, &self.bootstrap.value)) {
+            return true;
+        }
+        let overrules_variables =
+            global.context.is_some() && global.bootstrap.is_empty() && !named.is_empty();
+        !global.is_second_cluster && !overrules_variables
+    }
+
+    /// Removes the credentials among the selected properties.
+    fn withhold(&mut self, is_selected: impl Fn(&Property) -> bool) {
+        let withheld =
+            self.properties.extract_if(.., |property| is_selected(property) && is_credential(property));
+        let secrets: Vec<Property> =
+            withheld.filter(|property| properties::is_secret(&property.key)).collect();
+        if let Some(Property { key, value }) = secrets.first() {
+            self.withheld_credentials = Some(format!(
+                "{key} of {} is not sent, because it may belong to another cluster; use a context with its own credentials",
+                value.source
+            ));
+        }
+    }
+}
+
+fn is_of_context(property: &Property) -> bool {
+    matches!(property.value.source, ValueSource::Context { .. })
+}
+
+fn is_of_shell(property: &Property) -> bool {
+    matches!(&property.value.source, ValueSource::Variable(name) if name != dev_login::VARIABLE)
+}
+
+/// Returns true if a property says who the user is, or that the user authenticates.
+fn is_credential(Property { key, value }: &Property) -> bool {
+    let selects_sasl = key == "security.protocol" && value.value.to_ascii_uppercase().contains("SASL");
+    let is_of_service = Service::ALL.iter().any(|service| service.has_login_property(key));
+    selects_sasl
+        || is_of_service
+        || ["sasl.", "ssl.key", "ssl.certificate."].iter().any(|start| key.starts_with(start))
+}

@@ -1,0 +1,233 @@
+//! Finds what names a server, but is not used. A change is then refused, because it may be meant for that server.
+//!
+//! A source that the order of precedence overrules is no doubt. Commands that only read go on.
+
+use kr_client::options::properties;
+use kr_client::options::service::Service;
+use kr_client::safety::Operation;
+use kr_ops::error::Kind;
+
+use super::place::changed_servers;
+use super::precedence::FALLBACK_VARIABLES;
+use super::project::{IgnoredBecause, IgnoredProject};
+use super::servers::overlap;
+use super::store::PROJECT_FILE;
+use super::{Config, Property, Safety, Store, ValueSource, split, variable_of_property};
+use crate::args::GlobalArgs;
+use crate::error::CliError;
+use crate::process::environment::Environment;
+
+/// Names for the brokers that are no client properties, in lower case and without separators.
+const WRONG_NAMES_OF_BROKERS: [&str; 4] = ["bootstrap", "broker", "brokers", "brokerlist"];
+
+/// Maximum number of typing errors in a name that is still taken for that of a server.
+const TYPOS_MAX: usize = 2;
+
+/// Reason to believe that the user means other servers than the selected ones.
+#[derive(Clone, Debug)]
+pub(super) struct Doubt {
+    /// Kinds of the servers; `None` stands for the brokers.
+    servers: Vec<Option<Service>>,
+    reason: String,
+    hint: String,
+}
+
+impl Config {
+    /// Returns an error if these operations may reach another server than the user means.
+    pub fn check_target(&self, operations: &[Operation]) -> Result<(), CliError> {
+        let applies =
+            |doubt: &&Doubt| changed_servers(operations).any(|server| doubt.servers.contains(&server));
+        let Some(Doubt { reason, hint, .. }) = self.doubts.iter().find(applies) else { return Ok(()) };
+
+        let message = format!("changes {} are refused, because {reason}", self.place(operations));
+        Err(CliError::new(Kind::Refused, message).hint(hint))
+    }
+
+    /// Adds the doubts about the brokers from which a copy reads. Records of the wrong cluster must not be written either.
+    pub fn add_doubts_about_source(&mut self, source: &Self) {
+        let of_brokers = source.doubts.iter().filter(|doubt| doubt.servers.contains(&None));
+        self.doubts.extend(of_brokers.cloned());
+    }
+}
+
+/// Returns all doubts about a target. `overruled` has the values of `bootstrap.servers` among the client properties.
+pub(super) fn find(
+    config: &Config,
+    global: &GlobalArgs,
+    overruled: &[Property],
+    environment: &Environment,
+) -> Vec<Doubt> {
+    let of_line = |reason: String| Doubt {
+        servers: all_servers().collect(),
+        reason,
+        hint: "name the cluster once; separate the addresses of one cluster with commas".to_owned(),
+    };
+    let mut doubts: Vec<Doubt> = global.contradictions.iter().cloned().map(of_line).collect();
+
+    let is_contradicted = |property: &Property| {
+        matches!(property.value.source, ValueSource::Flag(_))
+            && !overlap(&split(&property.value.value), config.addresses())
+    };
+    if overruled.iter().any(is_contradicted) {
+        doubts.push(of_line("-X bootstrap.servers names other brokers".to_owned()));
+    }
+
+    doubts.extend(config.properties.iter().filter_map(|property| of_unknown_property(config, property)));
+    doubts
+        .extend(environment.variables().filter_map(|(name, value)| of_unknown_variable(config, name, value)));
+    doubts.extend(
+        Service::ALL.into_iter().filter_map(|service| of_empty_variable(config, service, environment)),
+    );
+    doubts.extend(config.sources.ignored_projects.iter().filter_map(|project| of_project(config, project)));
+    doubts
+}
+
+fn all_servers() -> impl Iterator<Item = Option<Service>> {
+    changed_servers(Operation::ALL)
+}
+
+fn property_of(server: Option<Service>) -> &'static str {
+    server.map_or("bootstrap.servers", Service::url_property)
+}
+
+/// Returns the kind of server that an unknown name seems to select, unless the value is the selected one.
+fn misspelled_server(config: &Config, name: &str, value: &str) -> Option<Option<Service>> {
+    let letters = |name: &str| name.replace(['_', '-', '.'], "").to_ascii_lowercase();
+    let name = letters(name);
+    let server = all_servers().find(|server| {
+        let is_other_name = server.is_none() && WRONG_NAMES_OF_BROKERS.contains(&name.as_str());
+        is_other_name || kr_text::spelling::distance(&name, &letters(property_of(*server))) <= TYPOS_MAX
+    })?;
+
+    let is_selected = match server {
+        Some(service) => config.service_url(service).is_some_and(|url| url.value == value),
+        None => overlap(&split(value), config.addresses()),
+    };
+    (!is_selected).then_some(server)
+}
+
+fn of_unknown_property(config: &Config, Property { key, value }: &Property) -> Option<Doubt> {
+    if !value.source.is_of_command_line() || properties::find(key).is_some() {
+        return None;
+    }
+    let server = misspelled_server(config, key, &value.value)?;
+    // An option would also overrule a file with the right spelling.
+    if matches!(value.source, ValueSource::File(_)) && is_named_by_option(config, server) {
+        return None;
+    }
+
+    Some(Doubt {
+        servers: affected_by(server),
+        reason: format!("the unknown property \"{key}\" of {} may name another server", value.source),
+        hint: format!("did you mean \"{}\"?", property_of(server)),
+    })
+}
+
+fn of_unknown_variable(config: &Config, name: &str, value: &str) -> Option<Doubt> {
+    let key = name.strip_prefix("KR_").filter(|key| *key != "BOOTSTRAP")?;
+    let server = misspelled_server(config, key, value)?;
+    let variable = variable_of_property(property_of(server));
+    let is_overruled = is_named_by_option(config, server)
+        || source_of(config, server) == Some(&ValueSource::Variable(variable.clone()));
+    (name != variable && !is_overruled).then(|| Doubt {
+        servers: affected_by(server),
+        reason: format!("the unknown variable ${name} may name another server"),
+        hint: format!("did you mean {variable}?"),
+    })
+}
+
+/// A script may have set the variable from another one that does not exist.
+fn of_empty_variable(config: &Config, service: Service, environment: &Environment) -> Option<Doubt> {
+    let variable = variable_of_property(service.url_property());
+    let is_of_current_context = !is_context_named(config) && config.has_service_of_context(service);
+    (environment.is_empty(&variable) && is_of_current_context && !is_named_by_option(config, Some(service)))
+        .then(|| Doubt {
+            servers: vec![Some(service)],
+            reason: format!("${variable} is set but empty"),
+            hint: format!("set it to the URL of the {}, or unset it", service.name()),
+        })
+}
+
+/// Other brokers would come with other services.
+fn affected_by(server: Option<Service>) -> Vec<Option<Service>> {
+    if server.is_some() { vec![server] } else { all_servers().collect() }
+}
+
+fn source_of(config: &Config, server: Option<Service>) -> Option<&ValueSource> {
+    match server {
+        Some(service) => config.service_url(service).map(|url| &url.source),
+        None => Some(&config.bootstrap.source),
+    }
+}
+
+fn is_named_by_option(config: &Config, server: Option<Service>) -> bool {
+    let has_context_option =
+        config.context.as_ref().is_some_and(|context| context.source.is_of_command_line());
+    has_context_option
+        || matches!(source_of(config, server), Some(ValueSource::Flag(_)))
+        || server.is_none() && !config.controllers.is_empty()
+}
+
+fn is_context_named(config: &Config) -> bool {
+    config.context.as_ref().is_some_and(|context| !context.source.is_default())
+}
+
+/// Returns a doubt if the file of a project would select or define another context than the one that applies.
+fn of_project(config: &Config, project: &IgnoredProject) -> Option<Doubt> {
+    let entry = config.context_name().and_then(|name| config.store.contexts.get(name));
+    let is_of_nearer_project = entry.is_some_and(|entry| entry.file.ends_with(PROJECT_FILE));
+    let is_fallback = match &config.bootstrap.source {
+        ValueSource::Default => true,
+        ValueSource::Context { .. } => !is_context_named(config) && !config.sources.is_current_of_project,
+        ValueSource::Variable(name) => FALLBACK_VARIABLES.contains(&name.as_str()),
+        ValueSource::File(_) | ValueSource::Flag(_) => false,
+    };
+
+    let mut changes_brokers = false;
+    let mut changes_context = false;
+    for version in &project.versions {
+        let Some(store) = version else {
+            changes_brokers |= is_fallback;
+            continue;
+        };
+        let own = config.context_name().filter(|name| !is_of_nearer_project && defines(store, name));
+        let current =
+            store.current.as_deref().filter(|name| is_fallback && config.context_name() != Some(name));
+        if let Some(name) = current.or(own) {
+            changes_context = true;
+            changes_brokers |=
+                project.reason == IgnoredBecause::Changed || !leads_to_same_brokers(config, store, name);
+        }
+    }
+
+    let is_affected = |server: &Option<Service>| match server {
+        Some(service) => (changes_context || changes_brokers) && config.has_service_of_context(*service),
+        None => changes_brokers && config.controllers.is_empty(),
+    };
+    let servers: Vec<_> = all_servers().filter(is_affected).collect();
+    let (state, advice) = match project.reason {
+        IgnoredBecause::NotAccepted => ("is not accepted", "read the file, then run `kr context trust`"),
+        IgnoredBecause::Changed => ("has changed", "read the file, then run `kr context trust`"),
+        IgnoredBecause::Hidden => {
+            ("does not apply in this directory", "run the command in the directory of that file")
+        }
+    };
+    (!servers.is_empty()).then(|| Doubt {
+        servers,
+        reason: format!("{} {state} and may select another cluster", project.file.display()),
+        hint: format!("{advice}; or name another context with -c"),
+    })
+}
+
+fn defines(store: &Store, name: &str) -> bool {
+    store.contexts.get(name).is_some_and(|entry| !entry.bootstrap_servers.is_empty())
+}
+
+/// Returns true if a context of a project has the selected brokers, and neither rules nor properties, such as a tunnel.
+fn leads_to_same_brokers(config: &Config, project: &Store, name: &str) -> bool {
+    project.contexts.get(name).is_some_and(|entry| {
+        let has_own_settings = entry.properties.keys().any(|key| Service::of_property(key).is_none());
+        let has_rules = Safety { tui_deletes: false, ..entry.safety.clone() } != Safety::default();
+        !has_own_settings && !has_rules && overlap(&entry.bootstrap_servers, &config.bootstrap.value)
+    })
+}
