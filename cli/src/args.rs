@@ -180,9 +180,6 @@ pub struct ChangeArgs {
     pub confirm: ConfirmArgs,
     #[command(flatten)]
     pub unsafe_option: UnsafeOption,
-    /// True if even a routine change needs confirmation.
-    #[arg(skip)]
-    pub always_asks: bool,
 }
 
 /// The option `--unsafe`. It has no field, because the review takes its value from [`overrides`], whatever the command.

@@ -40,7 +40,6 @@ use kr_text::zone;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 
-use change::journal::Attempt;
 use commands::{Cli, Command};
 use config::Config;
 use context::program::{NestedRun, Program};
@@ -87,7 +86,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     let checked = pasted_comment::refuse(&words).and_then(|()| stray_words::refuse(&args));
     let line = match checked.and_then(|()| piped_names::expand(args, &mut io)) {
         Ok(expanded) => expanded,
-        Err(error) => return rejected(error::report(error, &mut io), &words, &environment),
+        Err(error) => return error::report(error, &mut io),
     };
 
     let parsed = tree::parse(&line.args);
@@ -96,17 +95,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
     let offer = if may_offer { Offer::new(&line.args, &parsed, PROGRAM, surroundings) } else { None };
     match offer.map(|offer| offer.ask(&mut io)) {
         Some(Ok(translation)) => run(translation, environment, io),
-        Some(Err(exit)) => rejected(exit, &words, &environment),
+        Some(Err(exit)) => exit,
         None => run_parsed(parsed, line, environment, io),
     }
-}
-
-/// Ends a line whose command has not begun. Without a note, `kr undo` would take an older change for this one.
-fn rejected(exit: Exit, words: &[String], environment: &Environment) -> Exit {
-    if exit != Exit::DONE {
-        Attempt::note_rejected(&tree::full(), words, environment);
-    }
-    exit
 }
 
 /// Loads the configuration and runs a line, or prints its help or its error.
@@ -117,19 +108,18 @@ fn run_parsed(
     mut io: Io,
 ) -> Exit {
     let surroundings = Surroundings { environment: &environment, stdin_is_terminal: io.stdin_is_terminal };
-    let reject = |exit| rejected(exit, &typed_words(&args), &environment);
     let (mut cli, matches) = match parsed {
         Ok(parsed) => parsed,
-        Err(error) => return reject(finish_parse(&error, &args, surroundings, &mut io)),
+        Err(error) => return finish_parse(&error, &args, surroundings, &mut io),
     };
 
     let view = ViewOptions::of(&matches);
     if let Err(error) = view.check() {
-        return reject(error::report(error, &mut io));
+        return error::report(error, &mut io);
     }
 
     if let Err(error) = repeated_options::merge(&args, &matches, &mut cli.global) {
-        return reject(error::report(error, &mut io));
+        return error::report(error, &mut io);
     }
 
     // The time zone applies until this guard is dropped.
@@ -144,7 +134,7 @@ fn run_parsed(
                 let guess = Guess::of(&tree::full(), &typed_words(&args), surroundings);
                 error.hints.splice(0..0, guess.hints());
             }
-            return reject(error::report(error, &mut io));
+            return error::report(error, &mut io);
         }
     };
 
@@ -169,7 +159,6 @@ fn note_unknown_zone(context: &mut Context) {
 
 /// Prints the result of a command whose list of names is empty: a document without items, or nothing.
 fn show_nothing(matches: &ArgMatches, context: &mut Context) -> Result<Exit, CliError> {
-    Attempt::end(Attempt::begin(matches, context), &Ok(Exit::DONE));
     if context.view.format == output::Format::Json
         && let Some(kind) = schemas::kind_of(&args::innermost(matches).0)
     {
@@ -248,9 +237,7 @@ fn run_in_new_runtime(
         if let Some(interval) = watch_option::interval(matches) {
             return watch::run(matches, interval, context).await;
         }
-        let attempt = Attempt::begin(matches, context);
         let outcome = commands::run(command, context).await;
-        Attempt::end(attempt, &outcome);
         suggest::names(outcome, context).await
     });
     // Without this, a blocked read of standard input would keep the process alive.

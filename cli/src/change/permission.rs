@@ -207,7 +207,7 @@ fn needs_answer(context: &Context, review: &Review, change: &ChangeArgs) -> Resu
         Risk::Careful => context.io.is_interactive(),
         Risk::Lossy => true,
     };
-    Ok(is_protected || (is_risky || change.always_asks) && !change.confirm.yes)
+    Ok(is_protected || is_risky && !change.confirm.yes)
 }
 
 /// Returns true if the context accepts only a name as the answer.

@@ -91,8 +91,6 @@ pub struct Context {
     pub(crate) has_shown: bool,
     /// Time limit of the whole command, if there is one.
     pub(crate) deadline: Deadline,
-    /// Name of the running command for the journal, if it is meant to change something.
-    pub(crate) attempted_command: Option<String>,
     /// Change in progress.
     pub(crate) open_change: Option<JournalEntry>,
     /// Hints about what goes on if the command is interrupted now.
@@ -182,7 +180,6 @@ impl Context {
             known_options: None,
             has_shown: false,
             deadline: Deadline::default(),
-            attempted_command: None,
             open_change: None,
             interruption_hints: Vec::new(),
             preview: None,

@@ -72,7 +72,6 @@ pub fn open_journal_entry(
         bootstrap: context.config.addresses().to_vec(),
         servers: place.servers.iter().map(ToString::to_string).collect(),
         cluster_id,
-        command: context.attempted_command.clone(),
         action: review.action.clone(),
         operations: review.operations.iter().map(|operation| operation.name().to_owned()).collect(),
         targets: review.targets.clone(),

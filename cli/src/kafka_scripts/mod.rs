@@ -32,7 +32,6 @@ use self::call::{Call, ScriptError, ScriptRun};
 use self::consent::Consent;
 pub(crate) use self::invocation::Invocation;
 use self::options::ScriptOptions;
-use crate::change::journal::Attempt;
 use crate::config::Config;
 use crate::context::Context;
 use crate::context::program::Program;
@@ -42,10 +41,6 @@ use crate::process::environment::Environment;
 use crate::process::io::Io;
 
 type Runner = fn(&mut Call) -> ScriptRun<'_>;
-
-/// Options with which a script changes a cluster.
-const CHANGING_OPTIONS: [&str; 9] =
-    ["create", "alter", "delete", "add", "remove", "execute", "cancel", "delete-offsets", "election-type"];
 
 /// Script of Kafka that `kr` knows.
 #[derive(Clone, Copy)]
@@ -114,23 +109,7 @@ impl Script {
 
 impl Invocation<'_> {
     /// Runs the script until it ends.
-    pub(crate) fn run(&self, program: Program, environment: Environment, io: Io) -> Exit {
-        let attempt = self.attempted_command().and_then(|command| Attempt::of(command, &environment));
-        let exit = self.carry_out(program, environment, io);
-        Attempt::end_with(attempt, exit);
-        exit
-    }
-
-    /// Returns the name of the call for the journal, if it is meant to change something.
-    fn attempted_command(&self) -> Option<String> {
-        let name = self.script.name;
-        let options = ScriptOptions::parse_incomplete(name, self.script.implementation?.0, self.words);
-        let action = CHANGING_OPTIONS.into_iter().find(|action| options.has(action))?;
-        let is_preview = options.has("dry-run") || self.words.iter().any(|word| word == "--help");
-        (!is_preview).then(|| format!("{name} --{action}"))
-    }
-
-    fn carry_out(&self, program: Program, environment: Environment, mut io: Io) -> Exit {
+    pub(crate) fn run(&self, program: Program, environment: Environment, mut io: Io) -> Exit {
         let prepared = self.prepare(&environment, &mut io);
         let (mut options, config, run) = match prepared {
             Ok(Some(prepared)) => prepared,
@@ -139,7 +118,6 @@ impl Invocation<'_> {
         };
 
         let mut context = Context::new(program, self.global.clone(), config, environment, io);
-        context.attempted_command = self.attempted_command();
         context.is_script = true;
         context.overrides = match consent::take_overrides(&mut options, self.is_link) {
             Ok(overrides) => overrides,

@@ -50,9 +50,6 @@ pub struct ChangeStart {
     pub servers: Vec<String>,
     /// Id of the cluster.
     pub cluster_id: Option<String>,
-    /// Name of the command, such as `kr topic delete`. Earlier releases and the terminal UI write none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub command: Option<String>,
     /// Verb and object: `delete 2 topics`.
     pub action: String,
     /// Names of the operations ([`crate::safety::Operation`]).
@@ -97,18 +94,6 @@ impl JournalEntry {
     }
 }
 
-/// Command that could have made a change, and has changed nothing.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct IdleCommand {
-    /// Name of the command, or its action.
-    pub name: String,
-    /// True if it has failed or was refused.
-    pub has_failed: bool,
-    /// Number of earlier entries, which follows from its place in the file.
-    #[serde(skip)]
-    pub entries_before: usize,
-}
-
 #[derive(Serialize, Deserialize)]
 #[serde(tag = "event", rename_all = "kebab-case")]
 enum JournalLine {
@@ -126,7 +111,6 @@ enum JournalLine {
         id: String,
         by: String,
     },
-    Idle(IdleCommand),
 }
 
 /// Shows other commands that a change is in progress, until it is dropped or the process ends.
@@ -201,26 +185,15 @@ impl Journal {
         self.file.with_file_name(format!("{id}.lock"))
     }
 
-    /// Writes that a command has ended without starting a change.
-    pub fn idle(&self, name: String, has_failed: bool) -> io::Result<()> {
-        self.append(&JournalLine::Idle(IdleCommand { name, has_failed, entries_before: 0 }))
-    }
-
     /// Returns all changes, oldest first. Empty if the file does not exist.
     pub fn entries(&self) -> io::Result<Vec<JournalEntry>> {
-        self.read().map(|(entries, _)| entries)
-    }
-
-    /// Like [`Journal::entries`], and also returns the commands that have started no change.
-    pub fn read(&self) -> io::Result<(Vec<JournalEntry>, Vec<IdleCommand>)> {
         let file = match File::open(&self.file) {
             Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok((Vec::new(), Vec::new())),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(error),
         };
         let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
         let mut entries: Vec<JournalEntry> = Vec::new();
-        let mut idle = Vec::new();
         for line in BufReader::new(file).split(b'\n') {
             match serde_json::from_slice(&line?) {
                 Ok(JournalLine::Begun { id, begun }) => {
@@ -242,14 +215,11 @@ impl Journal {
                         entries[*index].undone_by = Some(by);
                     }
                 }
-                Ok(JournalLine::Idle(command)) => {
-                    idle.push(IdleCommand { entries_before: entries.len(), ..command })
-                }
-                // The line is incomplete after a crash, or was written by a newer version.
+                // The line is incomplete after a crash, or has an event that this version does not use.
                 Err(_) => {}
             }
         }
-        Ok((entries, idle))
+        Ok(entries)
     }
 
     fn recent_text(&self) -> io::Result<String> {
@@ -298,7 +268,6 @@ mod tests {
 
     fn begun(action: &str) -> ChangeStart {
         ChangeStart {
-            command: None,
             at: "2026-11-21T05:49:16Z".to_owned(),
             user: Some("ops".to_owned()),
             context: None,

@@ -11,9 +11,7 @@ use kr_ops::send::Target;
 use kr_ops::topic::connectors::Workers;
 use kr_ops::undo::connector_secrets::SuppliedSecrets;
 use kr_ops::undo::connectors::ConnectorUndo;
-use kr_ops::undo::entry::{
-    changed_since, check_cluster, find_change, is_followed_by_other_command, skipped_command, undo_data_of,
-};
+use kr_ops::undo::entry::{changed_since, check_cluster, find_change, last_change, undo_data_of};
 use kr_ops::undo::leftovers::{self, Leftovers};
 use kr_ops::undo::value::RestoredValue;
 use kr_ops::undo::{connectors, intent, parts, registry, registry_checks, replaced};
@@ -21,11 +19,14 @@ use kr_registry::Registry;
 use kr_text::size::parse_bytes;
 
 use super::secrets;
-use crate::change::journal::{self, entries};
+use crate::change::journal::entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 
 declare!("undo" | "undo show" | "undo apply", selects: Cluster, needs: [], covers: Named);
+
+/// Word that stands for no id.
+const LAST: &str = "last";
 
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]
@@ -38,8 +39,8 @@ pub struct ShowArgs {
 /// Arguments of `kr undo`.
 #[derive(Debug, Args)]
 pub struct ApplyArgs {
-    /// Id of the change or its first characters, or `last` [default: the last change, after confirmation]
-    #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
+    /// Id of the change or its first characters; required with --yes [default: the last change]
+    #[arg(add = Names::Changes, add = Dash::PipedNames)]
     pub(super) id: Option<String>,
     /// Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     #[arg(long = "secret", value_name = "CONNECTOR:KEY=REF", add = Names::FreeText)]
@@ -103,7 +104,7 @@ impl From<&RestoredValue> for UndoRow {
 
 /// Runs `kr undo show`.
 pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = find_change(&args.id, entries(context)?)?;
+    let entry = select_change(Some(&args.id), &entries(context)?)?.clone();
     let undo = undo_data_of(&entry)?;
     if let UndoData::Registry { urls, changes } = &undo {
         let values = registry::values(&select_registry(&entry, urls, context)?, changes).await?;
@@ -129,12 +130,10 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
 /// Runs `kr undo`: restores the values that a change in the journal has replaced.
 ///
 /// Without `--unsafe`, it refuses if these values have changed since.
-pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = find_change_to_undo(&mut args, context)?;
-    // A user who names no change may not know which one is the last.
-    args.change.always_asks = args.id.is_none();
-
+pub async fn apply(args: ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let entry = select_change(args.id.as_deref(), &entries(context)?)?.clone();
     let mut undo = undo_data_of(&entry)?;
+    require_id_or_question(&args, &entry, context)?;
     if args.chooses_rate() && !undo.set_throttle(args.throttle) {
         let option = if args.no_throttle { "--no-throttle" } else { "--throttle" };
         return Err(
@@ -158,25 +157,12 @@ pub async fn apply(mut args: ApplyArgs, context: &mut Context) -> Result<Exit, C
     }
 }
 
-/// Finds a change in the journal. If that skips a command without effect, it says so, or refuses to undo the change unseen.
-fn find_change_to_undo(args: &mut ApplyArgs, context: &mut Context) -> Result<JournalEntry, CliError> {
-    let id = args.id.as_deref().unwrap_or("last");
-    let (entries, idle) = journal::read(context)?;
-    let entry = find_change(id, entries.clone())?;
-    if id != "last" || !entry.is_undoable() {
-        return Ok(entry);
+/// Returns the change with this id, or else the last one.
+fn select_change<'a>(id: Option<&str>, entries: &'a [JournalEntry]) -> Result<&'a JournalEntry, CliError> {
+    match id {
+        None | Some(LAST) => last_change(entries),
+        Some(id) => find_change(id, entries),
     }
-    // `last` may then mean that command, so it names no change.
-    if is_followed_by_other_command(&entry, &entries, &idle) {
-        args.id = None;
-    }
-    let Some(skipped) = skipped_command(&entry, &entries, idle) else { return Ok(entry) };
-
-    let outcome = if skipped.has_failed { "failed" } else { "had no effect" };
-    let reason = format!("the last change {outcome} ({})", skipped.name);
-    require_id_or_question(args, &entry, &reason, context)?;
-    context.statement(format!("{reason}, so an earlier change is undone instead ({})", entry.begun.action));
-    Ok(entry)
 }
 
 /// Undoes a change of the Kafka cluster itself, and prints the restored values.
@@ -208,9 +194,6 @@ async fn apply_to_cluster(
         _ => false,
     });
     let reviewed = change::review(context, intent).await?;
-    if reviewed.review().deletes_records {
-        require_id_or_question(args, entry, "undoing it can delete records", context)?;
-    }
     let sent = change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
         report.items = parts::restored(&parts, sent);
         // These failures keep the change open, so that a later undo can restore these topics.
@@ -252,25 +235,24 @@ async fn refuse_waiting_run(
 }
 
 fn is_asked(args: &ApplyArgs, context: &Context) -> bool {
-    context.io.can_ask() && !args.change.confirm.yes
+    context.io.is_interactive() && !args.change.confirm.yes
 }
 
 /// Refuses to undo the last change unseen. It may be another one than the user has in mind.
-fn require_id_or_question(
-    args: &ApplyArgs,
-    entry: &JournalEntry,
-    reason: &str,
-    context: &Context,
-) -> Result<(), CliError> {
-    if args.id.is_some() || args.change.dry_run || is_asked(args, context) {
+fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Context) -> Result<(), CliError> {
+    let has_id = args.id.as_deref().is_some_and(|id| id != LAST);
+    if has_id || args.change.dry_run || is_asked(args, context) {
         return Ok(());
     }
 
-    let message =
-        format!("did not undo \"{}\": {reason}, so specify the id of the change", entry.begun.action);
+    let message = format!(
+        "did not undo \"{}\": without a confirmation, an undo needs the id of the change",
+        entry.begun.action
+    );
     let unsafe_option = context.overrides.option().map(|option| format!(" {option}")).unwrap_or_default();
     Err(CliError::new(Kind::Refused, message)
-        .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id)))
+        .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id))
+        .hint("a script gets the id from `journal_id` in the JSON output of its change"))
 }
 
 /// Returns the selected registry if it is the one with these URLs, on which the change was made.

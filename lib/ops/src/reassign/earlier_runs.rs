@@ -194,7 +194,6 @@ mod tests {
         };
         let undo = Some(UndoData::Assignment { partitions: vec![moved(0), moved(1)], throttle: Some(7) });
         let begun = ChangeStart {
-            command: None,
             at: String::new(),
             user: None,
             context: None,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::journal::{IdleCommand, JournalEntry, Outcome};
+use kr_client::journal::{JournalEntry, Outcome};
 use kr_client::undo::UndoData;
 use kr_text::list::first_few;
 use kr_text::shell;
@@ -15,25 +15,26 @@ use crate::finding::{Finding, Mistake};
 /// Maximum number of objects that an error names.
 pub(super) const NAMES_MAX: usize = 10;
 
-/// Finds a change by its id, the beginning of its id, or `last`.
-pub fn find_change(id: &str, mut entries: Vec<JournalEntry>) -> Result<JournalEntry, OpsError> {
+/// Returns the newest change that has had an effect and is not undone. Repeated undos so reach earlier changes.
+///
+/// It may not be the one that the user has in mind, so the caller must show it and ask.
+pub fn last_change(entries: &[JournalEntry]) -> Result<&JournalEntry, OpsError> {
+    let is_open =
+        |entry: &&JournalEntry| entry.undone_by.is_none() && !is_undo(entry) && !has_no_effect(entry);
+    entries.iter().rev().find(is_open).ok_or_else(|| OpsError::failed("no change can be undone"))
+}
+
+/// Finds a change by its id, or the beginning of its id.
+pub fn find_change<'a>(id: &str, entries: &'a [JournalEntry]) -> Result<&'a JournalEntry, OpsError> {
     if id.is_empty() {
         return Err(
             OpsError::usage("the id of the change is empty").hint("list the changes with `kr journal`")
         );
     }
-    if id == "last" {
-        // Repeating the command undoes earlier changes. An undo itself can only be undone by its id. An irreversible
-        // change is not skipped, because otherwise an older change would be undone unexpectedly.
-        let found = entries
-            .into_iter()
-            .rev()
-            .find(|entry| entry.undone_by.is_none() && !is_undo(entry) && !has_no_effect(entry));
-        return found.ok_or_else(|| OpsError::failed("no change can be undone"));
-    }
-    entries.retain(|entry| entry.id.starts_with(id));
-    match entries.len() {
-        1 => Ok(entries.remove(0)),
+
+    let matching: Vec<&JournalEntry> = entries.iter().filter(|entry| entry.id.starts_with(id)).collect();
+    match matching.len() {
+        1 => Ok(matching[0]),
         0 => Err(OpsError::failed(format!("there is no change \"{id}\" in the journal"))
             .hint("list the changes with `kr journal`")),
         count => Err(OpsError::usage(format!("\"{id}\" matches {count} changes"))
@@ -47,47 +48,6 @@ fn is_undo(entry: &JournalEntry) -> bool {
 
 pub(super) fn has_no_effect(entry: &JournalEntry) -> bool {
     entry.ended.as_ref().is_some_and(|ended| matches!(ended.outcome, Outcome::Failed | Outcome::Unchanged))
-}
-
-/// Returns a command without effect that `last` has skipped to reach `found`. The user may mean that command.
-pub fn skipped_command(
-    found: &JournalEntry,
-    entries: &[JournalEntry],
-    mut idle: Vec<IdleCommand>,
-) -> Option<IdleCommand> {
-    let found_at = entries.iter().position(|entry| entry.id == found.id)?;
-    for (index, entry) in
-        entries.iter().enumerate().filter(|(_, entry)| has_no_effect(entry) && !is_undo(entry))
-    {
-        let has_failed = entry.ended.as_ref().is_some_and(|ended| ended.outcome == Outcome::Failed);
-        idle.push(IdleCommand { name: entry.begun.action.clone(), has_failed, entries_before: index });
-    }
-    idle.retain(|command| command.entries_before > found_at);
-    idle.sort_by_key(|command| command.entries_before);
-
-    idle.into_iter().rev().find(|command| {
-        let (before, after) = entries.split_at(command.entries_before);
-        // A user who goes on after a failure has seen it.
-        let is_settled =
-            command.has_failed && after.iter().any(|entry| !is_undo(entry) && !has_no_effect(entry));
-        let mut undos = before[found_at..].iter().filter_map(|entry| entry.undone_by.as_ref());
-        let was_passed = undos.any(|undo| after.iter().any(|entry| entry.id == *undo));
-        !is_settled && !was_passed
-    })
-}
-
-/// Returns true if no change has followed `found`, but a command without effect that does not repeat its command.
-pub fn is_followed_by_other_command(
-    found: &JournalEntry,
-    entries: &[JournalEntry],
-    idle: &[IdleCommand],
-) -> bool {
-    let Some(own) = &found.begun.command else { return false };
-    let Some(found_at) = entries.iter().rposition(|entry| !has_no_effect(entry)) else { return false };
-    let of_entries = entries[found_at + 1..].iter().filter_map(|entry| entry.begun.command.as_ref());
-    let of_idle =
-        idle.iter().filter(|command| command.entries_before > found_at).map(|command| &command.name);
-    entries[found_at].id == found.id && of_entries.chain(of_idle).any(|command| command != own)
 }
 
 /// Returns the undo data of a change, or an error if it cannot be undone.
