@@ -9,6 +9,7 @@ use clap_complete::{ArgValueCandidates, CompletionCandidate};
 use kr_client::options::service::Service;
 use kr_client::options::tunnel;
 use kr_ops::finding::{Mistake, Overrides};
+use kr_ops::report::Report;
 use kr_text::duration::parse_duration;
 
 use crate::declaration::Names;
@@ -180,6 +181,13 @@ pub struct ChangeArgs {
     pub confirm: ConfirmArgs,
     #[command(flatten)]
     pub unsafe_option: UnsafeOption,
+}
+
+impl ChangeArgs {
+    /// Returns the report of a change without items, for a command that may end before its review.
+    pub(crate) fn empty_report<T>(self) -> Report<T> {
+        Report { applied: Some(!self.dry_run), ..Report::default() }
+    }
 }
 
 /// The option `--unsafe`. It has no field, because the review takes its value from [`overrides`], whatever the command.

@@ -263,6 +263,7 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
             &context.shown_failure(&Failure::of_command(error)),
             &context.last_incomplete,
             context.review.as_ref(),
+            context.journal_id.as_deref(),
         )
     {
         // There is nowhere left to report a failure of this stream.

@@ -3,18 +3,16 @@
 use kr_client::Client;
 use kr_client::options::service::Service;
 use kr_client::safety::Guard;
-use kr_connect::Connect;
 use kr_ops::change::Change;
 use kr_ops::error::Kind;
 use kr_ops::identity::Servers;
 use kr_ops::report::Failure;
 use kr_ops::review::shown::ShownReview;
 use kr_ops::review::{Review, Reviewed, Risk};
-use kr_registry::Registry;
 use kr_text::list::remainder;
 
 use super::confirm::{Question, confirm_for, destination, place, with_place};
-use super::{document, print_verdict};
+use super::verdict::{document, print_verdict};
 use crate::args::ChangeArgs;
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
@@ -24,13 +22,16 @@ use crate::error::CliError;
 /// Maximum number of failed targets that the question lists.
 const FAILURES_MAX: usize = 15;
 
-/// Change that was permitted.
-pub(super) struct PermittedChange {
-    pub cluster_id: Option<String>,
+/// Result of the checks, with the servers of the change.
+pub(super) enum Permission {
+    /// The guards of the servers block all changes.
+    DryRun(Servers),
+    /// The guards pass the reviewed operations.
+    Granted { servers: Servers, cluster_id: Option<String> },
 }
 
 /// Checks a change against the options, the context and the user's answer, and then lets the guards of the servers pass its
-/// operations. A dry run prints the verdict, checks the user's rights, and returns `None`.
+/// operations. A dry run prints the verdict, and checks the user's permissions.
 ///
 /// The question lists `left_out`, the targets that have already failed.
 pub(super) async fn check_and_confirm(
@@ -38,7 +39,7 @@ pub(super) async fn check_and_confirm(
     reviewed: &Reviewed,
     change: &ChangeArgs,
     left_out: &[Failure],
-) -> Result<Option<PermittedChange>, CliError> {
+) -> Result<Permission, CliError> {
     let operations = &reviewed.review().operations;
     match context.config.check_target(operations) {
         Err(refusal) if change.dry_run => {
@@ -54,7 +55,7 @@ async fn permit(
     reviewed: &Reviewed,
     change: &ChangeArgs,
     left_out: &[Failure],
-) -> Result<Option<PermittedChange>, CliError> {
+) -> Result<Permission, CliError> {
     let review = reviewed.review();
     let servers = servers_of(context, review).await?;
     if context.config.safety.read_only && !change.dry_run {
@@ -92,7 +93,7 @@ async fn permit(
             }
             None => print_verdict(context, review),
         }
-        guards(&servers).for_each(Guard::begin_dry_run);
+        servers.guards().for_each(Guard::begin_dry_run);
         if let Some(client) = &servers.client {
             client.check_operations(&review.operations).await?;
             if changes.iter().any(Change::has_validation) && !client.can_validate().await? {
@@ -104,7 +105,7 @@ async fn permit(
                 context.note(format!("the server has not validated this change, because {reason}"));
             }
         }
-        return Ok(None);
+        return Ok(Permission::DryRun(servers));
     }
 
     // The user should know what the preview could not see before answering.
@@ -120,14 +121,12 @@ async fn permit(
     }
     shown.review.get().map_or(Ok(()), |shown| shown.check(reviewed))?;
 
-    for operation in &review.operations {
-        guards(&servers).for_each(|guard| guard.consent(*operation));
-    }
+    servers.consent(&review.operations);
     let identity = match &servers.client {
         Some(client) => cluster_identity(client, &context.environment),
         None => cluster_id,
     };
-    Ok(Some(PermittedChange { cluster_id: identity }))
+    Ok(Permission::Granted { servers, cluster_id: identity })
 }
 
 async fn servers_of(context: &mut Context, review: &Review) -> Result<Servers, CliError> {
@@ -141,13 +140,6 @@ async fn servers_of(context: &mut Context, review: &Review) -> Result<Servers, C
     let needs_brokers = !has_service || changes(None) || must_identify;
     let client = if needs_brokers { Some(context.client().await?) } else { None };
     Ok(Servers { client, registry, connect })
-}
-
-fn guards(servers: &Servers) -> impl Iterator<Item = &Guard> {
-    let of_client = servers.client.iter().map(|client| &*client.options().guard);
-    of_client
-        .chain(servers.registry.iter().map(Registry::guard))
-        .chain(servers.connect.iter().map(Connect::guard))
 }
 
 async fn cluster_id(servers: &Servers) -> Option<String> {

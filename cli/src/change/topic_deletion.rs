@@ -3,7 +3,7 @@
 use kr_client::cluster_view::Topic;
 use kr_ops::change::{Change, Intent};
 use kr_ops::cluster::unconfirmed;
-use kr_ops::report::{Failure, Report};
+use kr_ops::report::Failure;
 use kr_ops::send::Target;
 use kr_ops::topic::lookup::{confirm_absence, is_unknown};
 use kr_ops::topic::usage::{TopicUsage, usage_of_topics};
@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::args::ChangeArgs;
-use crate::change;
+use crate::change::ChangeRun;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::inputs::selection::topics::{TopicSelection, refuse_internal};
@@ -91,7 +91,7 @@ published!(TopicDeleteRow, "topic delete", "group internal-topics delete");
 
 /// Deletes the topics and prints the result.
 pub async fn run(args: &TopicDeletion, context: &mut Context) -> Result<Exit, CliError> {
-    let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
+    let mut report = args.change.empty_report();
     let client = context.client_to_change().await?;
     let topics = select_topics(args, context, &mut report.failures).await?;
     if args.topics.is_pattern() {
@@ -105,11 +105,13 @@ pub async fn run(args: &TopicDeletion, context: &mut Context) -> Result<Exit, Cl
     let mut found = usage_of_topics(&client, &context.workers(), &all).await;
     let with_usage = |topic: &Topic| (topic.clone(), found.get(&topic.name).cloned().unwrap_or_default());
     let deletion = Change::DeleteTopics(topics.iter().map(with_usage).collect());
-    let reviewed = change::review(context, Intent { wants_state: args.if_exists, ..deletion.into() }).await?;
+    let reviewed =
+        ChangeRun::review(context, Intent { wants_state: args.if_exists, ..deletion.into() }, args.change)
+            .await?;
 
     let row = |topic: &Topic| TopicDeleteRow::of(topic, found.remove(&topic.name).unwrap_or_default());
     report.items = topics.iter().map(row).collect();
-    change::send_rows(context, &reviewed, &args.change, report, |row| Target::Topic(row.name.clone())).await
+    reviewed.send_rows(context, report, |row| Target::Topic(row.name.clone())).await
 }
 
 /// Returns the selected topics that exist. Failures of the others are added to the list.

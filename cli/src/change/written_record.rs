@@ -4,6 +4,7 @@ use kr_ops::change::Change;
 use kr_ops::report::Report;
 use kr_ops::resend::write::RecordWrite;
 
+use super::ChangeRun;
 use crate::args::ChangeArgs;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
@@ -23,14 +24,16 @@ async fn send(write: &RecordWrite, change: &ChangeArgs, context: &mut Context) -
     let client = context.client().await?;
     let partitioner = context.config.topic_formats.of(topic).partitioner;
     let plan = write.plan(&client, partitioner, change.dry_run).await?;
-    let reviewed = super::review(context, Change::WriteRecord(plan.change.clone()).into()).await?;
+    let reviewed =
+        ChangeRun::review(context, Change::WriteRecord(plan.change.clone()).into(), *change).await?;
 
     let mut report = Report::of(Vec::new());
-    super::carry_out(context, &reviewed, change, &mut report, async |context, report| {
-        *report = plan.send(&client, context.global.timeout).await?;
-        Ok(None)
-    })
-    .await?;
+    reviewed
+        .write_records(context, &mut report, async |context, report| {
+            *report = plan.send(&client, context.global.timeout).await?;
+            Ok(())
+        })
+        .await?;
 
     for written in &report.items {
         let offset = written.offset.map(|offset| format!(", offset {offset}")).unwrap_or_default();

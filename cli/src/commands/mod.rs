@@ -53,7 +53,6 @@ use kr_ops::error::Kind;
 
 use crate::args::GlobalArgs;
 use crate::context::Context;
-use crate::context::open_change::record_interruption;
 use crate::declaration::Names;
 use crate::error::{CliError, Exit};
 use crate::inputs::selection::topics::TopicSelection;
@@ -479,7 +478,8 @@ async fn run_until_interrupted(command: Command, context: &mut Context) -> Resul
             CliError::new(Kind::Unreachable, message).hint("allow more time with --timeout")
         }
     };
-    record_interruption(context, &broken_off);
+    let is_unknown = true;
+    context.break_off_journal_entry(&broken_off, is_unknown);
     Err(context.interruption_hints.drain(..).fold(broken_off, CliError::hint))
 }
 

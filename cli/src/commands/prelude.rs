@@ -11,7 +11,7 @@ pub(crate) use schemars::JsonSchema;
 pub(crate) use serde::Serialize;
 
 pub(crate) use crate::args::ChangeArgs;
-pub(crate) use crate::change;
+pub(crate) use crate::change::{self, ChangeRun};
 pub(crate) use crate::context::Context;
 pub(crate) use crate::declaration::{Dash, Names, declare};
 pub(crate) use crate::error::{CliError, Exit};

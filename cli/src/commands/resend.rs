@@ -179,7 +179,7 @@ struct PreparedResend {
     plan: ResendPlan,
     resend: Resend,
     outdated: OutdatedRecords,
-    reviewed: change::Reviewed,
+    reviewed: ChangeRun,
 }
 
 /// Returns a row for each target that has records in the tally, or outdated ones.
@@ -212,22 +212,29 @@ pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliEr
         () = signals::interrupted() => return Ok(Exit::INTERRUPTED),
     };
     let failures = plan.tally.take_failures();
-    let report = Report { failures, ..Report::of(rows(&resend, &outdated, &plan.tally)) };
+    let mut report =
+        Report { failures, items: rows(&resend, &outdated, &plan.tally), ..args.change.empty_report() };
     if !plan.tally.records.is_empty() && !args.change.dry_run && !args.change.confirm.yes {
         // The user should know before answering which records are left out.
         report.failures.iter().for_each(|failure| context.warning(&failure.message));
     }
     let is_stopped = std::cell::Cell::new(false);
-    let exit = change::make(context, &reviewed, &args.change, report, async |context, report| {
-        let mut resender = Resender::new(&context.client().await?, plan, context.global.timeout);
-        let sent = send(&mut resender, args, &is_stopped).await;
-        warn_of_notices(&resender.tally, context);
-        report.items = rows(&resend, &outdated, &resender.tally);
-        report.failures.extend(resender.tally.take_failures());
-        report.failures.extend(sent.err().as_ref().map(Failure::of_command));
-        Ok(None)
-    })
-    .await?;
+    if reviewed.verdict().targets.is_empty() || report.items.is_empty() {
+        return context.show(&report);
+    }
+
+    reviewed
+        .write_records(context, &mut report, async |context, report| {
+            let mut resender = Resender::new(&context.client().await?, plan, context.global.timeout);
+            let sent = send(&mut resender, args, &is_stopped).await;
+            warn_of_notices(&resender.tally, context);
+            report.items = rows(&resend, &outdated, &resender.tally);
+            report.failures.extend(resender.tally.take_failures());
+            report.failures.extend(sent.err().as_ref().map(Failure::of_command));
+            Ok(())
+        })
+        .await?;
+    let exit = context.show(&report)?;
     Ok(if is_stopped.get() { Exit::INTERRUPTED } else { exit })
 }
 
@@ -289,7 +296,8 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
         context.status(format!("selected {records}; --exclude-outdated leaves out such records"));
     }
 
-    let reviewed = change::review(context, Change::ResendRecords(resend.clone()).into()).await?;
+    let reviewed =
+        ChangeRun::review(context, Change::ResendRecords(resend.clone()).into(), args.change).await?;
     Ok(PreparedResend { plan, resend, outdated, reviewed })
 }
 

@@ -3,7 +3,6 @@
 use kr_ops::observer::{Event, Observer, StepProgress};
 
 use super::Context;
-use super::open_change::{record_completed_part, record_intent, record_plan};
 
 impl Observer for Context {
     fn notify(&mut self, event: Event) {
@@ -21,14 +20,7 @@ impl Observer for Context {
                 self.step_progress = Some(progress);
             }
             Event::ProgressEnded => self.end_step_progress(),
-            Event::Intent(undo) => record_intent(self, undo),
-            Event::Planned(undo) => record_plan(self, undo),
-            Event::PartStarted(undo) => {
-                if let Some(entry) = &mut self.open_change {
-                    entry.in_flight = Some(undo);
-                }
-            }
-            Event::PartCompleted(undo) => record_completed_part(self, undo),
+            Event::Undo(event) => self.record_undo(event),
         }
     }
 }

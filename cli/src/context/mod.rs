@@ -25,7 +25,6 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use kr_client::journal::Journal;
 use kr_client::login_history::LoginHistory;
 use kr_client::options::service::Service;
 use kr_client::options::{Deadline, Needs, Tunnel};
@@ -42,7 +41,7 @@ use kr_ops::report::{Failure, Report};
 use kr_registry::Registry;
 use kr_text::settings_file::SettingsFile;
 
-use self::open_change::JournalEntry;
+use self::open_change::OpenEntry;
 use self::program::Program;
 use self::shared_stderr::SharedStderr;
 use crate::args::GlobalArgs;
@@ -92,7 +91,9 @@ pub struct Context {
     /// Time limit of the whole command, if there is one.
     pub(crate) deadline: Deadline,
     /// Change in progress.
-    pub(crate) open_change: Option<JournalEntry>,
+    pub(crate) open_change: Option<OpenEntry>,
+    /// Id of the latest entry in the journal, for the JSON document.
+    pub(crate) journal_id: Option<String>,
     /// Hints about what goes on if the command is interrupted now.
     pub(crate) interruption_hints: Vec<String>,
     /// Change that the dry run of a dialog has shown, if the terminal UI runs the command.
@@ -113,8 +114,6 @@ pub struct Context {
     pub throttle_alarm: ThrottleAlarm,
     /// Names that do not exist in the cluster.
     pub(crate) unknown: Vec<kr_client::ResourceName>,
-    /// Patterns of topics that have matched nothing, although others have.
-    pub(crate) unmatched_patterns: Vec<String>,
     /// Listener that warns when brokers throttle the client.
     quota_warning: kr_client::tap::Tap,
     /// Standard error for the listeners.
@@ -181,6 +180,7 @@ impl Context {
             has_shown: false,
             deadline: Deadline::default(),
             open_change: None,
+            journal_id: None,
             interruption_hints: Vec::new(),
             preview: None,
             dialog: None,
@@ -191,7 +191,6 @@ impl Context {
             step_progress: None,
             throttle_alarm: ThrottleAlarm::default(),
             unknown: Vec::new(),
-            unmatched_patterns: Vec::new(),
             last_incomplete: Vec::new(),
             review: None,
             undo_hints: Vec::new(),
@@ -214,6 +213,11 @@ impl Context {
         let client = self.client().await?;
         client.catch_up_to_change(&[Route::Any]).await;
         Ok(client)
+    }
+
+    /// Returns the client of the selected cluster, if the command has connected to it.
+    pub(crate) fn connected_client(&self) -> Option<&Client> {
+        self.client.as_ref()
     }
 
     /// Returns a client for reading another cluster, given by the name of its context or the HOST:PORT of a broker.
@@ -415,11 +419,6 @@ impl Context {
         Ok(())
     }
 
-    /// Returns the journal, or `None` without a home directory.
-    pub fn journal(&self) -> Option<Journal> {
-        self.environment.journal_file().map(Journal::at)
-    }
-
     /// Prints a report in the format that the user selected. Failures are also printed to standard error and determine the exit code.
     pub fn show<T: Item>(&mut self, report: &Report<T>) -> Result<Exit, CliError> {
         self.show_contents(AnyReport::of(report), None)?;
@@ -496,8 +495,10 @@ impl Context {
         let target = self.hint_target();
         let items = TargetedItems { items: report.items, target: &target, answer: report.answer };
         let review = self.review.take();
+        let journal_id = self.journal_id.take();
         let report = AnyReport {
             review: review.as_ref(),
+            journal_id: journal_id.as_deref(),
             items: &items,
             failures: &failures,
             incomplete: &incomplete,

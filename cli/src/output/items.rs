@@ -141,6 +141,8 @@ pub(crate) struct AnyReport<'a> {
     /// For a change: true if it was made, false for a dry run (`--dry-run`). `None` for other commands.
     pub(crate) applied: Option<bool>,
     pub(crate) review: Option<&'a serde_json::Value>,
+    /// Id of the change in the journal.
+    pub(crate) journal_id: Option<&'a str>,
     /// Data that may be missing in the items.
     pub(crate) incomplete: &'a [Incomplete],
     /// Totals, as [`Item::summary_schema`] describes them.
@@ -158,6 +160,7 @@ impl<'a> AnyReport<'a> {
             failures: &report.failures,
             applied: report.applied,
             review: None,
+            journal_id: None,
             incomplete: &[],
             summary: None,
             answer: None,

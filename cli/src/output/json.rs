@@ -1,4 +1,4 @@
-//! The JSON document: `{"kind", "context", "applied"?, "items", "summary"?, "review"?, "errors", "incomplete"?}`.
+//! The JSON document: `{"kind", "context", "applied"?, "journal_id"?, "items", "summary"?, "review"?, "errors", "incomplete"?}`.
 //! Within a version, fields are only added.
 //!
 //! Numbers are not formatted, unknown values are null, and characters that could manipulate a terminal are written as
@@ -19,6 +19,8 @@ struct Envelope<'a, T: Serialize> {
     context: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     applied: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    journal_id: Option<&'a str>,
     items: T,
     #[serde(skip_serializing_if = "Option::is_none")]
     summary: Option<&'a serde_json::Value>,
@@ -52,6 +54,7 @@ fn envelope<'a, T: Serialize>(report: &AnyReport<'a>, items: T, context: Option<
         kind: report.kind,
         context,
         applied: report.applied,
+        journal_id: report.journal_id,
         items,
         summary: report.summary,
         review: report.review,
@@ -66,6 +69,7 @@ pub fn empty(kind: &'static str, context: Option<&str>) -> serde_json::Result<Ve
         kind,
         context,
         applied: None,
+        journal_id: None,
         items: [],
         summary: None,
         review: None,
@@ -81,12 +85,14 @@ pub fn failed(
     failure: &Failure,
     incomplete: &[Incomplete],
     review: Option<&serde_json::Value>,
+    journal_id: Option<&str>,
 ) -> serde_json::Result<Vec<u8>> {
     let errors = std::slice::from_ref(failure);
     pretty(&Envelope::<[(); 0]> {
         kind,
         context,
         applied: None,
+        journal_id,
         items: [],
         summary: None,
         review,

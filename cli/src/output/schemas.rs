@@ -75,6 +75,7 @@ impl PublishedItem {
                     "description": "For changes: true if the change was made, false with --dry-run.",
                     "type": "boolean",
                 },
+                "journal_id": { "description": "For changes: the id for `kr undo`.", "type": "string" },
                 "review": { "description": "Verdict of a dry run or a refused change.", "type": "object" },
                 "items": { "type": "array", "items": item },
                 "errors": {

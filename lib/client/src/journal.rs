@@ -144,6 +144,11 @@ impl Journal {
         &self.file
     }
 
+    /// Creates the file unless it exists, and fails if it cannot be written.
+    pub fn prepare(&self) -> io::Result<()> {
+        self.open_to_append().map(drop)
+    }
+
     /// Writes the start of a change and returns its id: time and a random number, such as `20261121-054916-3f9a`.
     pub fn begin(&self, begun: ChangeStart) -> io::Result<String> {
         let digits: String = begun.at.chars().filter(char::is_ascii_digit).take(14).collect();
@@ -234,15 +239,19 @@ impl Journal {
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
-    fn append(&self, line: &JournalLine) -> io::Result<()> {
+    fn open_to_append(&self) -> io::Result<File> {
         if let Some(dir) = self.file.parent() {
             fs::create_dir_all(dir)?;
         }
+        open_private(&self.file, ExistingFile::Append)
+    }
+
+    fn append(&self, line: &JournalLine) -> io::Result<()> {
         let mut bytes = serde_json::to_vec(line).map_err(io::Error::other)?;
         // The first line break ends a line that may be incomplete after a crash. Empty lines are skipped.
         bytes.insert(0, b'\n');
         bytes.push(b'\n');
-        open_private(&self.file, ExistingFile::Append)?.write_all(&bytes)
+        self.open_to_append()?.write_all(&bytes)
     }
 }
 

@@ -4,6 +4,7 @@
 //! revert a later change of someone else.
 
 use std::collections::BTreeMap;
+use std::mem::take;
 
 use serde::{Deserialize, Serialize};
 
@@ -81,20 +82,33 @@ pub enum UndoData {
         changes: BTreeMap<String, ConnectorChange>,
     },
     /// Part of a change that Kafka cannot revert. An undo reports it.
-    Irreversible {
-        /// Topics that get more partitions, with their previous number.
-        partitions: BTreeMap<String, usize>,
-        /// Share groups that are changed or deleted.
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        share_groups: Vec<String>,
-        /// Descriptions of the passwords and secret configs that are replaced or deleted.
-        secrets: Vec<String>,
-    },
+    Irreversible(Irreversible),
     /// Undo the parts of a change, from last to first. A part may not have been made.
     Parts {
         /// Parts in the order in which they were sent. They have no parts themselves.
         parts: Vec<UndoData>,
     },
+}
+
+/// Parts of a change that cannot be reverted.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Irreversible {
+    /// Topics that get more partitions, with their previous number.
+    pub partitions: BTreeMap<String, usize>,
+    /// Share groups that are changed or deleted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub share_groups: Vec<String>,
+    /// Descriptions of the passwords and secret configs that are replaced or deleted.
+    pub secrets: Vec<String>,
+    /// Deleted topics whose configs could not be read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub topics: Vec<String>,
+}
+
+impl From<Irreversible> for UndoData {
+    fn from(part: Irreversible) -> Self {
+        Self::Irreversible(part)
+    }
 }
 
 /// Change of a schema registry.
@@ -109,6 +123,15 @@ pub enum RegistryChange {
         version: i32,
         /// Id of its schema.
         id: i32,
+    },
+    /// A schema was sent. The registry may have added a version, whose number is not known.
+    Registering {
+        /// Name of the subject.
+        subject: String,
+        /// Schema, as in the request.
+        schema: serde_json::Value,
+        /// True if the registry was asked to normalize it.
+        normalize: bool,
     },
     /// A version was soft-deleted, so the registry still has its schema.
     Deleted {
@@ -284,34 +307,27 @@ pub struct QuotaBefore {
 }
 
 impl UndoData {
-    /// Combines the undo data of two parts of a change.
-    #[must_use]
-    pub fn and(self, later: Self) -> Self {
-        let by_group = |undo| match undo {
-            Self::GroupOffsets { group, offsets } => BTreeMap::from([(group, offsets)]),
-            Self::OffsetsOfGroups { groups } => groups,
-            _ => BTreeMap::new(),
-        };
-        match (self, later) {
-            (Self::Configs { mut resources }, Self::Configs { resources: more }) => {
-                resources.extend(more);
-                Self::Configs { resources }
-            }
-            (Self::Assignment { mut partitions, .. }, Self::Assignment { partitions: more, throttle }) => {
-                partitions.extend(more);
-                Self::Assignment { partitions, throttle }
-            }
+    /// Adds a later part of the same step, such as a wave of moves or another group. Returns a part that stands alone.
+    pub fn absorb(&mut self, later: Self) -> Option<Self> {
+        match (&mut *self, later) {
             (
-                before @ (Self::GroupOffsets { .. } | Self::OffsetsOfGroups { .. }),
-                later @ (Self::GroupOffsets { .. } | Self::OffsetsOfGroups { .. }),
-            ) => {
-                let mut groups = by_group(before);
-                groups.extend(by_group(later));
-                Self::OffsetsOfGroups { groups }
+                Self::Assignment { partitions, throttle },
+                Self::Assignment { partitions: more, throttle: rate },
+            ) if *throttle == rate => partitions.extend(more),
+            (Self::Registry { changes, .. }, Self::Registry { changes: more, .. }) => changes.extend(more),
+            (Self::Connectors { changes, .. }, Self::Connectors { changes: more, .. }) => {
+                changes.extend(more)
             }
-            // All parts of a change are of the same kind.
-            (_, later) => later,
+            (Self::OffsetsOfGroups { groups }, Self::GroupOffsets { group, offsets }) => {
+                groups.entry(group).or_default().extend(offsets)
+            }
+            (Self::GroupOffsets { group, offsets }, later @ Self::GroupOffsets { .. }) => {
+                *self = Self::OffsetsOfGroups { groups: [(take(group), take(offsets))].into() };
+                return self.absorb(later);
+            }
+            (_, later) => return Some(later),
         }
+        None
     }
 
     /// Returns the parts of a change. One without parts is its only part.
@@ -348,7 +364,7 @@ impl UndoData {
             Self::DeleteCredentials { .. } => "delete the credentials",
             Self::Registry { .. } => "revert this change of the schema registry",
             Self::Connectors { .. } => "revert this change of Kafka Connect",
-            Self::Irreversible { .. } | Self::Parts { .. } => "revert these changes",
+            Self::Irreversible(_) | Self::Parts { .. } => "revert these changes",
         }
     }
 
@@ -371,33 +387,8 @@ impl UndoData {
             Self::DeleteCredentials { credentials } => credentials.is_empty(),
             Self::Registry { changes, .. } => changes.is_empty(),
             Self::Connectors { changes, .. } => changes.is_empty(),
-            Self::Irreversible { .. } => true,
+            Self::Irreversible(_) => true,
             Self::Parts { parts } => parts.iter().all(Self::is_empty),
         }
-    }
-
-    /// Returns true if the change had no effect, because all topics or ACLs to create existed already.
-    ///
-    /// For other changes, empty undo data can also mean that they cannot be undone.
-    pub fn shows_no_effect(&self) -> bool {
-        matches!(self, Self::DeleteTopics { .. } | Self::Acls { .. }) && self.is_empty()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn parts_of_a_change_are_undone_together() {
-        let offsets = |group: &str| UndoData::GroupOffsets { group: group.to_owned(), offsets: Vec::new() };
-        let UndoData::OffsetsOfGroups { groups } = offsets("a").and(offsets("b")).and(offsets("c")) else {
-            panic!("the undo data of a part is missing");
-        };
-        assert_eq!(groups.into_keys().collect::<Vec<_>>(), ["a", "b", "c"]);
-        let moved =
-            |partition| ReplicasBefore { topic: "t".to_owned(), partition, before: vec![1], after: vec![2] };
-        let wave = |partitions| UndoData::Assignment { partitions, throttle: Some(7) };
-        assert_eq!(wave(vec![moved(0)]).and(wave(vec![moved(1)])), wave(vec![moved(0), moved(1)]));
     }
 }

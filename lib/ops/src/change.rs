@@ -15,6 +15,7 @@ use kr_client::options::Secret;
 use kr_client::undo::QuotaBefore;
 use kr_health::FaultTolerance;
 use kr_kafka::scram::ScramMechanism;
+use kr_registry::Registration;
 use kr_wire::ids::{DirectoryId, NodeId, Offset, PartitionId, TopicId};
 
 use crate::acl::right::Right;
@@ -25,6 +26,7 @@ use crate::passwords::PasswordSource;
 use crate::reassign::earlier_runs::EarlierPart;
 use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan::{Move, RequestedReplicas};
+use crate::schema_deletion::DeletedSchemas;
 use crate::topic::usage::TopicUsage;
 
 /// Changes that a user wants to make.
@@ -54,6 +56,8 @@ pub struct Intent {
     pub findings: Vec<Finding>,
     /// Id of the journal entry that the changes undo.
     pub undoes: Option<String>,
+    /// Reason why the journal cannot be written.
+    pub journal_failure: Option<String>,
 }
 
 impl From<Change> for Intent {
@@ -141,8 +145,12 @@ pub enum Change {
     UnregisterBroker(NodeId),
     /// Removes the registration of a controller.
     UnregisterController(NodeId),
-    /// Gives subjects a new version.
-    RegisterSchemas(Vec<String>),
+    /// Registers a schema and its imports, unless their subjects have them.
+    RegisterSchemas(Registration),
+    /// Gives subjects the schemas of the records that a copy writes.
+    CopySchemas(Vec<String>),
+    /// Registers soft-deleted versions of subjects again, in this order.
+    RestoreSchemas(Vec<(String, i32)>),
     /// Deletes versions of subjects.
     DeleteSchemas(Vec<DeletedSchemas>),
     /// Changes compatibility levels.
@@ -504,20 +512,11 @@ pub struct FeatureLevel {
     pub after: i16,
 }
 
-/// Versions of a subject to delete.
-#[derive(Clone, Debug)]
-pub struct DeletedSchemas {
-    /// Subject, or subject and version.
-    pub target: String,
-    /// Schema id of each version.
-    pub ids: Vec<i32>,
-    /// True if the registry forgets the schemas.
-    pub is_permanent: bool,
-}
-
 /// New compatibility level. `None` stands for the default.
 #[derive(Clone, Debug)]
 pub struct CompatibilityLevel {
+    /// Subject; `None` for the default of the registry.
+    pub subject: Option<String>,
     /// Subject, or the name for the default of the registry.
     pub target: String,
     /// Current level.
@@ -586,6 +585,8 @@ impl Change {
         matches!(
             self,
             Self::RegisterSchemas(_)
+                | Self::CopySchemas(_)
+                | Self::RestoreSchemas(_)
                 | Self::DeleteSchemas(_)
                 | Self::SetCompatibility(_)
                 | Self::Connectors(_)

@@ -78,11 +78,6 @@ impl ConnectorAction {
         }
     }
 
-    /// Returns true if the worker forgets a config or offsets, so that only the journal has them afterwards.
-    pub fn discards_data(&self) -> bool {
-        matches!(self, Self::Configure { .. } | Self::Delete(_) | Self::ResetOffsets { .. })
-    }
-
     /// Returns the keys whose secrets are gone afterwards. The journal cannot keep them.
     pub fn lost_secrets(&self) -> Vec<String> {
         match self {

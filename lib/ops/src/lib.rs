@@ -37,6 +37,7 @@ pub mod reassign;
 pub mod report;
 pub mod resend;
 pub mod review;
+pub mod schema_deletion;
 pub mod send;
 pub mod subject_settings;
 mod target;

@@ -3,10 +3,10 @@
 //! Results are return values. An event is something that must reach the user or the journal even if the operation fails
 //! or is interrupted afterwards.
 
-use kr_client::undo::UndoData;
 use kr_text::list::remainder;
 
 use crate::finding::Finding;
+use crate::undo::log::UndoEvent;
 
 /// Maximum number of warnings of one kind.
 const WARNINGS_MAX: usize = 10;
@@ -26,14 +26,8 @@ pub enum Event {
     Progress(StepProgress),
     /// End of that step, successful or not.
     ProgressEnded,
-    /// Undo data of everything that was sent or is about to be sent. The undo must accept parts that were never made.
-    Intent(UndoData),
-    /// Undo data of all parts that are about to be sent. It counts only if the process is killed.
-    Planned(UndoData),
-    /// Undo data of a part whose request is about to be sent. It counts only if the outcome of that request stays unknown.
-    PartStarted(UndoData),
-    /// Undo data of a completed part of the change.
-    PartCompleted(UndoData),
+    /// Progress that the journal must know.
+    Undo(UndoEvent),
 }
 
 /// Progress of a step that copies data.
@@ -66,6 +60,11 @@ impl dyn Observer + '_ {
     /// Reports a problem of the cluster or of a read.
     pub fn warn(&mut self, text: String) {
         self.notify(Event::Warning(text));
+    }
+
+    /// Reports the data that undoes a part of the change.
+    pub fn record(&mut self, event: UndoEvent) {
+        self.notify(Event::Undo(event));
     }
 
     /// Reports progress.

@@ -124,6 +124,14 @@ impl Failure {
     }
 }
 
+/// Returns the failure of one target, unless the error concerns the whole registry.
+pub fn failure_of_subject(target: &str, error: kr_registry::Error) -> Result<Failure, OpsError> {
+    if error.is_unavailable() || error.may_have_been_done() {
+        return Err(error.into());
+    }
+    Ok(Failure::of_service(target, &error))
+}
+
 /// Returns the successful results with their targets. Failures of the others are added to the list.
 pub fn successes<K: ToString, T>(
     results: impl IntoIterator<Item = (K, Result<T, kr_client::Error>)>,

@@ -24,7 +24,7 @@ pub struct GivenReferences {
 }
 
 /// One file of a registration.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct SchemaPart {
     /// Subject for the file.
     pub subject: String,
@@ -38,7 +38,7 @@ pub struct SchemaPart {
 }
 
 /// Files to register, each after those that it imports. The schema itself is the last.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Registration {
     parts: Vec<SchemaPart>,
     given: Vec<Reference>,
@@ -70,6 +70,11 @@ impl Registration {
             }
         }
         Ok(registration)
+    }
+
+    /// Returns true if the registry is asked to normalize the schemas.
+    pub fn normalizes(&self) -> bool {
+        self.normalize
     }
 
     /// Returns the files.

@@ -34,7 +34,7 @@ fn code_that_changes_a_cluster_prints_findings_and_no_warnings() {
     // These commands write records, and also warn of problems of their reads.
     let writes_records = |path: &String| ["/copy/", "/resend"].iter().any(|part| path.contains(part));
 
-    let changing = files_with_any("cli/src/", &["ChangeArgs", "change::review("]);
+    let changing = files_with_any("cli/src/", &["ChangeArgs", "ChangeRun::review("]);
     let mut warning = files_with_any("cli/src/", &WARNINGS);
     warning.retain(|path| changing.contains(path) && !writes_records(path));
     assert_eq!(warning, [""; 0]);
@@ -54,16 +54,14 @@ fn level_of_a_message_is_never_part_of_its_text() {
 
 #[test]
 fn commands_choose_no_risk() {
-    assert_eq!(files_with("Risk::"), ["cli/src/change/mod.rs", "cli/src/change/permission.rs"]);
+    assert_eq!(files_with("Risk::"), ["cli/src/change/permission.rs", "cli/src/change/verdict.rs"]);
 }
 
 #[test]
-fn only_records_schemas_and_connectors_have_senders_of_their_own() {
-    let own = [files_with("change::make("), files_with("change::carry_out(")].concat();
+fn only_records_have_senders_of_their_own() {
+    let own = files_with(".write_records(");
     let is_allowed = |path: &String| {
-        ["/copy/", "/resend", "/perf/", "/schema/", "/connect/", "/undo/"]
-            .iter()
-            .any(|part| path.contains(part))
+        ["/copy/", "/resend", "/perf/", "/written_record"].iter().any(|part| path.contains(part))
     };
     assert!(!own.is_empty() && own.iter().all(is_allowed), "{own:?}");
     for call in ["client.alter_", "client.create_", "client.delete_", "Guard::open", "Options::unguarded"] {

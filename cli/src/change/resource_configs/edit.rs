@@ -10,7 +10,7 @@ use kr_ops::send::Target;
 
 use super::pairs::{advise_separate_pairs, has_further_pair};
 use crate::args::ChangeArgs;
-use crate::change;
+use crate::change::ChangeRun;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::output::Item;
@@ -50,22 +50,24 @@ pub(in crate::change) async fn change_configs(
 ) -> Result<Report<KeyChange>, CliError> {
     let client = context.client().await?;
     edit::require_support(&client).await?;
-    let mut report = Report { items: Vec::new(), failures, applied: Some(!change.dry_run) };
+    let mut report = Report { failures, ..change.empty_report() };
     let findings = edit::add_expected_effects(&client, edits, name, &mut report).await?;
     // The value of `match` in client metrics is itself a list of pairs.
     let rows = report.items.iter().filter(|row| row.key != "match");
     let has_joined_pairs = rows.filter_map(|row| row.own_after.as_deref()).any(has_further_pair);
 
     let changing = report.items.iter().filter(|change| !change.is_idle()).cloned().collect();
-    let reviewed = change::review(
+    let reviewed = ChangeRun::review(
         context,
         Intent { changes: vec![Change::SetConfigs(changing, name)], findings, ..intent },
+        *change,
     )
     .await?;
-    let sent = change::send(context, &reviewed, change, &mut report, |report, sent| {
-        report.items.retain(|row| sent.is_made(&Target::Configs(row.target.clone())))
-    })
-    .await?;
+    let sent = reviewed
+        .send(context, &mut report, |report, sent| {
+            report.items.retain(|row| sent.is_made(&Target::Configs(row.target.clone())))
+        })
+        .await?;
     if !change.dry_run && sent.steps > 0 {
         edit::read_back(&client, &mut report, context).await;
     }

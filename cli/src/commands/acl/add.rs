@@ -86,10 +86,11 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let mut report = Report::default();
     let fresh: Vec<Acl> = wanted.iter().filter(|acl| !exists(acl)).cloned().collect();
     let intent = Intent::from(Change::AddAcls(fresh));
-    let reviewed = change::review(context, intent).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        report.items = super::changed(&wanted, sent).into_iter().map(row).collect()
-    })
-    .await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            report.items = super::changed(&wanted, sent).into_iter().map(row).collect()
+        })
+        .await?;
     context.show(&report)
 }

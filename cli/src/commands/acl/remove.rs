@@ -79,11 +79,12 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
 
     let row = |acl: &Acl| AclRemoveRow { acl: AclRow::of(acl) };
     let intent = Intent { findings, ..Change::RemoveAcls(found.clone()).into() };
-    let reviewed = change::review(context, intent).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        report.items = super::changed(&found, sent).into_iter().map(row).collect()
-    })
-    .await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            report.items = super::changed(&found, sent).into_iter().map(row).collect()
+        })
+        .await?;
     context.show(&report)
 }
 

@@ -24,7 +24,6 @@ use kr_ops::send::validate;
 use kr_ops::topic::connectors::Workers;
 use kr_text::size::parse_bytes;
 
-use crate::change::Reviewed;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 use crate::inputs::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
@@ -180,9 +179,10 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         accepted: planned.accepted.clone(),
         ..steps
     };
-    let reviewed = change::review(context, intent).await?;
+    let reviewed =
+        ChangeRun::review(context, intent, ChangeArgs { dry_run: args.is_dry_run(), ..args.change }).await?;
     // A missing right should stop the plan before its first step.
-    client.check_operations(&reviewed.review().operations).await?;
+    client.check_operations(&reviewed.verdict().operations).await?;
 
     let exit = carry_out(args, &planned, &reviewed, &all_batches, context).await?;
     if let Some(path) = &args.plan_out {
@@ -190,7 +190,7 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
         let mut saved = SavedPlan::of(&client, cluster_id, planned.changes).await?;
         saved.passwords = planned.password_sources;
         saved.throttle = planned.throttle;
-        saved.consequences = reviewed.review().consequences();
+        saved.consequences = reviewed.verdict().consequences();
         plan_file::write(path, &saved, context)?;
     }
     Ok(exit)
@@ -316,23 +316,23 @@ fn passive_passwords(planned: &mut Planned, is_dry_run: bool, context: &mut Cont
 async fn carry_out(
     args: &ApplyArgs,
     planned: &Planned,
-    reviewed: &Reviewed,
+    reviewed: &ChangeRun,
     batches: &[Batch],
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let change = ChangeArgs { dry_run: args.is_dry_run(), ..args.change };
     let mut report = Report::default();
     let mut has_moved = false;
-    let sent = change::send(context, reviewed, &change, &mut report, |report, sent| {
-        let (made, failures) = results(batches, sent);
-        has_moved = made.iter().any(|change| change.stage() == Stage::Replicas);
-        report.items = made.into_iter().map(ApplyRow::from).collect();
-        report.failures = located(failures, &planned.loaded);
-    })
-    .await?;
+    let sent = reviewed
+        .send(context, &mut report, |report, sent| {
+            let (made, failures) = results(batches, sent);
+            has_moved = made.iter().any(|change| change.stage() == Stage::Replicas);
+            report.items = made.into_iter().map(ApplyRow::from).collect();
+            report.failures = located(failures, &planned.loaded);
+        })
+        .await?;
 
     match (has_moved, planned.throttle) {
-        _ if change.dry_run => {}
+        _ if args.is_dry_run() => {}
         (true, None) => context.status("follow the reassignment with `kr reassign status`"),
         (false, Some(_)) => {
             let topics = planned.topics.keys().map(String::as_str).collect();

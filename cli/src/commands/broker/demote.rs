@@ -80,26 +80,27 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
         findings: caveats.iter().map(Caveat::finding).collect(),
         ..Intent::default()
     };
-    let reviewed = change::review(context, intent).await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
 
     let mut report = Report { failures, ..Report::default() };
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        let already_elected = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
-        let is_made = |target| sent.is_made(&target) || already_elected.contains(&target);
-        // The election is the last step.
-        let is_election_sent = sent.steps == reviewed.intent().changes.len();
-        let made = planned
-            .iter()
-            .filter(|(reorder, _)| is_election_sent && is_made(Target::Partition(reorder.partition.clone())));
-        report.items.extend(made.map(|(reorder, leader_before)| DemotionRow {
-            topic: reorder.partition.topic.to_string(),
-            partition: reorder.partition.partition.0,
-            leader_before: leader_before.map(|id| id.0),
-            leader: reorder.to[0].0,
-            replicas: ids(&reorder.to),
-        }));
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            let already_elected = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
+            let is_made = |target| sent.is_made(&target) || already_elected.contains(&target);
+            // The election is the last step.
+            let is_election_sent = sent.steps == reviewed.intent().changes.len();
+            let made = planned.iter().filter(|(reorder, _)| {
+                is_election_sent && is_made(Target::Partition(reorder.partition.clone()))
+            });
+            report.items.extend(made.map(|(reorder, leader_before)| DemotionRow {
+                topic: reorder.partition.topic.to_string(),
+                partition: reorder.partition.partition.0,
+                leader_before: leader_before.map(|id| id.0),
+                leader: reorder.to[0].0,
+                replicas: ids(&reorder.to),
+            }));
+        })
+        .await?;
     context.show(&report)
 }
 

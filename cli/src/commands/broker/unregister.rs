@@ -50,7 +50,7 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
     let node = cluster.brokers.iter().find(|broker| broker.id == id);
     let fenced = node.and_then(|node| node.is_fenced);
     let intent = Intent::from(Change::UnregisterBroker(id));
-    let reviewed = change::review(context, intent).await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
     let lists_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
     if args.change.dry_run && node.is_none() && lists_fenced {
         let code = kr_client::ErrorCode::BROKER_ID_NOT_REGISTERED;
@@ -59,5 +59,5 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
     // Reassignments do not change the number of replicas that the metadata lists.
     let load = loads(&client.list_topics().await?, &Reassignments::default()).remove(&id).unwrap_or_default();
     let row = BrokerUnregisterRow { id: id.0, fenced, replicas: load.replicas };
-    change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |_| Target::Node(id)).await
+    reviewed.send_rows(context, Report::of(vec![row]), |_| Target::Node(id)).await
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use kr_connect::{Connect, Difference, State, Summary, TargetState};
 use kr_ops::connectors::{ConnectorAction, ConnectorSteps};
 use kr_ops::finding::Finding;
+use kr_ops::send::Target;
 
 use super::row::StateFields;
 use crate::change::connectors;
@@ -206,21 +207,18 @@ impl Plan {
         context: &mut Context,
     ) -> Result<Report<ConnectorOutcome>, CliError> {
         let Self { actions, findings, mut report, .. } = self;
-        report.applied = Some(!change.dry_run);
-        if actions.is_empty() {
-            return Ok(report);
+        let mut intent = Intent { findings, ..Intent::default() };
+        if !actions.is_empty() {
+            let other_cluster = context.other_cluster_of(connect).await;
+            intent.changes.push(Change::Connectors(ConnectorSteps { actions, other_cluster }));
         }
 
-        let steps = ConnectorSteps {
-            actions: actions.clone(),
-            other_cluster: context.other_cluster_of(connect).await,
-        };
-        let reviewed =
-            change::review(context, Intent { findings, ..Change::Connectors(steps).into() }).await?;
-        change::carry_out(context, &reviewed, change, &mut report, async |context, report| {
-            connectors::send(context, connect, &actions, report, |row, name| row.connector == name).await
-        })
-        .await?;
+        let reviewed = ChangeRun::review(context, intent, *change).await?;
+        reviewed
+            .send(context, &mut report, |report, sent| {
+                report.items.retain(|row| sent.is_made(&Target::Connector(row.connector.clone())))
+            })
+            .await?;
         Ok(report)
     }
 }

@@ -52,16 +52,18 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
     let nodes = client.describe_nodes(false).await?;
     let registered = check_registration(&nodes, id)?;
     let mut report = Report::of(vec![ControllerUnregisterRow { id: id.0, registered }]);
-    let reviewed = change::review(context, Change::UnregisterController(id).into()).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        for (_, failure) in &mut sent.failures {
-            report.items.clear();
-            if failure.code.is_none() && failure.name == kr_client::ErrorCode::UNSUPPORTED_VERSION.name() {
-                failure.hint = Some(BEFORE_4_4.to_owned());
+    let reviewed = ChangeRun::review(context, Change::UnregisterController(id).into(), args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            for (_, failure) in &mut sent.failures {
+                report.items.clear();
+                if failure.code.is_none() && failure.name == kr_client::ErrorCode::UNSUPPORTED_VERSION.name()
+                {
+                    failure.hint = Some(BEFORE_4_4.to_owned());
+                }
             }
-        }
-    })
-    .await?;
+        })
+        .await?;
     context.show(&report)
 }
 

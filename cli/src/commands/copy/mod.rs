@@ -330,13 +330,14 @@ async fn to_cluster(
     let mut copy = ClusterCopy::plan(source, (&client, registry), options, context).await?;
     let mut report = copy.report();
     if !report.items.is_empty() {
-        let reviewed = change::review(context, copy.intent()).await?;
-        change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
-            copy.run(context).await?;
-            *report = copy.report();
-            Ok(None)
-        })
-        .await?;
+        let reviewed = ChangeRun::review(context, copy.intent(), args.change).await?;
+        reviewed
+            .write_records(context, &mut report, async |context, report| {
+                copy.run(context).await?;
+                *report = copy.report();
+                Ok(())
+            })
+            .await?;
         if args.verify {
             copy.verify(context).await?;
         }

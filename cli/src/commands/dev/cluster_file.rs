@@ -144,7 +144,7 @@ impl ClusterFiles {
                 workers: &Workers::NotConfigured,
             };
             let intent = intent::of(&client, &batches, inputs, context).await?;
-            let mut sent = crate::change::send_to_dev_cluster(context, &client, intent, self.is_new).await?;
+            let mut sent = ChangeRun::send_to_dev_cluster(context, &client, intent, self.is_new).await?;
             failures = located(results(&batches, &mut sent).1, &self.loaded);
         }
         if !failures.is_empty() {

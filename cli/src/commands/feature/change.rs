@@ -129,12 +129,11 @@ async fn run(
     }
     changes.push(feature_change);
 
-    let reviewed = change::review(context, Intent { changes, ..Intent::default() }).await?;
+    let reviewed = ChangeRun::review(context, Intent { changes, ..Intent::default() }, change).await?;
     let mut report = Report::of(rows);
-    change::send(context, &reviewed, &change, &mut report, |report, sent| {
-        report.items.retain(|_| sent.failures.is_empty())
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| report.items.retain(|_| sent.failures.is_empty()))
+        .await?;
     context.show(&report)
 }
 

@@ -77,8 +77,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let is_active = failures.iter().any(|failure| failure.code == Some(ErrorCode::NON_EMPTY_GROUP.0));
     if args.if_not_exists && (is_idle || is_active) {
         context.status(format!("group \"{}\" already exists", args.name));
-        return context
-            .show(&Report::<CreateRow> { applied: Some(!args.change.dry_run), ..Report::default() });
+        return context.show(&args.change.empty_report::<CreateRow>());
     }
 
     if is_active {

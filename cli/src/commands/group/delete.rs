@@ -97,6 +97,8 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
         offsets: offsets[&row.group].clone(),
     };
     let deletion = Change::DeleteGroups(report.items.iter().map(deleted).collect());
-    let reviewed = change::review(context, Intent { wants_state: args.if_exists, ..deletion.into() }).await?;
-    change::send_rows(context, &reviewed, &args.change, report, |row| Target::Group(row.group.clone())).await
+    let reviewed =
+        ChangeRun::review(context, Intent { wants_state: args.if_exists, ..deletion.into() }, args.change)
+            .await?;
+    reviewed.send_rows(context, report, |row| Target::Group(row.group.clone())).await
 }

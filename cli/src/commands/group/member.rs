@@ -119,13 +119,15 @@ async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliErr
         remaining: group.members.iter().filter(|member| !is_removed(&member.id)).count(),
     };
 
-    let reviewed = change::review(context, removal.into()).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        report.items.retain(|row| {
-            sent.is_made(&Target::Group(row.group.clone())) && sent.is_made(&Target::Named(row.name.clone()))
+    let reviewed = ChangeRun::review(context, removal.into(), args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            report.items.retain(|row| {
+                sent.is_made(&Target::Group(row.group.clone()))
+                    && sent.is_made(&Target::Named(row.name.clone()))
+            })
         })
-    })
-    .await?;
+        .await?;
     context.show(&report)
 }
 

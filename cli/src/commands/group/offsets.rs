@@ -130,16 +130,17 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
         .map(|(partition, committed)| OffsetEdit::new(partition.clone(), Some(committed.clone()), None));
     let deleted =
         GroupOffsets { group: args.group.clone(), state: None, group_type, offsets: deletions.collect() };
-    let reviewed = change::review(context, Change::SetOffsets(vec![deleted]).into()).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        report.items.retain(|row| {
-            sent.is_made(&Target::Offset(
-                row.group.clone(),
-                TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),
-            ))
+    let reviewed = ChangeRun::review(context, Change::SetOffsets(vec![deleted]).into(), args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            report.items.retain(|row| {
+                sent.is_made(&Target::Offset(
+                    row.group.clone(),
+                    TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),
+                ))
+            })
         })
-    })
-    .await?;
+        .await?;
     if args.change.dry_run {
         predict_failures(&group, &mut report);
     }

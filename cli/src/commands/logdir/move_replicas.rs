@@ -172,14 +172,15 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
     }
 
     let intent = Intent::from(Change::MoveDirectories(moves));
-    let reviewed = change::review(context, intent).await?;
-    change::send_rows(context, &reviewed, &args.change, report, |row| {
-        Target::Replica(
-            TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),
-            NodeId(row.broker),
-        )
-    })
-    .await
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
+    reviewed
+        .send_rows(context, report, |row| {
+            Target::Replica(
+                TopicPartition::new(row.topic.as_str(), PartitionId(row.partition)),
+                NodeId(row.broker),
+            )
+        })
+        .await
 }
 
 /// Returns the named or the planned moves, and the directories of their brokers.

@@ -132,25 +132,27 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     changes.push(Change::ElectLeaders(election, pending.clone()));
     let topics: BTreeSet<String> = pending.iter().map(|name| name.topic.to_string()).collect();
-    let reviewed = change::review(
+    let reviewed = ChangeRun::review(
         context,
         Intent { changes, targets: Some(Vec::from_iter(topics)), ..Intent::default() },
+        args.change,
     )
     .await?;
 
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        // The election is the last step.
-        let is_election_sent = sent.steps == reviewed.intent().changes.len();
-        let already_led = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
-        if !args.change.dry_run {
-            set_outcomes(&mut report.items, &already_led);
-        }
-        report.items.retain(|row| {
-            let has_succeeded = is_election_sent && sent.is_made(&target_of(row));
-            has_succeeded || row.outcome == ElectionOutcome::Unchanged
-        });
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            // The election is the last step.
+            let is_election_sent = sent.steps == reviewed.intent().changes.len();
+            let already_led = sent.accept(ErrorCode::ELECTION_NOT_NEEDED);
+            if !args.change.dry_run {
+                set_outcomes(&mut report.items, &already_led);
+            }
+            report.items.retain(|row| {
+                let has_succeeded = is_election_sent && sent.is_made(&target_of(row));
+                has_succeeded || row.outcome == ElectionOutcome::Unchanged
+            });
+        })
+        .await?;
 
     let new_leaders = if args.change.dry_run || pending.is_empty() {
         predicted_leaders

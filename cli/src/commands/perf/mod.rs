@@ -200,29 +200,30 @@ pub async fn run(args: &PerfArgs, context: &mut Context) -> Result<Exit, CliErro
     };
 
     let is_interrupted = Flag::new(false);
-    let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
-    change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
-        let measurement = RefCell::new(Measurement::default());
-        let must_delete_topic = Flag::new(topic.temporary.is_some());
-        let running = async {
-            if let Some(new) = &topic.temporary {
-                create(&client, new, &must_delete_topic).await?;
-            }
-            phases::write_and_read(&client, &topic.name, args, options, &measurement).await
-        };
-        let outcome = phases::with_progress(running, &measurement, context).await;
-        is_interrupted.set(outcome.is_none());
+    let mut report = Report::default();
+    reviewed
+        .write_records(context, &mut report, async |context, report| {
+            let measurement = RefCell::new(Measurement::default());
+            let must_delete_topic = Flag::new(topic.temporary.is_some());
+            let running = async {
+                if let Some(new) = &topic.temporary {
+                    create(&client, new, &must_delete_topic).await?;
+                }
+                phases::write_and_read(&client, &topic.name, args, options, &measurement).await
+            };
+            let outcome = phases::with_progress(running, &measurement, context).await;
+            is_interrupted.set(outcome.is_none());
 
-        report.items = report::rows(&topic.name, &measurement.borrow(), args.rate, context);
-        if let Some(Err(error)) = &outcome {
-            report.failures.push(Failure::of_command(error));
-        }
-        if must_delete_topic.get() {
-            report.failures.extend(delete(&client, &topic.name, is_interrupted.get()).await.err());
-        }
-        Ok(None)
-    })
-    .await?;
+            report.items = report::rows(&topic.name, &measurement.borrow(), args.rate, context);
+            if let Some(Err(error)) = &outcome {
+                report.failures.push(Failure::of_command(error));
+            }
+            if must_delete_topic.get() {
+                report.failures.extend(delete(&client, &topic.name, is_interrupted.get()).await.err());
+            }
+            Ok(())
+        })
+        .await?;
 
     let exit = context.show(&report)?;
     Ok(if is_interrupted.get() { Exit::INTERRUPTED } else { exit })
@@ -250,7 +251,7 @@ async fn read_only(args: &PerfArgs, topic: &str, context: &mut Context) -> Resul
 async fn prepare(
     args: &PerfArgs,
     context: &mut Context,
-) -> Result<(Client, TargetTopic, change::Reviewed), CliError> {
+) -> Result<(Client, TargetTopic, ChangeRun), CliError> {
     let client = context.client_to_change().await?;
     let (topic, readers, knows_all_groups) = match &args.topic {
         Some(name) => {
@@ -284,7 +285,7 @@ async fn prepare(
             && is_compacted(&client, &topic.name).await,
     }));
 
-    let reviewed = change::review(context, intent).await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
     Ok((client, topic, reviewed))
 }
 

@@ -103,9 +103,9 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     };
 
     let addition = Change::AddVoter { id, directory, endpoints, before: FaultTolerance::of(&quorum, None) };
-    let reviewed = change::review(context, addition.into()).await?;
+    let reviewed = ChangeRun::review(context, addition.into(), args.change).await?;
     let mut report = Report::of(vec![row]);
-    change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await.map_err(super::explained)?;
+    reviewed.send(context, &mut report, |_, _| ()).await.map_err(super::explained)?;
     context.show(&report)
 }
 

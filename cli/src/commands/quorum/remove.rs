@@ -87,8 +87,8 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     changes.extend(args.unregister.then_some(Change::UnregisterController(id)));
     let action = Some(format!("remove voter {id}"));
     let intent = Intent { changes, action, ..Intent::default() };
-    let reviewed = change::review(context, intent).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await.map_err(super::explained)?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
+    reviewed.send(context, &mut report, |_, _| ()).await.map_err(super::explained)?;
     context.show(&report)
 }
 

@@ -174,8 +174,9 @@ async fn apply(
     change: ChangeArgs,
 ) -> Result<Exit, CliError> {
     let quotas = changed_quotas(entity, &rows);
-    let reviewed = change::review(context, Intent { findings, ..Change::SetQuotas(quotas).into() }).await?;
-    change::send_rows(context, &reviewed, &change, Report::of(rows), |_| Target::Quota(entity.clone())).await
+    let reviewed =
+        ChangeRun::review(context, Intent { findings, ..Change::SetQuotas(quotas).into() }, change).await?;
+    reviewed.send_rows(context, Report::of(rows), |_| Target::Quota(entity.clone())).await
 }
 
 fn changed_quotas(entity: &QuotaEntity, rows: &[QuotaChangeRow]) -> Vec<QuotaBefore> {

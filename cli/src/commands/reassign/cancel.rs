@@ -76,20 +76,25 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
         dropped: ids(&moving.adding),
         kept: ids(origins.get(name).unwrap_or(&moving.origin())),
     };
-    let reviewed =
-        change::review(context, Change::CancelMoves(under_way.clone(), origins.clone()).into()).await?;
+    let reviewed = ChangeRun::review(
+        context,
+        Change::CancelMoves(under_way.clone(), origins.clone()).into(),
+        args.change,
+    )
+    .await?;
     let mut report = Report::default();
     let mut finished = BTreeSet::new();
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        // This error means that the reassignment has finished in the meantime, which is no failure.
-        finished = sent.accept(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
-        report.items = under_way
-            .iter()
-            .filter(|(name, _)| sent.is_made(&Target::Partition((*name).clone())))
-            .map(row)
-            .collect();
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            // This error means that the reassignment has finished in the meantime, which is no failure.
+            finished = sent.accept(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
+            report.items = under_way
+                .iter()
+                .filter(|(name, _)| sent.is_made(&Target::Partition((*name).clone())))
+                .map(row)
+                .collect();
+        })
+        .await?;
 
     for name in under_way.keys().filter(|name| finished.contains(&Target::Partition((*name).clone()))) {
         context.status(format!("{name}: the reassignment finished before it could be cancelled"));

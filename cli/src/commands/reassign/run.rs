@@ -149,7 +149,7 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
         ));
     }
 
-    let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
+    let mut report = args.change.empty_report();
     let already_done = done_before(&wanted, &moves);
     report.items.extend(already_done.map(|change| ReassignmentRow::of(&change, "was already done")));
 
@@ -161,7 +161,7 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     if moves.is_empty() {
         finish_earlier_run(&mut step, &args.change, context).await?;
     }
-    let reviewed = change::review(context, Intent::from(Change::MoveReplicas(step))).await?;
+    let reviewed = ChangeRun::review(context, Intent::from(Change::MoveReplicas(step)), args.change).await?;
 
     let outcome = if args.change.dry_run {
         "would be moved"
@@ -170,11 +170,12 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     } else {
         "done"
     };
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        let made = moves.iter().filter(|one| sent.is_made(&Target::Partition(one.partition.clone())));
-        report.items.extend(made.map(|one| ReassignmentRow::of(one, outcome)));
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            let made = moves.iter().filter(|one| sent.is_made(&Target::Partition(one.partition.clone())));
+            report.items.extend(made.map(|one| ReassignmentRow::of(one, outcome)));
+        })
+        .await?;
     context.show(&report)
 }
 

@@ -1,7 +1,6 @@
 //! `kr schema compatibility`: gets and sets the level of a subject, or the default of the registry.
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use kr_client::undo::{RegistryChange, UndoData};
 use kr_ops::change::CompatibilityLevel;
 use kr_ops::subject_settings::loss_of_others;
 use kr_registry::{Deleted, Registry};
@@ -198,34 +197,19 @@ async fn set(
     note_if_missing(&registry, subject.as_deref(), context).await;
 
     let target = subject.as_deref().unwrap_or(DEFAULT).to_owned();
-    let planned =
-        CompatibilityLevel { target, before: before.map(str::to_owned), after: after.map(str::to_owned) };
+    let planned = CompatibilityLevel {
+        subject: subject.clone(),
+        target,
+        before: before.map(str::to_owned),
+        after: after.map(str::to_owned),
+    };
     let mut intent = Intent::from(Change::SetCompatibility(vec![planned]));
     if let (Some(subject), Some(_), None) = (&subject, before, after) {
         intent.findings.extend(loss_of_others(&registry, subject).await?);
     }
-    let reviewed = change::review(context, intent).await?;
+    let reviewed = ChangeRun::review(context, intent, *args).await?;
 
-    let report = Report::of(vec![LevelChangeRow { subject: subject.clone(), before, after }]);
-    change::make(context, &reviewed, args, report, async |context, _| {
-        registry.set_level(subject.as_deref(), level).await?;
-        // Apicurio 2 takes NONE as the removal of the level.
-        if let (Some(subject), Some(Level::None)) = (&subject, level)
-            && let Ok(kept) = registry.level(subject).await
-            && kept != Level::None
-        {
-            context.incomplete(format!(
-                "the registry has accepted NONE, but reports {} for \"{subject}\"",
-                kept.name()
-            ));
-        }
-
-        let change = RegistryChange::Level {
-            subject,
-            before: before.map(str::to_owned),
-            after: after.map(str::to_owned),
-        };
-        Ok(Some(UndoData::Registry { urls: registry.urls(), changes: vec![change] }))
-    })
-    .await
+    let mut report = Report::of(vec![LevelChangeRow { subject, before, after }]);
+    reviewed.send(context, &mut report, |_, _| ()).await?;
+    context.show(&report)
 }

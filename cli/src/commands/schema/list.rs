@@ -1,11 +1,12 @@
 //! `kr schema list`: lists subjects with their latest versions, or all versions.
 
 use kr_maps::CollectMap;
+use kr_ops::report::failure_of_subject;
 use kr_ops::topic::pattern::NamePattern;
 use kr_registry::{Deleted, Error, Listing, Registry, SubjectVersion, Version};
 use tokio::task::JoinSet;
 
-use super::source::{failure, parse_subject, similar_subject};
+use super::source::{parse_subject, similar_subject};
 use crate::commands::prelude::*;
 use crate::context::unmatched::{Matching, wildcard_hint};
 use crate::output::Incomplete;
@@ -166,7 +167,7 @@ async fn add_each_subject(
         let Some(finished) = running.join_next().await else { return Ok(()) };
         match finished.map_err(|error| CliError::internal("a request has failed").caused_by(error))? {
             (Ok(rows), _) => report.items.extend(rows),
-            (Err(error), subject) => report.failures.push(failure(&subject, error)?),
+            (Err(error), subject) => report.failures.push(failure_of_subject(&subject, error)?),
         }
     }
 }

@@ -3,13 +3,11 @@
 
 use std::path::{Path, PathBuf};
 
-use kr_client::undo::{RegistryChange, UndoData};
 use kr_registry::{Registration, Registry, SchemaPart, Version};
 
 use super::check::CheckResult;
 use super::source::{FileArgs, parse_subject};
 use crate::commands::prelude::*;
-use crate::context::open_change::record_completed_part;
 
 declare!("schema register", selects: Cluster, needs: []);
 
@@ -91,12 +89,11 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
     let registry = context.required_registry()?;
     let (local, references) =
         args.files.for_subject(&args.subject).for_upload().load(&args.file, context).await?;
-    let mut registration =
+    let registration =
         Registration::plan(&registry, &args.subject, (&local, &references), args.normalize).await?;
     let rows: Vec<SchemaRegisterRow> = registration.parts().iter().map(SchemaRegisterRow::of).collect();
 
-    let new_indexes: Vec<usize> = (0..rows.len()).filter(|index| rows[*index].is_new).collect();
-    for index in new_indexes.iter().copied() {
+    for index in (0..rows.len()).filter(|index| rows[*index].is_new) {
         // The file itself is the last part, after its imports.
         let is_import = index + 1 < rows.len();
         let label = if is_import {
@@ -107,42 +104,18 @@ pub async fn run(args: &RegisterArgs, context: &mut Context) -> Result<Exit, Cli
         check(&registry, &registration, index, &label).await?;
     }
 
-    let subjects = new_indexes.iter().map(|index| rows[*index].subject.clone()).collect();
-    let reviewed = change::review(context, Change::RegisterSchemas(subjects).into()).await?;
-    change::make(context, &reviewed, &args.change, Report::of(rows), async |context, report| {
-        let mut changes = Vec::new();
-        let mut imports = Vec::new();
-        for index in new_indexes {
-            let registered = registration.register(&registry, index).await;
-            let added = registered.map_err(|error| with_registered_imports(error.into(), &imports))?;
-            imports.push(format!("{}@{}", added.subject, added.version));
-
-            let row = &mut report.items[index];
-            row.version = Some(added.version);
-            row.id = Some(added.id);
-
-            changes.push(RegistryChange::Registered {
-                subject: added.subject.clone(),
-                version: added.version,
-                id: added.id,
-            });
-            // Undo data is recorded after each part instead of returned, so that it survives a later failure.
-            record_completed_part(
-                context,
-                UndoData::Registry { urls: registry.urls(), changes: changes.clone() },
-            );
-        }
-        Ok(None)
-    })
-    .await
-}
-
-/// Names the imports that stay registered after a failure.
-fn with_registered_imports(error: CliError, imports: &[String]) -> CliError {
-    if imports.is_empty() {
-        return error;
-    }
-    error.hint(format!("these imports were registered: {}; remove them with `kr undo`", imports.join(", ")))
+    let reviewed =
+        ChangeRun::review(context, Change::RegisterSchemas(registration).into(), args.change).await?;
+    let mut report = Report::of(rows);
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            for (row, added) in report.items.iter_mut().filter(|row| row.is_new).zip(&sent.versions) {
+                row.version = Some(added.version);
+                row.id = Some(added.id);
+            }
+        })
+        .await?;
+    context.show(&report)
 }
 
 /// Returns an error if the registry would reject one of the files.

@@ -250,14 +250,6 @@ pub async fn similar_subject(registry: &Registry, subject: &str) -> Option<Strin
     Some(format!("did you mean \"{near}\"?"))
 }
 
-/// Returns the failure of one target, unless the error concerns the whole registry.
-pub fn failure(target: &str, error: kr_registry::Error) -> Result<Failure, CliError> {
-    if error.is_unavailable() || error.may_have_been_done() {
-        return Err(error.into());
-    }
-    Ok(Failure::of_service(target, &error))
-}
-
 /// Returns the text of a schema in lines. Registries store JSON in a single one.
 pub fn laid_out(format: Format, text: &str) -> String {
     let is_compact = format != Format::Protobuf && !text.trim().contains('\n');

@@ -83,9 +83,9 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         renewers: args.renewers.clone(),
         lifetime_ms: lifetime,
     };
-    let reviewed = change::review(context, step.into()).await?;
+    let reviewed = ChangeRun::review(context, step.into(), args.change).await?;
     let mut report = Report::default();
-    let token = change::send(context, &reviewed, &args.change, &mut report, |_, _| ()).await?.token;
+    let token = reviewed.send(context, &mut report, |_, _| ()).await?.token;
 
     let allowed = match &token {
         Some(token) => Some(token.max_ms.saturating_sub(token.issued_ms)),

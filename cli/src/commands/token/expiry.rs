@@ -127,7 +127,7 @@ async fn run(
     change: ChangeArgs,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let mut report = Report { applied: Some(!change.dry_run), ..Report::default() };
+    let mut report = change.empty_report();
     let found = find_tokens(tokens, change.dry_run, context, &mut report.failures).await?;
     if found.is_empty() {
         return context.show(&report);
@@ -141,18 +141,19 @@ async fn run(
     };
     let findings =
         found.iter().filter_map(|token| expiry.extension(token, Timestamp::now().as_millisecond())).collect();
-    let reviewed = change::review(context, Intent { findings, ..step.into() }).await?;
+    let reviewed = ChangeRun::review(context, Intent { findings, ..step.into() }, change).await?;
 
     let now_ms = Timestamp::now().as_millisecond();
     let mut notes = Vec::new();
-    change::send(context, &reviewed, &change, &mut report, |report, sent| {
-        for token in &found {
-            let Some(&expires_ms) = sent.expiries_ms.get(&token.id) else { continue };
-            notes.extend(expiry.early_expiry(token, now_ms, expires_ms).map(Finding::note));
-            report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
-        }
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            for token in &found {
+                let Some(&expires_ms) = sent.expiries_ms.get(&token.id) else { continue };
+                notes.extend(expiry.early_expiry(token, now_ms, expires_ms).map(Finding::note));
+                report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
+            }
+        })
+        .await?;
     context.print_findings(&notes);
 
     if change.dry_run {

@@ -63,7 +63,7 @@ published!(AddPartitionsRow, "topic add-partitions");
 pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit, CliError> {
     let assignments = args.assign.as_deref().map_or(Ok(Vec::new()), parse_assignment)?;
     let client = context.client_to_change().await?;
-    let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
+    let mut report = args.change.empty_report();
     let mut found = client.describe_topics(&[&args.topic]).await?;
     Box::pin(confirm_absence(&client, &mut found)).await?;
     let topic = match found.pop() {
@@ -117,15 +117,17 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
         follows_moves: false,
         assignments,
     };
-    let reviewed = change::review(context, Change::AddPartitions(vec![increase]).into()).await?;
+    let reviewed =
+        ChangeRun::review(context, Change::AddPartitions(vec![increase]).into(), args.change).await?;
     let target = Target::Topic(topic.name);
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        if sent.made_by_others.contains(&target) {
-            report.items.iter_mut().for_each(|row| row.partitions_before = wanted);
-        } else if !sent.is_made(&target) {
-            report.items.clear();
-        }
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            if sent.made_by_others.contains(&target) {
+                report.items.iter_mut().for_each(|row| row.partitions_before = wanted);
+            } else if !sent.is_made(&target) {
+                report.items.clear();
+            }
+        })
+        .await?;
     context.show(&report)
 }

@@ -150,7 +150,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         findings: caveats.iter().map(Caveat::finding).collect(),
         ..Change::MoveReplicas(planned).into()
     };
-    let reviewed = change::review(context, intent).await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
 
     // Only with a throttle does the command wait for the end of the reassignments.
     let outcome = match args.throttle {
@@ -158,11 +158,12 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         None => "started",
         Some(_) => "done",
     };
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        let made = moves.iter().filter(|one| sent.is_made(&Target::Partition(one.partition.clone())));
-        report.items = made.map(|one| ReplicationFactorRow::of(one, outcome)).collect();
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            let made = moves.iter().filter(|one| sent.is_made(&Target::Partition(one.partition.clone())));
+            report.items = made.map(|one| ReplicationFactorRow::of(one, outcome)).collect();
+        })
+        .await?;
 
     let adds_replicas = report.items.iter().any(|row| row.to.len() > row.from.len());
     if !is_dry_run && args.throttle.is_none() && adds_replicas {

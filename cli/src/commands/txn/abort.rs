@@ -65,7 +65,7 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         topic?;
     }
 
-    let mut report = Report::<AbortRow> { applied: Some(!args.change.dry_run), ..Report::default() };
+    let mut report = args.change.empty_report::<AbortRow>();
     let partitions = BTreeSet::from([topic_partition.clone()]);
     // Transactions of any age count.
     let last_write_before_ms = i64::MAX;
@@ -89,7 +89,7 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
     })?;
 
     let intent = Intent::from(Change::AbortTransactions(vec![open.clone()]));
-    let reviewed = change::review(context, intent).await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
     let row = AbortRow {
         topic: topic_partition.topic.to_string(),
         partition: topic_partition.partition.0,
@@ -98,8 +98,9 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         start_offset: args.start_offset,
         reason: open.hang_reason().map(|reason| reason.name()),
     };
-    change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |row| {
-        Target::Transaction(topic_partition.clone(), row.producer_id)
-    })
-    .await
+    reviewed
+        .send_rows(context, Report::of(vec![row]), |row| {
+            Target::Transaction(topic_partition.clone(), row.producer_id)
+        })
+        .await
 }

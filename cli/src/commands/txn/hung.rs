@@ -97,14 +97,16 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     }
 
     report.applied = Some(!args.change.dry_run);
-    let reviewed = change::review(context, Change::AbortTransactions(hung.clone()).into()).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        for (open, row) in hung.iter().zip(&mut report.items) {
-            row.aborted = !args.change.dry_run
-                && sent.is_made(&Target::Transaction(open.topic_partition.clone(), open.producer.id));
-        }
-    })
-    .await?;
+    let reviewed =
+        ChangeRun::review(context, Change::AbortTransactions(hung.clone()).into(), args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            for (open, row) in hung.iter().zip(&mut report.items) {
+                row.aborted = !args.change.dry_run
+                    && sent.is_made(&Target::Transaction(open.topic_partition.clone(), open.producer.id));
+            }
+        })
+        .await?;
 
     let exit = context.show(&report)?;
     if report.items.iter().any(|row| row.aborted) {

@@ -87,11 +87,8 @@ pub async fn run(args: &TerminateArgs, context: &mut Context) -> Result<Exit, Cl
         client.hidden(Listing::TransactionPartitions).await;
     }
     let fence = Change::FenceProducer { transactional_id: args.id.clone(), transaction };
-    let reviewed = change::review(context, fence.into()).await?;
-    change::send_rows(context, &reviewed, &args.change, Report::of(vec![row]), |row| {
-        Target::TransactionalId(row.id.clone())
-    })
-    .await
+    let reviewed = ChangeRun::review(context, fence.into(), args.change).await?;
+    reviewed.send_rows(context, Report::of(vec![row]), |row| Target::TransactionalId(row.id.clone())).await
 }
 
 #[cfg(test)]

@@ -1,20 +1,17 @@
 //! `kr undo`: compares the current state with the journal, and undoes a change.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use kr_client::Client;
 use kr_client::journal::JournalEntry;
-use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
+use kr_client::undo::UndoData;
 use kr_connect::Connect;
 use kr_maps::CollectMap;
-use kr_ops::send::Target;
+use kr_ops::connectors::ConnectorSteps;
 use kr_ops::topic::connectors::Workers;
 use kr_ops::undo::connector_secrets::SuppliedSecrets;
-use kr_ops::undo::connectors::ConnectorUndo;
-use kr_ops::undo::entry::{changed_since, check_cluster, find_change, last_change, undo_data_of};
-use kr_ops::undo::leftovers::{self, Leftovers};
+use kr_ops::undo::entry::{check_cluster, find_change, last_change, undo_data_of};
+use kr_ops::undo::planned::PlannedUndo;
 use kr_ops::undo::value::RestoredValue;
-use kr_ops::undo::{connectors, intent, parts, registry, registry_checks, replaced};
+use kr_ops::undo::{connectors, parts, replaced};
 use kr_registry::Registry;
 use kr_text::size::parse_bytes;
 
@@ -107,8 +104,9 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
     let entry = select_change(Some(&args.id), &entries(context)?)?.clone();
     let undo = undo_data_of(&entry)?;
     if let UndoData::Registry { urls, changes } = &undo {
-        let values = registry::values(&select_registry(&entry, urls, context)?, changes).await?;
-        return print(Report::of(values), context);
+        let (planned, _) =
+            PlannedUndo::of_registry(&select_registry(&entry, urls, context)?, &entry, changes).await?;
+        return print(Report::of(planned.values), context);
     }
     if let UndoData::Connectors { urls, changes } = &undo {
         let connect = select_workers(&entry, urls, context)?;
@@ -144,17 +142,66 @@ pub async fn apply(args: ApplyArgs, context: &mut Context) -> Result<Exit, CliEr
         return Err(CliError::usage(format!("{} has changed no connector", entry.id)).hint("omit --secret"));
     }
 
-    match &undo {
-        UndoData::Registry { urls, changes } => {
-            let selected = select_registry(&entry, urls, context)?;
-            apply_to_registry(&args, &entry, (&selected, changes), context).await
-        }
-        UndoData::Connectors { urls, changes } => {
-            let connect = select_workers(&entry, urls, context)?;
-            apply_to_connectors(&args, &entry, (&connect, changes), context).await
-        }
-        _ => apply_to_cluster(&args, &entry, &undo, context).await,
+    let (mut planned, intent) = plan(&args, &entry, &undo, context).await?;
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
+    let mut report = Report::of(std::mem::take(&mut planned.values));
+    let sent = reviewed.send(context, &mut report, |report, sent| planned.fill(report, sent)).await?;
+
+    let changes = &reviewed.intent().changes;
+    planned.report_unsent(&entry.id, &sent, context);
+    if args.change.dry_run && !changes.iter().all(Change::is_of_service) {
+        parts::reject_active_groups(&context.client().await?, &undo, &mut report).await;
+    } else if changes.iter().any(leaves_copies_running) && !report.items.is_empty() {
+        context.status("replicas are being copied; follow the progress with `kr reassign status`");
     }
+    report.failures.append(&mut planned.permanent);
+    let exit = print(report, context)?;
+
+    if let [Change::Connectors(steps)] = changes.as_slice()
+        && exit == Exit::DONE
+        && !args.change.dry_run
+    {
+        wait_for_connectors(steps, context).await?;
+    }
+    Ok(exit)
+}
+
+/// Checks that the server of the change is selected, and plans the undo there.
+async fn plan(
+    args: &ApplyArgs,
+    entry: &JournalEntry,
+    undo: &UndoData,
+    context: &mut Context,
+) -> Result<(PlannedUndo, Intent), CliError> {
+    if let UndoData::Registry { urls, changes } = undo {
+        return PlannedUndo::of_registry(&select_registry(entry, urls, context)?, entry, changes).await;
+    }
+    if let UndoData::Connectors { urls, changes } = undo {
+        let connect = select_workers(entry, urls, context)?;
+        // A port forward can give other workers the same address.
+        check_cluster(entry, connect.worker().await.ok().and_then(|worker| worker.kafka_cluster_id))?;
+        let supplied = secrets::resolve(&args.secrets, changes, context)?;
+        return PlannedUndo::of_connectors(&connect, entry, changes, &supplied).await;
+    }
+
+    check_cluster(entry, cluster_identity(&context.client().await?, &context.environment))?;
+    let client = context.client_to_change().await?;
+    refuse_waiting_run(&client, args, entry, context).await?;
+    let deletes_topics = undo.parts().iter().any(|part| matches!(part, UndoData::DeleteTopics { .. }));
+    let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
+    PlannedUndo::of_cluster(&client, &workers, (entry, undo), &entries(context)?, context).await
+}
+
+fn leaves_copies_running(change: &Change) -> bool {
+    let Change::MoveReplicas(step) = change else { return false };
+    step.how.only_starts && step.moves.iter().any(|one| one.adding().next().is_some())
+}
+
+async fn wait_for_connectors(steps: &ConnectorSteps, context: &mut Context) -> Result<(), CliError> {
+    let goals =
+        steps.actions.iter().filter_map(|(name, action)| Some((name.clone(), action.goal()?))).collect_map();
+    let arrivals = change::connectors::wait(&context.required_connect().await?, &goals).await?;
+    change::connectors::require_reached(&arrivals, &goals, |_| true)
 }
 
 /// Returns the change with this id, or else the last one.
@@ -163,52 +210,6 @@ fn select_change<'a>(id: Option<&str>, entries: &'a [JournalEntry]) -> Result<&'
         None | Some(LAST) => last_change(entries),
         Some(id) => find_change(id, entries),
     }
-}
-
-/// Undoes a change of the Kafka cluster itself, and prints the restored values.
-async fn apply_to_cluster(
-    args: &ApplyArgs,
-    entry: &JournalEntry,
-    undo: &UndoData,
-    context: &mut Context,
-) -> Result<Exit, CliError> {
-    check_cluster(entry, cluster_identity(&context.client().await?, &context.environment))?;
-    let client = context.client_to_change().await?;
-    refuse_waiting_run(&client, args, entry, context).await?;
-    let mut parts = parts::read(&client, undo).await?;
-    let reasons = replaced::mark(&client, entry, &entries(context)?, &mut parts).await?;
-    let mut report =
-        Report { items: parts::values(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
-
-    let Leftovers { permanent: irreversible, replaced_topics, findings } =
-        leftovers::read(&client, entry, undo).await?;
-    let deletes_topics = parts.iter().any(|(part, _)| matches!(part, UndoData::DeleteTopics { .. }));
-    let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
-    let mut intent = intent::of_parts(&client, &workers, entry, &parts, context).await?;
-    intent.findings.extend(changed_since(entry, &report.items, &reasons));
-    intent.findings.extend(findings);
-    let copies_replicas = intent.changes.iter().any(|change| match change {
-        Change::MoveReplicas(step) => {
-            step.how.only_starts && step.moves.iter().any(|one| one.adding().next().is_some())
-        }
-        _ => false,
-    });
-    let reviewed = change::review(context, intent).await?;
-    let sent = change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        report.items = parts::restored(&parts, sent);
-        // These failures keep the change open, so that a later undo can restore these topics.
-        report.failures.extend(replaced_topics.iter().cloned());
-    })
-    .await?;
-
-    parts::report_unsent(&entry.id, &parts, &sent, context);
-    if args.change.dry_run {
-        parts::reject_active_groups(&client, undo, &mut report).await;
-    } else if copies_replicas && !report.items.is_empty() {
-        context.status("replicas are being copied; follow the progress with `kr reassign status`");
-    }
-    report.failures.extend(irreversible);
-    print(report, context)
 }
 
 /// Refuses to undo a run that is paused or between two waves, because it would not notice the undo. A wave can also end
@@ -273,28 +274,6 @@ fn select_registry(
     }
 }
 
-async fn apply_to_registry(
-    args: &ApplyArgs,
-    entry: &JournalEntry,
-    (selected, changes): (&Registry, &[RegistryChange]),
-    context: &mut Context,
-) -> Result<Exit, CliError> {
-    let items = registry::values(selected, changes).await?;
-    let mut findings = Vec::from_iter(changed_since(entry, &items, &BTreeSet::new()));
-    let irreversible = registry::leftovers(selected, entry, changes).await?;
-    registry_checks::require_restorable(selected, &entry.id, changes).await?;
-    findings.extend(registry_checks::side_effects(selected, changes).await?);
-    let reviewed =
-        change::review(context, Intent { findings, ..intent::of_registry(entry, changes) }).await?;
-    let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
-    change::carry_out(context, &reviewed, &args.change, &mut report, async |_, report| {
-        registry::send(selected, changes, report).await.map(|()| None)
-    })
-    .await?;
-    report.failures.extend(irreversible);
-    print(report, context)
-}
-
 /// Returns the selected workers if they are those with these URLs, on which the change was made.
 fn select_workers(entry: &JournalEntry, urls: &[String], context: &mut Context) -> Result<Connect, CliError> {
     if let Some(connect) =
@@ -306,45 +285,6 @@ fn select_workers(entry: &JournalEntry, urls: &[String], context: &mut Context) 
     let option = kr_text::shell::option("--connect-url", &urls);
     let message = format!("{} was made on the workers {urls}, which are not selected", entry.id);
     Err(CliError::new(Kind::Refused, message).hint(format!("select their context, or use {option}")))
-}
-
-async fn apply_to_connectors(
-    args: &ApplyArgs,
-    entry: &JournalEntry,
-    (connect, changes): (&Connect, &BTreeMap<String, ConnectorChange>),
-    context: &mut Context,
-) -> Result<Exit, CliError> {
-    // A port forward can give other workers the same address.
-    check_cluster(entry, connect.worker().await.ok().and_then(|worker| worker.kafka_cluster_id))?;
-    let supplied = secrets::resolve(&args.secrets, changes, context)?;
-    let ConnectorUndo { values: items, steps, mut incomplete } =
-        connectors::plan(connect, &entry.id, changes, &supplied).await?;
-    let actions = steps.actions.clone();
-    let findings = Vec::from_iter(changed_since(entry, &items, &BTreeSet::new()));
-    let reviewed =
-        change::review(context, Intent { findings, ..intent::of_connectors(entry, steps) }).await?;
-
-    let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
-    if !actions.is_empty() {
-        change::carry_out(context, &reviewed, &args.change, &mut report, async |context, report| {
-            let is_of =
-                |value: &RestoredValue, name: &str| value.object == Target::Connector(name.to_owned());
-            // These failures keep the change open, so that a later undo can restore the secrets.
-            report.failures.append(&mut incomplete);
-            change::connectors::send(context, connect, &actions, report, is_of).await
-        })
-        .await?;
-    }
-    report.failures.append(&mut incomplete);
-    let exit = print(report, context)?;
-
-    if exit == Exit::DONE && !args.change.dry_run {
-        let goals =
-            actions.iter().filter_map(|(name, action)| Some((name.clone(), action.goal()?))).collect_map();
-        let arrivals = change::connectors::wait(connect, &goals).await?;
-        change::connectors::require_reached(&arrivals, &goals, |_| true)?;
-    }
-    Ok(exit)
 }
 
 fn print(report: Report<RestoredValue>, context: &mut Context) -> Result<Exit, CliError> {

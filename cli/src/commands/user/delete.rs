@@ -83,6 +83,6 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
 
     let credentials = report.items.iter().map(|row| (row.name.clone(), row.what)).collect();
     let intent = Intent::from(Change::DeleteCredentials(credentials));
-    let reviewed = change::review(context, intent).await?;
-    change::send_rows(context, &reviewed, &args.change, report, |row| Target::User(row.name.clone())).await
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
+    reviewed.send_rows(context, report, |row| Target::User(row.name.clone())).await
 }

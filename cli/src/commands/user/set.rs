@@ -102,14 +102,16 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     // A generated password is shown only once.
     context.check_view(&report)?;
 
-    let reviewed = change::review(context, Change::SetCredentials(credentials).into()).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        // The rows may hold the generated password, which is shown only if every mechanism was set.
-        if !sent.failures.is_empty() {
-            report.items.clear();
-        }
-    })
-    .await?;
+    let reviewed =
+        ChangeRun::review(context, Change::SetCredentials(credentials).into(), args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            // The rows may hold the generated password, which is shown only if every mechanism was set.
+            if !sent.failures.is_empty() {
+                report.items.clear();
+            }
+        })
+        .await?;
 
     let shown = context.show(&report);
     if let Some(generated) = report.items.iter().find_map(|row| row.password.as_ref())

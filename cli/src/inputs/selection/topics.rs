@@ -85,7 +85,7 @@ impl TopicSelection {
             let is_unmatched =
                 |pattern: &NamePattern| topics.iter().all(|topic| !pattern.matches(&topic.name));
             let unmatched = names.iter().zip(&patterns).filter(|(_, pattern)| is_unmatched(pattern));
-            context.unmatched_patterns = unmatched.map(|(name, _)| name.clone()).collect();
+            unmatched.for_each(|(name, _)| context.note(format!("no topic matches \"{name}\"")));
         }
         if self.is_for_deletion && !with_internal {
             leave_out_system_topics(&mut topics, &patterns, context);

@@ -21,7 +21,7 @@ use kr_text::local_time::parse_time;
 use super::output::{GROUP, PARTITION, ScriptTable, TOPIC, aborted};
 use super::selection::{selected_groups, topic_choices};
 use crate::args::{ChangeArgs, ConfirmArgs};
-use crate::change;
+use crate::change::ChangeRun;
 use crate::commands::group::offsets_file;
 use crate::error::CliError;
 use crate::inputs::files::read_text;
@@ -64,16 +64,17 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let mut report = Report { applied: None, failures, items: Vec::new() };
     if !changes.is_empty() {
         let intent = commit::intent("reset the offsets of", Change::SetOffsets, &changes);
-        let reviewed = change::review(&mut call.context, intent).await?;
         let args = ChangeArgs {
             dry_run: !reset.executes,
             confirm: ConfirmArgs { yes: true },
             ..ChangeArgs::default()
         };
-        change::send(&mut call.context, &reviewed, &args, &mut report, |report, sent| {
-            report.items = commit::rows(&changes, sent);
-        })
-        .await?;
+        let reviewed = ChangeRun::review(&mut call.context, intent, args).await?;
+        reviewed
+            .send(&mut call.context, &mut report, |report, sent| {
+                report.items = commit::rows(&changes, sent);
+            })
+            .await?;
     }
 
     reset.print(call, report.items, is_terminal)?;

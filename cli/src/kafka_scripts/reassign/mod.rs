@@ -21,7 +21,7 @@ use kr_wire::ids::NodeId;
 
 use super::call::{Call, ScriptError};
 use crate::args::{ChangeArgs, ConfirmArgs};
-use crate::change::{self, Reviewed};
+use crate::change::ChangeRun;
 use crate::error::CliError;
 use crate::inputs::files::read_text;
 
@@ -92,9 +92,10 @@ fn plural(count: usize) -> &'static str {
 }
 
 /// Reviews a change. As in Kafka, throttles stay until `--verify` or `--cancel` clears them in a step of its own.
-async fn review(call: &mut Call, change: Change) -> Result<Reviewed, CliError> {
+async fn review(call: &mut Call, change: Change) -> Result<ChangeRun, CliError> {
     let intent = Intent { keeps_throttles: true, ..change.into() };
-    change::review(&mut call.context, intent).await
+    let args = change_args(call);
+    ChangeRun::review(&mut call.context, intent, args).await
 }
 
 /// Returns the consent to a change. The option that selects the action counts as confirmation.
@@ -107,16 +108,16 @@ fn change_args(call: &Call) -> ChangeArgs {
 }
 
 /// Sends a change, and returns its failures.
-async fn send(call: &mut Call, reviewed: &Reviewed) -> Result<Vec<Failure>, CliError> {
-    let args = change_args(call);
+async fn send(call: &mut Call, reviewed: &ChangeRun) -> Result<Vec<Failure>, CliError> {
     let mut report = Report::default();
-    change::send(&mut call.context, reviewed, &args, &mut report, |report, sent| {
-        // A move that finishes before it is cancelled is no failure.
-        sent.accept(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
-        // The journal tells a partial failure from a complete one by the items.
-        report.items.extend(sent.has_effect.then_some(()));
-    })
-    .await?;
+    reviewed
+        .send(&mut call.context, &mut report, |report, sent| {
+            // A move that finishes before it is cancelled is no failure.
+            sent.accept(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
+            // The journal tells a partial failure from a complete one by the items.
+            report.items.extend(sent.has_effect.then_some(()));
+        })
+        .await?;
     Ok(report.failures)
 }
 

@@ -1,9 +1,11 @@
 //! Judges every changing command on equal dev clusters, by rules that know no command.
 //!
-//! [`lost_responses`] compares a run that loses a response with an undisturbed one. [`reviews`] compares the dry run, the
-//! question and the real difference. The commands are in `cases.txt`. `KR_TEST_CASES=all` runs all of them.
+//! [`lost_responses`] compares a run that loses a response with an undisturbed one, and [`interruptions`] one that gets a
+//! signal. [`reviews`] compares the dry run, the question and the real difference. The commands are in `cases.txt`.
+//! `KR_TEST_CASES=all` runs all of them.
 
 mod cases;
+mod interruptions;
 mod lost_responses;
 #[expect(dead_code, reason = "the tests in `it` use the rest")]
 #[path = "../../it/connect/worker.rs"]

@@ -1,15 +1,16 @@
-//! Records the writing requests of a command, and loses the response to one of them.
+//! Records the writing requests of a command, and loses or delays the response to one of them.
 //!
 //! A request counts as a write unless it is known to read, so that a new API cannot be forgotten.
 
 use std::fmt;
 use std::io::{BufRead, BufReader};
 use std::process::{ChildStdout, Output, Stdio};
+use std::time::Duration;
 
 use serde_json::Value;
 
 use super::twin::Twin;
-use crate::words;
+use crate::{signal, within, words};
 
 /// Parts of the names of APIs that only read.
 const READING_APIS: [&str; 9] = [
@@ -25,6 +26,8 @@ const READING_APIS: [&str; 9] = [
 ];
 /// Name of a missing topic. The request for it marks the end of a trace.
 const END_OF_TRACE: &str = "end-of-trace";
+/// Time in which a command sends any of its requests, even on a busy machine.
+const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Kind of request: an API of Kafka, or an HTTP method with a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,23 +80,49 @@ pub fn run_traced(twin: &Twin, line: &str) -> (Output, Vec<Request>) {
 
 /// Runs a shell command and loses the response to a request. Returns `None` if the command does not send it.
 pub fn run_losing(twin: &Twin, line: &str, request: &Request) -> Option<Output> {
+    disturb(twin, request, "--close after");
+    let output = twin.run(line);
+    was_disturbed(twin, request).then_some(output)
+}
+
+/// Runs a command, and sends it a signal while it waits for the response to a request. Returns false if the command does
+/// not send that request.
+pub fn run_interrupted(twin: &Twin, line: &str, request: &Request, signal_name: &str) -> bool {
+    twin.worker.server().delays_response = true;
+    disturb(twin, request, "--delay 10m");
+    let mut command = twin.shell(&format!("exec {line}"));
+    let mut command = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("sh runs");
+
+    let is_waiting = within(PATIENCE, || was_disturbed(twin, request));
+    signal(signal_name, command.id().into());
+    command.wait().expect("the process ends");
+    is_waiting
+}
+
+/// Applies an action of `kr dev fault add` to a request. The worker has its own way to withhold a response.
+fn disturb(twin: &Twin, request: &Request, action: &str) {
     let selection = match &request.endpoint {
         Endpoint::Kafka(api) => format!("--api={api}"),
         Endpoint::Registry(path) => format!("--schema-registry={path}"),
         Endpoint::Worker(path) => {
             twin.worker.server().requests.clear();
             twin.worker.server().loss = Some((path.clone(), request.earlier));
-            let output = twin.run(line);
-            return twin.worker.server().loss.is_none().then_some(output);
+            return;
         }
     };
-
     twin.done(&format!(
-        "kr dev fault add --from kr --once --close after '{selection}' --skip {}",
+        "kr dev fault add --from kr --once {action} '{selection}' --skip {}",
         request.earlier
     ));
-    let output = twin.run(line);
-    twin.run("kr dev fault wait --timeout 0").status.success().then_some(output)
+}
+
+fn was_disturbed(twin: &Twin, request: &Request) -> bool {
+    match request.endpoint {
+        Endpoint::Worker(_) => twin.worker.server().loss.is_none(),
+        Endpoint::Kafka(_) | Endpoint::Registry(_) => {
+            twin.run("kr dev fault wait --timeout 0").status.success()
+        }
+    }
 }
 
 fn read_trace(stdout: ChildStdout) -> Vec<(Endpoint, bool)> {

@@ -72,9 +72,15 @@ impl Twin {
 
     /// Runs shell commands in the home directory, until one fails.
     pub fn run(&self, script: &str) -> Output {
+        self.shell(script).output().expect("sh runs")
+    }
+
+    /// Returns the process for [`Twin::run`].
+    pub fn shell(&self, script: &str) -> Command {
         let mut shell = Command::new("sh");
         shell.args(["-ec", script]).env_clear().envs(self.variables()).current_dir(self.user.home.path());
-        shell.stdin(Stdio::null()).output().expect("sh runs")
+        shell.stdin(Stdio::null());
+        shell
     }
 
     /// Returns the standard output of shell commands, which must succeed.
@@ -101,10 +107,15 @@ impl Twin {
 
     /// Returns the state as soon as it is the expected one, or else the last reading.
     pub fn state_after_waiting_for(&self, expected: &State) -> State {
+        self.state_after_waiting_until(|state| state == expected)
+    }
+
+    /// Returns the state as soon as it meets a condition, or else the last reading.
+    pub fn state_after_waiting_until(&self, is_expected: impl Fn(&State) -> bool) -> State {
         let mut state = State::new();
         within(PROPAGATION, || {
             state = self.read_state();
-            state == *expected
+            is_expected(&state)
         });
         state
     }

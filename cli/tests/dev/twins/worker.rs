@@ -1,4 +1,4 @@
-//! HTTP server for the mock Connect worker. It can do the work of a request, and then close the connection.
+//! HTTP server for the mock Connect worker. It can do the work of a request, and then withhold the response.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -19,6 +19,8 @@ pub struct Server {
     pub requests: Vec<String>,
     /// Request whose response is still to be lost, and the number of equal ones that pass first.
     pub loss: Option<(String, usize)>,
+    /// True if the connection of that request stays open until the client closes it.
+    pub delays_response: bool,
 }
 
 impl Worker {
@@ -67,6 +69,10 @@ fn answer(mut stream: &TcpStream, server: &Mutex<Server>) -> io::Result<()> {
     server.requests.push(request.clone());
     if server.loss == Some((request, earlier)) {
         server.loss = None;
+        if server.delays_response {
+            drop(server);
+            stream.read_to_end(&mut Vec::new())?;
+        }
         return Ok(());
     }
 

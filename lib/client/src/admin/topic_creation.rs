@@ -54,7 +54,8 @@ impl Client {
         Ok(results?.into_iter().map(settle).collect())
     }
 
-    async fn taken_names(&self, topics: &[NewTopic]) -> TakenNames {
+    /// Returns true for each of these names that a topic has, and false for each free one. The others are unknown.
+    pub async fn taken_names(&self, topics: &[NewTopic]) -> TakenNames {
         let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
         let build = |_| metadata_request(Topics::Named(&names));
         let wait = self.options().deadline.limit(self.options().request_timeout.min(self.options().timeout));

@@ -141,7 +141,12 @@ impl TargetSchemas {
             // A breaking change may need the level NONE for a moment.
             if level.is_some() || has_breaking_change(source, &source.stored[index].subject) {
                 let after = level.map(|level| level.name().to_owned());
-                levels.push(CompatibilityLevel { target: subject.clone(), before: None, after });
+                levels.push(CompatibilityLevel {
+                    subject: Some(subject.clone()),
+                    target: subject.clone(),
+                    before: None,
+                    after,
+                });
             }
             self.levels.extend(level.map(|level| (subject.clone(), level)));
             subjects.push(subject);
@@ -149,7 +154,7 @@ impl TargetSchemas {
         let levels = (!levels.is_empty()).then_some(Change::SetCompatibility(levels));
         let superseded = self.superseded(source, &needed).await?;
         self.announced.extend(superseded.iter().map(|found| found.subject.clone()));
-        Ok((levels.into_iter().chain([Change::RegisterSchemas(subjects)]).collect(), superseded))
+        Ok((levels.into_iter().chain([Change::CopySchemas(subjects)]).collect(), superseded))
     }
 
     /// Returns the subjects whose latest version gives way to one of the `needed` schemas that may be older, or that the

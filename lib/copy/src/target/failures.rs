@@ -88,10 +88,9 @@ pub(super) fn unknown_gap(partition: &TopicPartition, start: i64) -> Failure {
 }
 
 /// Returns the failure for a topic that the target does not create.
-pub(super) fn not_created(topic: &NewTopic, error: &Error) -> Failure {
-    let failure = Failure::of(&topic.name, error);
+pub(super) fn not_created(topic: &NewTopic, failure: Failure) -> Failure {
     let named = topic.configs.keys().filter(|key| failure.message.contains(*key)).max_by_key(|key| key.len());
-    let hint = match (error.code(), named) {
+    let hint = match (failure.code.map(ErrorCode), named) {
         // A response was lost, or another client was faster. The next run examines the topic.
         (Some(ErrorCode::TOPIC_ALREADY_EXISTS), _) => "run the command again".to_owned(),
         (Some(ErrorCode::INVALID_CONFIG | ErrorCode::POLICY_VIOLATION), Some(key)) => {

@@ -10,7 +10,7 @@ use kr_ops::change::{Change, PartitionIncrease};
 use kr_ops::config::key_change::KeyChange;
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Observer, warn_each};
-use kr_ops::send::{Target, alter_topics};
+use kr_ops::send::{Target, send_for_copy};
 use kr_ops::topic::retention::{TopicConfigs, configs_to_keep_as_much, limit};
 
 use super::ClusterCopy;
@@ -218,8 +218,7 @@ impl ClusterCopy {
         let mut failed = Vec::new();
         let mut warnings = Vec::new();
         for change in self.following_changes() {
-            let (sent, undo) = alter_topics(&self.client, &change).await?;
-            undo.into_iter().for_each(|part| self.add_undo(part, observer));
+            let sent = send_for_copy(&self.client, &change, observer).await?;
             for (target, failure) in sent.failures {
                 failed.push(target);
                 warnings.push(failure.message);

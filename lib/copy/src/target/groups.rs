@@ -12,7 +12,7 @@ use kr_ops::group::changeable::{ChangeableGroup, find_changeable_groups};
 use kr_ops::group::reset::changes::{GroupChange, offsets_of};
 use kr_ops::group::reset::commit;
 use kr_ops::group::reset::offset_change::OffsetChange;
-use kr_ops::observer::{Event, Observer, warn_each};
+use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::Failure;
 use kr_ops::resend::translate_metadata;
 use kr_text::count::counted;
@@ -170,7 +170,7 @@ impl ClusterCopy {
         changes.retain(|change| !change.rows.is_empty());
         // The entries are written before the commits, so that a later run recognizes these offsets as its own.
         self.topics.values_mut().try_for_each(|topic| topic.with_progress(ProgressFile::flush))?;
-        self.send_commits(&changes, &unchanged, observer).await;
+        self.send_commits(&changes, &unchanged, observer).await?;
         Ok(())
     }
 
@@ -254,16 +254,8 @@ impl ClusterCopy {
         changes: &[GroupChange],
         unchanged: &[OffsetChange],
         observer: &mut dyn Observer,
-    ) {
-        let mut events = Vec::new();
-        let sent = commit::send(&self.client, changes, &mut events).await;
-        let parts = events
-            .into_iter()
-            .filter_map(|event| if let Event::PartCompleted(undo) = event { Some(undo) } else { None });
-        parts
-            .reduce(kr_client::undo::UndoData::and)
-            .into_iter()
-            .for_each(|undo| self.add_undo(undo, observer));
+    ) -> Result<(), OpsError> {
+        let sent = commit::send(&self.client, changes, observer).await?;
         self.tally.failures.extend(sent.failures);
         let rows = sent.items.iter().chain(unchanged);
         let set = rows.map(|row| ((&*row.group, &*row.topic, row.partition), row.new)).collect_map();
@@ -273,6 +265,7 @@ impl ClusterCopy {
                 offset.target.is_some()
             });
         }
+        Ok(())
     }
 }
 

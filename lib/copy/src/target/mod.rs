@@ -27,12 +27,12 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::admin::TopicPartition;
-use kr_client::undo::UndoData;
 use kr_ops::change::{Change, CopiedTopic, Intent, RecordCopy, SkippedRecords, SupersededSchema};
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Event, Observer, warn_each};
 use kr_ops::report::{Failure, Report};
 use kr_ops::topic::retention::TopicConfigs;
+use kr_ops::undo::log::UndoEvent;
 use kr_registry::Registry;
 use kr_text::count::counted;
 use kr_wire::ids::ProducerId;
@@ -123,8 +123,6 @@ pub struct ClusterCopy {
     /// Records of the target that these groups skip, according to the plan.
     skips: Vec<SkippedRecords>,
     tally: Tally,
-    /// Undo data of all parts so far.
-    undo: Vec<UndoData>,
 }
 
 impl ClusterCopy {
@@ -162,7 +160,6 @@ impl ClusterCopy {
             groups: BTreeMap::new(),
             skips: Vec::new(),
             tally,
-            undo: Vec::new(),
         };
         copy.seen_topics = copy.read_seen_topics()?;
         copy.plan_topics(observer).await?;
@@ -327,25 +324,17 @@ impl ClusterCopy {
     }
 
     /// Tells the journal how many records the new topics have got, so that an undo can see if others have written since.
-    fn note_written_records(&mut self, observer: &mut dyn Observer) {
-        let Some(UndoData::DeleteTopics { topics: created, written }) = self.undo.first_mut() else { return };
-        for topic in self.topics.values().filter(|topic| created.contains_key(&topic.name)) {
+    fn note_written_records(&self, observer: &mut dyn Observer) {
+        let written = self.topics.values().filter(|topic| topic.new.is_some()).map(|topic| {
             let ends = topic.progress.state.partitions.values().map(|partition| partition.target_end);
-            written.insert(topic.name.clone(), ends.sum());
-        }
-        observer.notify(Event::Intent(UndoData::Parts { parts: self.undo.clone() }));
+            (topic.name.clone(), ends.sum())
+        });
+        observer.record(UndoEvent::Written(written.collect()));
     }
 
     fn report_schemas(&mut self, observer: &mut dyn Observer) {
         let target = self.source.converter.schemas.as_mut().and_then(|schemas| schemas.target.as_mut());
         target.into_iter().for_each(|target| target.report_versions(observer));
-    }
-
-    fn add_undo(&mut self, part: UndoData, observer: &mut dyn Observer) {
-        if !part.is_empty() {
-            self.undo.push(part);
-            observer.notify(Event::Intent(UndoData::Parts { parts: self.undo.clone() }));
-        }
     }
 
     fn is_same_cluster(&self) -> bool {

@@ -7,14 +7,15 @@ use std::path::Path;
 use kr_client::ErrorCode;
 use kr_client::admin::{AclOperation, ConfigDetail, ConfigEntry, ConfigTarget, NewTopic};
 use kr_client::cluster_view::Topic;
-use kr_client::undo::UndoData;
 use kr_kafka::configs::is_same_value;
 use kr_maps::CollectMap;
+use kr_ops::change::Change;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::manifest::local_copy::is_foreign_config;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, failures};
 use kr_ops::review::copies::describe_misplaced_keys;
+use kr_ops::send::send_for_copy;
 use kr_ops::topic::retention::{CLEANUP_POLICY, TopicConfigs, configs_to_keep_as_much};
 use kr_os::errors::too_many_open_files;
 use kr_text::count::counted;
@@ -343,7 +344,7 @@ impl ClusterCopy {
                 true
             }
             _ => {
-                let failure = not_created(new, error);
+                let failure = not_created(new, Failure::of(&new.name, error));
                 self.drop_topic(source, failure);
                 false
             }
@@ -393,26 +394,18 @@ impl ClusterCopy {
         }
 
         let sources = self.sources_by_target();
-        let mut created = BTreeMap::new();
-        for (name, result) in self.client.create_topics(&new, false).await? {
-            let Some(source) = sources.get(&name) else { continue };
-            match result {
-                Ok(topic) => {
-                    let id = topic.id.map(|id| id.to_string());
-                    if let Some(target) = self.topics.get_mut(source) {
-                        target.progress.restart(id.clone());
-                    }
-                    created.insert(name, id);
-                }
-                Err(error) => {
-                    if let Some(topic) = new.iter().find(|topic| topic.name == name) {
-                        self.drop_topic(source, not_created(topic, &error));
-                    }
-                }
+        let sent = send_for_copy(&self.client, &Change::CreateTopics(new.clone()), observer).await?;
+        for (name, created) in sent.topics {
+            if let Some(target) = sources.get(&name).and_then(|source| self.topics.get_mut(source)) {
+                target.progress.restart(created.id.map(|id| id.to_string()));
             }
         }
-
-        self.add_undo(UndoData::DeleteTopics { topics: created, written: BTreeMap::new() }, observer);
+        for (_, failure) in sent.failures {
+            let topic = new.iter().find(|topic| topic.name == failure.target);
+            if let Some((topic, source)) = topic.zip(sources.get(&failure.target)) {
+                self.drop_topic(source, not_created(topic, failure));
+            }
+        }
         Ok(())
     }
 }

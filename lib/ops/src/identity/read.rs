@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, GroupType, QuotaEntity};
+use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, ErrorCode};
 use kr_connect::Connect;
 use kr_maps::CollectMap;
@@ -29,6 +30,21 @@ pub struct Servers {
 }
 
 impl Servers {
+    /// Returns the guards of their requests.
+    pub fn guards(&self) -> impl Iterator<Item = &Guard> {
+        let of_client = self.client.iter().map(|client| &*client.options().guard);
+        of_client
+            .chain(self.registry.iter().map(Registry::guard))
+            .chain(self.connect.iter().map(Connect::guard))
+    }
+
+    /// Lets the guards pass operations that the user has confirmed.
+    pub fn consent(&self, operations: &[Operation]) {
+        for operation in operations {
+            self.guards().for_each(|guard| guard.consent(*operation));
+        }
+    }
+
     pub(super) async fn identities(&self, changes: &[Change]) -> Found {
         let targets = targets(changes);
         let mut found = Found::new();

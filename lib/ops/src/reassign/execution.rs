@@ -46,7 +46,7 @@ impl Default for ExecutionOptions {
 }
 
 /// Files and safety rules of the process that runs a plan.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct ExecutionEnvironment {
     /// File that keeps the previous throttles until they are restored.
     pub throttle_file: Option<PathBuf>,

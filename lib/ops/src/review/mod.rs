@@ -41,13 +41,13 @@ pub mod wait;
 use kr_client::safety::Operation;
 
 pub use self::access::check_password;
-use self::state::State;
+use self::state::{OldTopics, State};
 pub use self::users::mistaken_entity;
 use self::verdict::Step;
 pub use self::verdict::{Review, Risk, override_hint};
 use crate::change::{Change, Intent, Source};
 use crate::error::OpsError;
-use crate::finding::FindingType;
+use crate::finding::{Finding, FindingType, Loss};
 use crate::identity::Identities;
 
 /// Changes with their review. Only these can be sent, and they cannot be edited any more.
@@ -55,12 +55,18 @@ pub struct Reviewed {
     intent: Intent,
     review: Review,
     identities: Identities,
+    old_topics: OldTopics,
 }
 
 impl Reviewed {
     /// Reviews the changes for a cluster in this state.
     pub fn of(state: &State, intent: Intent) -> Self {
-        Self { review: review(state, &intent), intent, identities: state.identities.clone() }
+        Self {
+            review: review(state, &intent),
+            intent,
+            identities: state.identities.clone(),
+            old_topics: state.old_topics.clone(),
+        }
     }
 
     /// Returns the changes.
@@ -76,6 +82,10 @@ impl Reviewed {
     /// Returns the ids of the reviewed topics.
     pub fn identities(&self) -> &Identities {
         &self.identities
+    }
+
+    pub(crate) fn old_topics(&self) -> &OldTopics {
+        &self.old_topics
     }
 
     /// Fails with exit code 6 if the changes are refused.
@@ -138,6 +148,14 @@ fn apply_findings(intent: &Intent, review: &mut Review) {
         review.raise(Risk::Lossy);
     }
 
+    // Without a journal, a change that needs no confirmation otherwise must still work, as in a read-only container.
+    if let Some(reason) = &intent.journal_failure {
+        let text = format!("`kr undo` cannot revert this change: {reason}");
+        let is_lossy = review.risk == Risk::Lossy;
+        let finding = if is_lossy { Finding::consequence(Loss::Undo, text) } else { Finding::note(text) };
+        review.report([finding.unsaved().hint("set XDG_STATE_HOME to a writable directory")]);
+    }
+
     let takes_any_input = is_script || intent.undoes.is_some();
     review.refuse_mistakes(|mistake| {
         intent.overrides.contains(mistake) || takes_any_input && mistake.is_wrong_input()
@@ -194,7 +212,14 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::UnregisterController(id) => {
             nodes::unregister("controller", *id, Operation::CONTROLLER_UNREGISTER)
         }
-        Change::RegisterSchemas(subjects) => schemas::register(subjects),
+        Change::RegisterSchemas(registration) => {
+            let new = registration.parts().iter().filter(|part| part.version.is_none());
+            schemas::register(new.map(|part| part.subject.clone()).collect())
+        }
+        Change::CopySchemas(subjects) => schemas::register(subjects.clone()),
+        Change::RestoreSchemas(versions) => {
+            schemas::register(versions.iter().map(|(subject, _)| subject.clone()).collect())
+        }
         Change::DeleteSchemas(deleted) => schemas::delete(deleted),
         Change::SetCompatibility(levels) => schemas::set_compatibility(levels),
         Change::Connectors(steps) => connectors::change(steps, review),

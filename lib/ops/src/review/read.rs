@@ -39,6 +39,7 @@ use crate::identity::Identities;
 use crate::partition::observe;
 use crate::reassign::disk_demand::Disks;
 use crate::reassign::throttle;
+use crate::topic::deletion::definitions;
 use crate::topic::lookup::existing_topics;
 use crate::topic::measure::{self, Ends};
 use crate::topic::usage::known_readers;
@@ -78,8 +79,14 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
         match change {
             Change::CreateTopics(topics) => {
                 require_numbers(client, topics).await?;
-                read_defaults(client, topics, &mut state).await;
+                let (free_names, ()) =
+                    tokio::join!(free_names(client, topics), read_defaults(client, topics, &mut state));
+                state.old_topics.free_names.extend(free_names);
                 read_fenced_brokers(client, topics, &mut state).await;
+            }
+            Change::DeleteTopics(topics) => {
+                let topics: Vec<Topic> = topics.iter().map(|(topic, _)| topic.clone()).collect();
+                state.old_topics.definitions.extend(definitions(client, &topics).await);
             }
             Change::AddPartitions(_) => {
                 let topics = Vec::from_iter(change.topics());
@@ -334,6 +341,12 @@ async fn read_defaults(client: &Client, topics: &[NewTopic], state: &mut State) 
     let (mut configs, _) =
         optional(client, kr_collect::configs(client, &[ConfigTarget::Broker(broker)], Some(KEYS))).await;
     state.defaults = configs.pop_first().unwrap_or_default().1;
+}
+
+/// Returns the names of the new topics that are known to be free.
+async fn free_names(client: &Client, topics: &[NewTopic]) -> Vec<String> {
+    let taken = client.taken_names(topics).await;
+    taken.into_iter().filter(|(_, is_taken)| !is_taken).map(|(name, _)| name).collect()
 }
 
 /// Returns those of these topics that are known to have no records.

@@ -5,22 +5,20 @@ use kr_text::count::counted;
 use kr_text::list::comma_separated;
 
 use super::verdict::{Risk, Step};
-use crate::change::{CompatibilityLevel, DeletedSchemas};
+use crate::change::CompatibilityLevel;
+use crate::schema_deletion::DeletedSchemas;
 
-pub fn register(subjects: &[String]) -> Step {
+pub fn register(subjects: Vec<String>) -> Step {
+    let action = format!("register {}", counted(subjects.len(), "schema"));
     Step {
         effects: subjects.iter().map(|subject| format!("{subject} gets a new version")).collect(),
-        targets: subjects.to_vec(),
-        ..Step::new(
-            format!("register {}", counted(subjects.len(), "schema")),
-            Operation::SCHEMA_REGISTER,
-            Risk::Routine,
-        )
+        targets: subjects,
+        ..Step::new(action, Operation::SCHEMA_REGISTER, Risk::Routine)
     }
 }
 
 pub fn delete(deleted: &[DeletedSchemas]) -> Step {
-    let effect = |DeletedSchemas { target, ids, is_permanent }: &DeletedSchemas| {
+    let effect = |DeletedSchemas { target, ids, is_permanent, .. }: &DeletedSchemas| {
         let result = match is_permanent {
             true => format!(
                 "records with the ids {} become unreadable, unless another subject has them",
@@ -41,7 +39,7 @@ pub fn delete(deleted: &[DeletedSchemas]) -> Step {
 
 pub fn set_compatibility(levels: &[CompatibilityLevel]) -> Step {
     let changing = || levels.iter().filter(|level| level.before != level.after);
-    let effect = |CompatibilityLevel { target, before, after }: &CompatibilityLevel| {
+    let effect = |CompatibilityLevel { target, before, after, .. }: &CompatibilityLevel| {
         let [from, to] = [before, after].map(|level| level.as_deref().unwrap_or("the default"));
         format!("{target}: {from} -> {to}")
     };

@@ -16,6 +16,7 @@ use crate::acl::right::Right;
 use crate::identity::Identities;
 use crate::partition::observe::Replicas;
 use crate::reassign::disk_demand::Disks;
+use crate::topic::deletion::Definitions;
 use crate::topic::readers::Reader;
 
 /// State of a cluster, as far as the changes need it.
@@ -57,6 +58,17 @@ pub struct State {
     pub access: AccessState,
     /// Ids of the topics that the changes are meant for.
     pub identities: Identities,
+    /// Data for the undo that the changes do not contain.
+    pub old_topics: OldTopics,
+}
+
+/// Topics to create or delete, as they are before the changes.
+#[derive(Clone, Debug, Default)]
+pub struct OldTopics {
+    /// Definitions of the topics to delete.
+    pub definitions: Definitions,
+    /// Names of the topics to create that are known to be free. An undo must never delete another one.
+    pub free_names: BTreeSet<String>,
 }
 
 impl Default for State {
@@ -80,6 +92,7 @@ impl Default for State {
             hides_offsets: false,
             access: AccessState::default(),
             identities: Identities::default(),
+            old_topics: OldTopics::default(),
         }
     }
 }

@@ -202,6 +202,7 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
     }
 
     review.report(topics.iter().filter_map(|(topic, _)| lost_state(&topic.name)));
+    review.report(topics.iter().filter_map(|(topic, _)| lost_definition(&topic.name, state)));
 
     if state.facts.profile.follows(Rule::DeletesInBackground) {
         review.report(topics.iter().filter_map(|(topic, _)| delayed_deletion(topic, state)));
@@ -215,6 +216,12 @@ pub(super) fn lost_state(topic: &str) -> Option<Finding> {
     let text =
         format!("\"{topic}\" has the name of an internal topic of {owner}, which would lose its state");
     Some(Finding::consequence(Loss::ApplicationState, text))
+}
+
+fn lost_definition(topic: &str, state: &State) -> Option<Finding> {
+    let reason = state.old_topics.definitions.get(topic)?.as_ref().err()?;
+    let text = format!("an undo cannot create topic \"{topic}\" again: {reason}");
+    Some(Finding::consequence(Loss::Undo, text).unsaved())
 }
 
 fn delayed_deletion(topic: &Topic, state: &State) -> Option<Finding> {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ChangeWait, TopicPartition};
 use kr_client::cluster_view::Partition;
+use kr_client::undo::UndoData;
 use kr_client::{Client, Error, ErrorCode};
 use kr_health::Replication;
 use kr_maps::CollectMap;
@@ -22,6 +23,7 @@ use crate::reassign::throttle::Throttler;
 use crate::reassign::throttle_alarm::ThrottleAlarm;
 use crate::report::{Failure, Report, failures};
 use crate::topic::lookup::existing_topics;
+use crate::undo::log::UndoEvent;
 
 /// Execution of a plan.
 pub(crate) struct PlanExecution<'a> {
@@ -46,9 +48,11 @@ impl PlanExecution<'_> {
             self.step.how.wave.and_then(|size| usize::try_from(size).ok()).unwrap_or(self.step.moves.len());
         let mut waves = self.step.moves.chunks(size.max(1));
         let earlier = undo::of_earlier_runs(self.step);
-        observer
-            .notify(Event::Planned(earlier.clone().and(undo::of_moves(self.step, self.step.moves.iter()))));
-        observer.notify(Event::PartCompleted(earlier));
+        observer.record(UndoEvent::Planned(vec![
+            earlier.clone(),
+            undo::of_moves(self.step, self.step.moves.iter()),
+        ]));
+        observer.record(UndoEvent::Completed(vec![earlier]));
 
         let mut plan_progress = PlanProgress::new(&self.step.moves, waves.len());
         while let Some(wave) = waves.next() {
@@ -62,10 +66,10 @@ impl PlanExecution<'_> {
                 Box::pin(self.identities.check_step(self.client, &names, wave)).await?;
             }
 
-            observer.notify(Event::PartStarted(undo::of_moves(self.step, wave.iter())));
+            observer.record(UndoEvent::Started(undo::of_moves(self.step, wave.iter())));
             let started = self.start(wave, report).await?;
             drop(lock);
-            observer.notify(Event::PartCompleted(undo::of_moves(self.step, started.iter().copied())));
+            observer.record(UndoEvent::Completed(vec![self.undo_of_wave(wave, &started, report)]));
             if self.step.how.only_starts {
                 report.items.extend(started.into_iter().cloned());
                 continue;
@@ -87,6 +91,14 @@ impl PlanExecution<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Returns the undo of the moves that have started, and of those whose outcome is unknown.
+    fn undo_of_wave(&self, wave: &[Move], started: &[&Move], report: &Report<Move>) -> UndoData {
+        let unknown = report.failures.iter().filter(|failure| failure.is_unknown_outcome());
+        let mut names: BTreeSet<String> = unknown.map(|failure| failure.target.clone()).collect();
+        names.extend(started.iter().map(|change| change.partition.to_string()));
+        undo::of_moves(self.step, wave.iter().filter(|change| names.contains(&change.partition.to_string())))
     }
 
     /// Starts a wave with its moves between log directories, and returns the moves that have started. The others are added to

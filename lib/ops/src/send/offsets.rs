@@ -9,8 +9,9 @@ use kr_maps::CollectMap;
 
 use super::{Sent, Target, undo};
 use crate::change::GroupOffsets;
-use crate::observer::{Event, Observer};
+use crate::observer::Observer;
 use crate::report::Failure;
+use crate::undo::log::UndoEvent;
 
 /// Errors of a commit for a group that has members.
 const ACTIVE: [ErrorCode; 5] = [
@@ -32,6 +33,7 @@ pub async fn send(client: &Client, groups: &[GroupOffsets], sent: &mut Sent, obs
             continue;
         }
 
+        observer.record(UndoEvent::Started(undo::of_offsets(group, &|_| true)));
         let known = sent.failures.len();
         if let Err(error) = commit(client, group, sent).await {
             sent.fail(Target::Group(group.group.clone()), group.group.clone(), &error);
@@ -43,7 +45,6 @@ pub async fn send(client: &Client, groups: &[GroupOffsets], sent: &mut Sent, obs
             failure.hint = Some("members joined in the meantime; stop them and try again".to_owned());
         }
         delete(client, group, sent).await;
-        observer.notify(Event::PartCompleted(undo::of_offsets(group, &|target| sent.is_made(target))));
     }
 }
 

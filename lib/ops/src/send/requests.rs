@@ -113,7 +113,7 @@ async fn send_to_groups_and_nodes(client: &Client, change: &Change, sent: &mut S
         Change::UnregisterController(id) => {
             sent.record([(*id, client.unregister_controller(*id).await)], Target::Node)
         }
-        _ => return Err(OpsError::internal("moves, records and schemas have their own senders")),
+        _ => return Err(OpsError::internal("moves, records and services have their own senders")),
     }
     Ok(())
 }

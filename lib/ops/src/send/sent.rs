@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{CreatedTopic, DelegationToken, TopicPartition};
-use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
+use kr_registry::SubjectVersion;
 use kr_wire::ids::Offset;
 
 use crate::report::Failure;
@@ -17,10 +17,12 @@ pub struct Sent {
     pub steps: usize,
     /// Failures with their objects.
     pub failures: Vec<(Target, Failure)>,
-    /// Data that undoes the changes, if all of them have such data.
-    pub undo: Option<UndoData>,
     /// Topics that were created.
     pub topics: BTreeMap<String, CreatedTopic>,
+    /// Versions that were registered, in that order.
+    pub versions: Vec<SubjectVersion>,
+    /// Subjects and versions that a request has changed, even if a later one has failed.
+    pub changed: BTreeSet<Target>,
     /// New log start offsets.
     pub starts: BTreeMap<TopicPartition, Offset>,
     /// Delegation token that was created.
@@ -40,21 +42,13 @@ pub struct Sent {
 impl Sent {
     /// Returns true if neither an object nor one that contains it has failed.
     pub fn is_made(&self, target: &Target) -> bool {
-        !self.failed.contains_key(target)
-            && match target {
-                Target::Partition(partition) => self.is_made(&Target::Topic(partition.topic.to_string())),
-                Target::Replica(_, broker) => self.is_made(&Target::Node(*broker)),
-                Target::Offset(group, at) => {
-                    self.is_made(&Target::Group(group.clone()))
-                        && self.is_made(&Target::Partition(at.clone()))
-                }
-                _ => true,
-            }
+        !self.failed.contains_key(target) && containers(target).iter().all(|outer| self.is_made(outer))
     }
 
     /// Returns false if an object is certainly unchanged.
     pub(super) fn may_be_made(&self, target: &Target) -> bool {
         self.failed.get(target) != Some(&true)
+            && containers(target).iter().all(|outer| self.may_be_made(outer))
     }
 
     /// Removes the failures with an error that the caller accepts, and returns their objects. One with an unknown outcome stays.
@@ -87,12 +81,15 @@ impl Sent {
 
     /// Records that an object with this name has failed.
     pub(super) fn fail(&mut self, target: Target, name: String, error: &Error) {
-        // A user has a request for each mechanism, so it may have changed despite an error.
-        let is_unchanged =
-            error.code().is_some() && !error.may_have_been_done() && !matches!(target, Target::User(_));
-        self.failed.insert(target.clone(), is_unchanged);
         let may_have_succeeded = error.may_have_been_done();
-        self.failures.push((target, Failure { may_have_succeeded, ..Failure::of(name, error) }));
+        self.add_failure(target, Failure { may_have_succeeded, ..Failure::of(name, error) });
+    }
+
+    pub(super) fn add_failure(&mut self, target: Target, failure: Failure) {
+        // A user has a request for each mechanism, so it may have changed despite an error.
+        let is_unchanged = !failure.is_unknown_outcome() && !matches!(target, Target::User(_));
+        self.failed.insert(target.clone(), is_unchanged);
+        self.failures.push((target, failure));
     }
 
     /// Records the failures among results, and returns the others.
@@ -121,5 +118,17 @@ impl Sent {
         target: impl Fn(K) -> Target,
     ) {
         self.values(results, target);
+    }
+}
+
+/// Returns the objects whose failure is also that of this one.
+fn containers(target: &Target) -> Vec<Target> {
+    match target {
+        Target::Partition(partition) => vec![Target::Topic(partition.topic.to_string())],
+        Target::Replica(_, broker) => vec![Target::Node(*broker)],
+        Target::Offset(group, partition) => {
+            vec![Target::Group(group.clone()), Target::Partition(partition.clone())]
+        }
+        _ => Vec::new(),
     }
 }

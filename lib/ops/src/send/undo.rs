@@ -1,12 +1,11 @@
-//! Derives the data that undoes a step, from the step itself.
+//! Derives the data that undoes a step, from the step itself and the topics that its review has read.
 
 use std::collections::BTreeMap;
 
-use kr_client::Client;
 use kr_client::admin::{
-    Acl, CommittedOffset, ConfigTarget, Election, GroupType, QuotaEntity, TopicPartition,
+    Acl, CommittedOffset, ConfigTarget, GroupType, NewTopic, QuotaEntity, TopicPartition,
 };
-use kr_client::undo::{AclEntry, ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_client::undo::{AclEntry, ConfigsBefore, Irreversible, OffsetBefore, ReplicasBefore, UndoData};
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::secrets::HIDDEN;
 use kr_maps::CollectMap;
@@ -16,105 +15,109 @@ use crate::change::{Change, DeletedGroup, GroupOffsets, NewCredential, ReplicaMo
 use crate::config::key_change::KeyChange;
 use crate::reassign::ids;
 use crate::reassign::plan::Move;
-use crate::topic::deletion::definitions;
+use crate::review::state::OldTopics;
 
 /// Function that returns true for the objects that a step has changed.
 type IsChanged<'a> = &'a dyn Fn(&Target) -> bool;
 
-/// Reads the definitions of the topics that a step deletes.
-pub async fn deleted_topics(client: &Client, change: &Change) -> Vec<TopicBefore> {
-    let Change::DeleteTopics(topics) = change else { return Vec::new() };
-    definitions(client, &topics.iter().map(|(topic, _)| topic.clone()).collect::<Vec<_>>())
-        .await
-        .unwrap_or_default()
-}
-
-/// Returns the parts that undo a step, or `None` if the journal has no form for it.
-/// `deleted` has the definitions of the topics that the step deletes. `is_changed` selects the objects to restore.
-pub fn of(
-    change: &Change,
-    sent: &Sent,
-    deleted: &[TopicBefore],
-    is_changed: IsChanged<'_>,
-) -> Option<Vec<UndoData>> {
-    let has_topic = |name: &String| is_changed(&Target::Topic(name.clone()));
+/// Returns the parts that undo a step, except for the objects that `sent` shows to be unchanged.
+pub fn of(change: &Change, old_topics: &OldTopics, sent: &Sent) -> Vec<UndoData> {
+    let is_changed = &|target: &Target| sent.may_be_made(target);
     let entries = |acls: &[Acl]| {
         acls.iter().filter(|acl| is_changed(&Target::Acl(Acl::clone(acl)))).map(AclEntry::from).collect()
     };
 
-    Some(vec![match change {
-        Change::CreateTopics(topics) => {
-            let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
-            let names = topics.iter().map(|topic| topic.name.clone()).filter(has_topic);
-            let topics = names.map(|name| (name.clone(), id(&name))).collect_map();
-            UndoData::DeleteTopics { topics, written: BTreeMap::new() }
+    match change {
+        Change::CreateTopics(topics) => vec![of_new_topics(topics, old_topics, sent)],
+        Change::DeleteTopics(topics) => {
+            of_deleted_topics(topics.iter().map(|(topic, _)| &topic.name), old_topics, is_changed)
         }
-        Change::DeleteTopics(_) => UndoData::CreateTopics {
-            topics: deleted.iter().filter(|topic| has_topic(&topic.name)).cloned().collect(),
-        },
         Change::AddPartitions(increases) => {
-            let made = increases.iter().filter(|more| has_topic(&more.topic));
+            let made = increases.iter().filter(|more| is_changed(&Target::Topic(more.topic.clone())));
             let partitions = made.map(|more| (more.topic.clone(), more.before)).collect_map();
-            UndoData::Irreversible { partitions, share_groups: Vec::new(), secrets: Vec::new() }
+            vec![Irreversible { partitions, ..Irreversible::default() }.into()]
         }
-        Change::SetConfigs(changes, _) => return Some(of_configs(changes, is_changed)),
-        Change::MoveReplicas(step) => {
-            let made = step.moves.iter().filter(|one| is_changed(&Target::Partition(one.partition.clone())));
-            of_earlier_runs(step).and(of_moves(step, made))
-        }
-        // The undo of the moves before it elects the previous leaders.
-        Change::ElectLeaders(Election::Preferred, _) => return Some(Vec::new()),
-        Change::AddAcls(acls) | Change::RemoveAcls(acls) if acls.is_empty() => return Some(Vec::new()),
-        Change::AddAcls(acls) => UndoData::Acls { added: entries(acls), removed: Vec::new() },
-        Change::RemoveAcls(acls) => UndoData::Acls { added: Vec::new(), removed: entries(acls) },
-        Change::SetCredentials(new) => return Some(of_credentials(new, is_changed)),
+        Change::SetConfigs(changes, _) => of_configs(changes, is_changed),
+        Change::AddAcls(acls) | Change::RemoveAcls(acls) if acls.is_empty() => Vec::new(),
+        Change::AddAcls(acls) => vec![UndoData::Acls { added: entries(acls), removed: Vec::new() }],
+        Change::RemoveAcls(acls) => vec![UndoData::Acls { added: Vec::new(), removed: entries(acls) }],
+        Change::SetCredentials(new) => of_credentials(new, is_changed),
         Change::DeleteCredentials(old) => {
-            lost(old.iter().map(|(user, mechanism)| password(user, *mechanism)).collect())?
+            Vec::from_iter(lost(old.iter().map(|(user, mechanism)| password(user, *mechanism)).collect()))
         }
         Change::SetQuotas(quotas) => {
             let changed =
                 quotas.iter().filter(|quota| is_changed(&Target::Quota(QuotaEntity(quota.entity.clone()))));
-            UndoData::Quotas { quotas: changed.cloned().collect() }
+            vec![UndoData::Quotas { quotas: changed.cloned().collect() }]
         }
         Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
-            let restored = combined(groups.iter().map(|group| of_offsets(group, is_changed)))?;
-            let types = groups.iter().map(|group| (&group.group, group.group_type));
-            return Some(with_share_groups(restored, types, is_changed));
+            let restored = groups.iter().map(|group| of_offsets(group, is_changed));
+            with_share_groups(
+                restored,
+                groups.iter().map(|group| (&group.group, group.group_type)),
+                is_changed,
+            )
         }
         Change::DeleteGroups(groups) => {
-            let restored = combined(groups.iter().filter_map(|group| of_group(group, is_changed)))?;
-            let types = groups.iter().map(|group| (&group.group, group.group_type));
-            return Some(with_share_groups(restored, types, is_changed));
+            let restored = groups.iter().filter_map(|group| of_group(group, is_changed));
+            with_share_groups(
+                restored,
+                groups.iter().map(|group| (&group.group, group.group_type)),
+                is_changed,
+            )
         }
-        _ => return None,
-    }])
+        // Moves and the steps of services report each of their parts. The journal has no form for the others.
+        _ => Vec::new(),
+    }
 }
 
-fn combined(groups: impl Iterator<Item = UndoData>) -> Option<UndoData> {
-    groups.filter(|undo| !undo.is_empty()).reduce(UndoData::and)
+/// Deletes the topics that the step has created. Without its answer, that is only safe for names that were free before.
+fn of_new_topics(topics: &[NewTopic], old_topics: &OldTopics, sent: &Sent) -> UndoData {
+    let is_own = |name: &&String| {
+        sent.topics.contains_key(*name)
+            || old_topics.free_names.contains(*name) && sent.may_be_made(&Target::Topic((*name).clone()))
+    };
+    let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
+    let topics = topics.iter().map(|topic| &topic.name).filter(is_own).map(|name| (name.clone(), id(name)));
+    UndoData::DeleteTopics { topics: topics.collect_map(), written: BTreeMap::new() }
+}
+
+fn of_deleted_topics<'a>(
+    names: impl Iterator<Item = &'a String>,
+    old_topics: &OldTopics,
+    is_changed: IsChanged<'_>,
+) -> Vec<UndoData> {
+    let mut saved = Vec::new();
+    let mut unsaved = Vec::new();
+    for name in names.filter(|name| is_changed(&Target::Topic((*name).clone()))) {
+        match old_topics.definitions.get(name) {
+            Some(Ok(definition)) => saved.push(definition.clone()),
+            Some(Err(_)) => unsaved.push(name.clone()),
+            None => {}
+        }
+    }
+
+    let lost =
+        (!unsaved.is_empty()).then(|| Irreversible { topics: unsaved, ..Irreversible::default() }.into());
+    [UndoData::CreateTopics { topics: saved }].into_iter().chain(lost).collect()
 }
 
 /// Adds a part for the changed share groups, so that the undo of the other groups reports them.
 fn with_share_groups<'a>(
-    restored: UndoData,
+    restored: impl Iterator<Item = UndoData>,
     types: impl Iterator<Item = (&'a String, GroupType)>,
     is_changed: IsChanged<'_>,
 ) -> Vec<UndoData> {
     let sharing = types.filter(|(_, group_type)| *group_type == GroupType::Share).map(|(id, _)| id.clone());
     let share_groups: Vec<String> = sharing.filter(|id| is_changed(&Target::Group(id.clone()))).collect();
-    if share_groups.is_empty() {
-        return vec![restored];
-    }
-    vec![restored, UndoData::Irreversible { partitions: BTreeMap::new(), share_groups, secrets: Vec::new() }]
+    let lost =
+        (!share_groups.is_empty()).then(|| Irreversible { share_groups, ..Irreversible::default() }.into());
+    restored.filter(|undo| !undo.is_empty()).chain(lost).collect()
 }
 
 /// Returns the part for secrets, which cannot be restored because they cannot be read.
 fn lost(secrets: Vec<String>) -> Option<UndoData> {
-    (!secrets.is_empty()).then(|| UndoData::Irreversible {
-        partitions: BTreeMap::new(),
-        share_groups: Vec::new(),
-        secrets,
-    })
+    (!secrets.is_empty()).then(|| Irreversible { secrets, ..Irreversible::default() }.into())
 }
 
 /// Describes a password that cannot be restored.

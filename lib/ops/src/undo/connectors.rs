@@ -111,7 +111,7 @@ async fn restoration(
             Restoration {
                 now: state.name().to_owned(),
                 then: before.name().to_owned(),
-                is_as_left: state == *after,
+                is_as_left: state == *after || state == *before,
                 action: Some(ConnectorAction::SetState {
                     before: current.summary().known_target(),
                     after: *before,

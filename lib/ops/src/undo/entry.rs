@@ -55,10 +55,25 @@ pub fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, OpsError> {
     if let Some(by) = &entry.undone_by {
         return Err(OpsError::failed(format!("{} was already undone by {by}", entry.id)));
     }
-    let undo = entry.ended.as_ref().and_then(|ended| ended.undo.clone());
-    undo.ok_or_else(|| {
+    let Some((outcome, undo)) =
+        entry.ended.as_ref().and_then(|ended| Some((ended.outcome, ended.undo.clone()?)))
+    else {
         let message = format!("{} cannot be undone ({})", entry.id, entry.begun.action);
-        OpsError::failed(message).hint("`kr journal` shows which changes can be undone")
+        return Err(OpsError::failed(message).hint("`kr journal` shows which changes can be undone"));
+    };
+
+    // The undo of a list of parts accepts objects that were never changed. The other kinds here do so anyway.
+    let accepts_unchanged = matches!(
+        undo,
+        UndoData::Parts { .. }
+            | UndoData::Assignment { .. }
+            | UndoData::Registry { .. }
+            | UndoData::Connectors { .. }
+    );
+    Ok(if outcome == Outcome::Unknown && !accepts_unchanged {
+        UndoData::Parts { parts: vec![undo] }
+    } else {
+        undo
     })
 }
 

@@ -6,15 +6,13 @@ use kr_client::Client;
 use kr_client::admin::{Acl, ConfigTarget, GroupType};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
-use kr_client::undo::{AclEntry, QuotaBefore, RegistryChange, ReplicasBefore, TopicBefore, UndoData};
+use kr_client::undo::{AclEntry, QuotaBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
 use kr_text::local_time::show_rfc3339;
 
 use super::undo_plan::{UndoPlan, mixed_factor, new_topic};
-use crate::change::{
-    Change, CompatibilityLevel, DeletedSchemas, GroupOffsets, Intent, OffsetEdit, ReplicaMoves, Source,
-};
+use crate::change::{Change, GroupOffsets, Intent, OffsetEdit, ReplicaMoves, Source};
 use crate::error::OpsError;
 use crate::finding::{Finding, Loss};
 use crate::observer::Observer;
@@ -29,50 +27,17 @@ use crate::topic::usage::existing_with_usage;
 /// Start of the action of an undo, by which the journal tells it from other changes.
 pub(super) const ACTION_PREFIX: &str = "undo \"";
 
-fn intent(entry: &JournalEntry, changes: Vec<Change>) -> Intent {
+/// Returns the intent to undo a change with these steps.
+pub(super) fn intent(entry: &JournalEntry, changes: Vec<Change>) -> Intent {
+    let targets = (!changes.is_empty()).then(|| entry.begun.targets.clone());
     Intent {
         changes,
         source: Source::Computed,
         undoes: Some(entry.id.clone()),
         action: Some(format!("{ACTION_PREFIX}{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at))),
-        targets: Some(entry.begun.targets.clone()),
+        targets,
         ..Intent::default()
     }
-}
-
-/// Returns the intent to undo changes of a schema registry.
-pub fn of_registry(entry: &JournalEntry, changes: &[RegistryChange]) -> Intent {
-    let mut registered = Vec::new();
-    let mut deleted = Vec::new();
-    let mut levels = Vec::new();
-    for change in changes.iter().cloned() {
-        match change {
-            RegistryChange::Registered { subject, version, id } => {
-                deleted.push(DeletedSchemas {
-                    target: format!("{subject}@{version}"),
-                    ids: vec![id],
-                    is_permanent: false,
-                });
-            }
-            RegistryChange::Deleted { subject, .. } => registered.push(subject),
-            RegistryChange::Level { subject, before, after } => {
-                let target = subject.unwrap_or_else(|| "the registry".to_owned());
-                levels.push(CompatibilityLevel { target, before: after, after: before });
-            }
-        }
-    }
-
-    let steps = [
-        (!deleted.is_empty()).then_some(Change::DeleteSchemas(deleted)),
-        (!registered.is_empty()).then_some(Change::RegisterSchemas(registered)),
-        (!levels.is_empty()).then_some(Change::SetCompatibility(levels)),
-    ];
-    intent(entry, steps.into_iter().flatten().collect())
-}
-
-/// Returns the intent to undo changes of connectors.
-pub fn of_connectors(entry: &JournalEntry, steps: crate::connectors::ConnectorSteps) -> Intent {
-    intent(entry, vec![Change::Connectors(steps)])
 }
 
 /// Returns the intent to undo these parts of a change.
@@ -124,7 +89,7 @@ pub async fn of_parts(
                     |(user, mechanism): &(String, i8)| (user.clone(), ScramMechanism::from_wire(*mechanism));
                 changes.push(Change::DeleteCredentials(credentials.iter().map(named).collect()));
             }
-            UndoData::Irreversible { .. }
+            UndoData::Irreversible(_)
             | UndoData::Registry { .. }
             | UndoData::Connectors { .. }
             | UndoData::Parts { .. } => {}

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kr_client::Client;
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
-use kr_client::undo::{TopicBefore, UndoData};
+use kr_client::undo::{Irreversible, TopicBefore, UndoData};
 use kr_kafka::configs::is_same_value;
 use kr_text::count::counted;
 
@@ -48,7 +48,7 @@ pub async fn read(client: &Client, entry: &JournalEntry, undo: &UndoData) -> Res
     }
     let UndoData::Parts { parts } = undo else { return Ok(leftovers) };
     // Entries of earlier releases have no `Irreversible` parts, even if the change had such steps.
-    if !parts.iter().any(|part| matches!(part, UndoData::Irreversible { .. })) {
+    if !parts.iter().any(|part| matches!(part, UndoData::Irreversible(_))) {
         leftovers.findings.extend(unrecorded(entry, parts));
     }
 
@@ -57,7 +57,18 @@ pub async fn read(client: &Client, entry: &JournalEntry, undo: &UndoData) -> Res
             UndoData::CreateTopics { topics } => {
                 leftovers.replaced_topics.extend(replaced_topics(client, topics, &entry.id).await?);
             }
-            UndoData::Irreversible { partitions: counts_before, share_groups, secrets } => {
+            UndoData::Irreversible(Irreversible {
+                partitions: counts_before,
+                share_groups,
+                secrets,
+                topics,
+            }) => {
+                leftovers.permanent.extend(topics.iter().map(|name| {
+                    not_restored(
+                        name,
+                        format!("topic \"{name}\": its configs could not be read before the deletion"),
+                    )
+                }));
                 let secret =
                     |what: &String| not_restored(what, format!("{what}: Kafka does not reveal secrets"));
                 leftovers.permanent.extend(secrets.iter().map(secret));
@@ -127,10 +138,10 @@ async fn replaced_topics(
 ) -> Result<Vec<Failure>, OpsError> {
     let names: Vec<&str> = deleted.iter().map(|topic| topic.name.as_str()).collect();
     let existing = existing_topics(client, &names).await?;
-    let now = definitions(client, &Vec::from_iter(existing.values().cloned())).await.unwrap_or_default();
+    let now = definitions(client, &Vec::from_iter(existing.values().cloned())).await;
     let failure = |then: &TopicBefore| {
-        let difference = match now.binary_search_by(|now| now.name.cmp(&then.name)) {
-            Ok(index) => difference(then, &now[index])?,
+        let difference = match now.get(&then.name)? {
+            Ok(now) => difference(then, now)?,
             Err(_) => "configs that cannot be read".to_owned(),
         };
         let failure =
@@ -139,7 +150,7 @@ async fn replaced_topics(
             "stop the clients that recreate the topic, delete the topic, and run `kr undo {id}` again"
         )))
     };
-    Ok(deleted.iter().filter(|then| existing.contains_key(&then.name)).filter_map(failure).collect())
+    Ok(deleted.iter().filter_map(failure).collect())
 }
 
 /// Describes how a topic differs from its earlier definition. The brokers of its replicas do not count.

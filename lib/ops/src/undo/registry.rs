@@ -3,18 +3,17 @@
 //! An added version is soft-deleted. A soft-deleted one is registered again with a new number. It keeps its id, unless it
 //! refers to another restored version.
 
-use std::collections::BTreeMap;
-
 use kr_client::journal::JournalEntry;
 use kr_client::undo::RegistryChange;
-use kr_registry::{Deleted, Error, Registry, Version};
+use kr_registry::{Deleted, Registry, Version};
 use kr_schema::Level;
 
 use super::leftovers::not_restored;
-use super::registry_checks::BY_HAND;
 use super::value::RestoredValue;
+use crate::change::{Change, CompatibilityLevel};
 use crate::error::OpsError;
-use crate::report::{Failure, Report};
+use crate::report::Failure;
+use crate::schema_deletion::DeletedSchemas;
 use crate::send::Target;
 
 /// Compares the registry with the result of a change. Fails if the version of the change no longer exists, not even as a
@@ -27,6 +26,7 @@ async fn compare(registry: &Registry, change: &RegistryChange) -> Result<Restore
         RegistryChange::Deleted { subject, version, id } => {
             compare_version(registry, subject, *version, *id, VersionChange::SoftDeleted).await
         }
+        RegistryChange::Registering { .. } => Err(unsettled()),
         RegistryChange::Level { subject, before, after } => {
             let now = registry.own_level(subject.as_deref()).await?.map(Level::name);
             let show = |level: Option<&str>| level.unwrap_or("not set").to_owned();
@@ -75,53 +75,75 @@ async fn compare_version(
 
     let state = if is_registered { "registered" } else { "soft-deleted" };
     Ok(RestoredValue {
+        object: Target::Named(target.clone()),
         target,
-        object: Target::Named(subject.to_owned()),
         now: if has_later_versions { format!("{state}, with later versions") } else { state.to_owned() },
         then: after_undo.to_owned(),
         is_as_left: has_state_of_change && !has_later_versions,
     })
 }
 
-/// Reverts a change. `renumbered` collects the new numbers of restored versions, to which later ones may refer.
-async fn apply(
+/// Returns the changes that the registry has made. If the outcome is unknown, the journal also has some that it may not have.
+pub async fn made_changes(
     registry: &Registry,
-    change: &RegistryChange,
-    renumbered: &mut BTreeMap<(String, i32), i32>,
-) -> Result<(), Error> {
-    match change {
-        RegistryChange::Registered { subject, version, .. } => {
-            let is_permanent = false;
-            match registry.delete(subject, Some(*version), is_permanent).await {
-                // The version is already deleted.
-                Err(error) if error.is_not_found() => Ok(()),
-                outcome => outcome,
+    changes: &[RegistryChange],
+) -> Result<Vec<RegistryChange>, OpsError> {
+    let mut made = Vec::new();
+    for change in changes {
+        match change {
+            RegistryChange::Registering { subject, schema, normalize } => {
+                let source = serde_json::from_value(schema.clone()).map_err(OpsError::json)?;
+                let found = registry.lookup(subject, &source, *normalize).await?;
+                made.extend(found.map(|found| RegistryChange::Registered {
+                    subject: subject.clone(),
+                    version: found.version,
+                    id: found.id,
+                }));
             }
-        }
-        RegistryChange::Deleted { subject, version, .. } => {
-            let mut source =
-                registry.version_with(subject, Version::Number(*version), Deleted::Included).await?.source;
-            for reference in &mut source.references {
-                if let Some(new_version) = renumbered.get(&(reference.subject.clone(), reference.version)) {
-                    reference.version = *new_version;
+            RegistryChange::Deleted { subject, version, .. } => {
+                if !registry.versions(subject, Deleted::Hidden).await?.contains(version) {
+                    made.push(change.clone());
                 }
             }
-
-            let normalize = false;
-            registry.register(subject, &source, normalize).await?;
-            // The registration returns only the id, not the new version number.
-            let restored = registry.lookup(subject, &source, normalize).await?;
-            renumbered.extend(restored.map(|restored| ((subject.clone(), *version), restored.version)));
-            Ok(())
-        }
-        RegistryChange::Level { subject, before, .. } => {
-            match registry.set_level(subject.as_deref(), before.as_deref().and_then(Level::from_name)).await {
-                // There is no level left to remove.
-                Err(error) if error.is_not_found() && before.is_none() => Ok(()),
-                outcome => outcome,
-            }
+            RegistryChange::Registered { .. } | RegistryChange::Level { .. } => made.push(change.clone()),
         }
     }
+    Ok(made)
+}
+
+/// Returns the steps that revert changes. The levels come first, because they decide which schemas the registry accepts.
+pub async fn steps(registry: &Registry, changes: &[RegistryChange]) -> Result<Vec<Change>, OpsError> {
+    let mut levels = Vec::new();
+    let mut deletions = Vec::new();
+    let mut restored = Vec::new();
+    for change in changes.iter().rev().cloned() {
+        match change {
+            RegistryChange::Registered { subject, version, .. } => {
+                let is_permanent = false;
+                deletions.push(
+                    DeletedSchemas::read(registry, &format!("{subject}@{version}"), is_permanent).await?,
+                );
+            }
+            RegistryChange::Deleted { subject, version, .. } => restored.push((subject, version)),
+            RegistryChange::Level { subject, before, .. } => {
+                let now = registry.own_level(subject.as_deref()).await?.map(|level| level.name().to_owned());
+                let target = subject.clone().unwrap_or_else(|| "the registry".to_owned());
+                levels.push(CompatibilityLevel { subject, target, before: now, after: before });
+            }
+            RegistryChange::Registering { .. } => return Err(unsettled()),
+        }
+    }
+
+    let steps = [
+        (!levels.is_empty()).then_some(Change::SetCompatibility(levels)),
+        (!deletions.is_empty()).then_some(Change::DeleteSchemas(deletions)),
+        (!restored.is_empty()).then_some(Change::RestoreSchemas(restored)),
+    ];
+    Ok(steps.into_iter().flatten().collect())
+}
+
+fn unsettled() -> OpsError {
+    OpsError::failed("the journal is damaged: a completed registration has no version")
 }
 
 /// Returns the values that the undo of changes restores, in the order of the undo.
@@ -160,32 +182,4 @@ pub async fn leftovers(
             .push(not_restored(target, format!("{target}: it was not the latest version of its subject")));
     }
     Ok(failures)
-}
-
-/// Reverts changes from last to first, up to the first failure. The report starts with their [`values`], and keeps the
-/// restored ones.
-pub async fn send(
-    registry: &Registry,
-    changes: &[RegistryChange],
-    report: &mut Report<RestoredValue>,
-) -> Result<(), OpsError> {
-    let mut renumbered = BTreeMap::new();
-    for (index, change) in changes.iter().rev().enumerate() {
-        let applied = apply(registry, change, &mut renumbered).await;
-        // A second undo cannot continue, because a registration replaces the soft-deleted version.
-        let with_advice = |error: Error| match renumbered.is_empty() {
-            true => error,
-            false => error.with_hint(format!("an outdated schema may now be the latest; {BY_HAND}")),
-        };
-        match applied.map_err(with_advice) {
-            Ok(()) => {}
-            Err(error) if error.may_have_been_done() => return Err(error.into()),
-            Err(error) => {
-                let target = report.items.split_off(index).swap_remove(0).target;
-                report.failures.push(Failure::of_service(target, &error));
-                break;
-            }
-        }
-    }
-    Ok(())
 }

@@ -165,7 +165,7 @@ fn replaces_credential(entry: &JournalEntry, user: &str, earlier: &UndoData) -> 
     let created: Vec<i8> = parts_of(entry).iter().flat_map(|part| created_mechanisms(part, user)).collect();
     let passwords =
         [ScramMechanism::Sha256, ScramMechanism::Sha512].map(|mechanism| password(user, mechanism));
-    let replaces = |part: &UndoData| matches!(part, UndoData::Irreversible { secrets, .. } if secrets.iter().any(|lost| passwords.contains(lost)));
+    let replaces = |part: &UndoData| matches!(part, UndoData::Irreversible(part) if part.secrets.iter().any(|lost| passwords.contains(lost)));
     if !created.is_empty() && !parts_of(entry).iter().any(replaces) {
         return created_mechanisms(earlier, user).iter().any(|mechanism| created.contains(mechanism));
     }

@@ -69,7 +69,7 @@ impl UndoPlan {
             UndoData::Acls { added, removed } => super::acls::compare_acls(client, added, removed).await?,
             UndoData::Quotas { quotas } => super::quotas::compare_quotas(client, quotas).await?,
             UndoData::DeleteCredentials { credentials } => super::credentials::describe(credentials),
-            UndoData::Irreversible { .. } => Vec::new(),
+            UndoData::Irreversible(_) => Vec::new(),
             UndoData::Parts { .. } | UndoData::Registry { .. } | UndoData::Connectors { .. } => {
                 return Err(nested_parts());
             }

@@ -28,18 +28,20 @@ pub async fn run<R: Item + From<OffsetChange>>(
     change: &ChangeArgs,
 ) -> Result<Exit, CliError> {
     let PlannedOffsets { action, step, changes, findings } = planned;
-    let mut report: Report<R> = Report { applied: Some(!change.dry_run), failures, items: Vec::new() };
+    let mut report: Report<R> = Report { failures, ..change.empty_report() };
     if changes.is_empty() {
         // A mistake may be the reason why nothing is planned.
-        change::review(context, Intent { findings, ..Intent::default() }).await?;
+        ChangeRun::review(context, Intent { findings, ..Intent::default() }, *change).await?;
         return context.show(&report);
     }
 
     let reviewed =
-        change::review(context, Intent { findings, ..commit::intent(action, step, &changes) }).await?;
-    change::send(context, &reviewed, change, &mut report, |report, sent| {
-        report.items = commit::rows(&changes, sent).into_iter().map(R::from).collect()
-    })
-    .await?;
+        ChangeRun::review(context, Intent { findings, ..commit::intent(action, step, &changes) }, *change)
+            .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            report.items = commit::rows(&changes, sent).into_iter().map(R::from).collect()
+        })
+        .await?;
     context.show(&report)
 }

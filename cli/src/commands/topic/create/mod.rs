@@ -105,24 +105,26 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             "\"{one}\" and \"{other}\" have the same name in metrics, where . becomes _; use only one of . and _"
         ));
     }
-    let reviewed = change::review(context, Change::CreateTopics(topics.clone()).into()).await?;
+    let reviewed =
+        ChangeRun::review(context, Change::CreateTopics(topics.clone()).into(), args.change).await?;
     let mut report = Report::default();
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        let existing = if args.if_not_exists {
-            sent.accept(ErrorCode::TOPIC_ALREADY_EXISTS)
-        } else {
-            Default::default()
-        };
-        for NewTopic { name, .. } in &topics {
-            let existed = existing.contains(&Target::Topic(name.clone()));
-            let created = sent.topics.remove(name).or(existed.then(CreatedTopic::default));
-            report.items.extend(created.map(|new| TopicCreateRow {
-                existed,
-                ..TopicCreateRow::of(name.clone(), &new, args.change.dry_run)
-            }));
-        }
-    })
-    .await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            let existing = if args.if_not_exists {
+                sent.accept(ErrorCode::TOPIC_ALREADY_EXISTS)
+            } else {
+                Default::default()
+            };
+            for NewTopic { name, .. } in &topics {
+                let existed = existing.contains(&Target::Topic(name.clone()));
+                let created = sent.topics.remove(name).or(existed.then(CreatedTopic::default));
+                report.items.extend(created.map(|new| TopicCreateRow {
+                    existed,
+                    ..TopicCreateRow::of(name.clone(), &new, args.change.dry_run)
+                }));
+            }
+        })
+        .await?;
     context.show(&report)
 }
 

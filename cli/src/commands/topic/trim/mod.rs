@@ -114,21 +114,22 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
         new_start: row.start_after,
     };
     let trims = report.items.iter().filter(|row| !row.is_idle()).map(trim).collect();
-    let reviewed = change::review(context, Change::TrimPartitions(trims).into()).await?;
-    change::send(context, &reviewed, &args.change, &mut report, |report, sent| {
-        report.items.retain(|row| sent.is_made(&kr_ops::send::Target::Partition(row.topic_partition())));
-        for row in &mut report.items {
-            let Some(start) = sent.starts.get(&row.topic_partition()) else { continue };
-            if start.0 < std::mem::replace(&mut row.start_after, start.0) {
-                report.failures.push(Failure::new(
-                    "NOT_DELETED",
-                    row.name(),
-                    format!("{} still starts at {start}", row.name()),
-                ));
+    let reviewed = ChangeRun::review(context, Change::TrimPartitions(trims).into(), args.change).await?;
+    reviewed
+        .send(context, &mut report, |report, sent| {
+            report.items.retain(|row| sent.is_made(&kr_ops::send::Target::Partition(row.topic_partition())));
+            for row in &mut report.items {
+                let Some(start) = sent.starts.get(&row.topic_partition()) else { continue };
+                if start.0 < std::mem::replace(&mut row.start_after, start.0) {
+                    report.failures.push(Failure::new(
+                        "NOT_DELETED",
+                        row.name(),
+                        format!("{} still starts at {start}", row.name()),
+                    ));
+                }
             }
-        }
-    })
-    .await?;
+        })
+        .await?;
     context.show(&report)
 }
 

@@ -8,10 +8,11 @@ use kr_wire::ids::Offset;
 use super::changes::GroupChange;
 use super::offset_change::OffsetChange;
 use crate::change::{Change, GroupOffsets, Intent, OffsetEdit};
+use crate::error::OpsError;
 use crate::observer::Observer;
 use crate::report::Report;
 use crate::review::groups::name_groups;
-use crate::send::{Sent, Target, offsets};
+use crate::send::{Sent, Target, send_for_copy};
 
 fn group_offsets(change: &GroupChange) -> GroupOffsets {
     let edit = |row: &OffsetChange| {
@@ -63,9 +64,12 @@ pub async fn send(
     client: &Client,
     changes: &[GroupChange],
     observer: &mut dyn Observer,
-) -> Report<OffsetChange> {
-    let mut sent = Sent::default();
-    offsets::send(client, &changes.iter().map(group_offsets).collect::<Vec<_>>(), &mut sent, observer).await;
+) -> Result<Report<OffsetChange>, OpsError> {
+    let step = Change::SetOffsets(changes.iter().map(group_offsets).collect());
+    let sent = send_for_copy(client, &step, observer).await?;
     let items = rows(changes, &sent);
-    Report { items, failures: sent.failures.into_iter().map(|(_, failure)| failure).collect(), applied: None }
+    Ok(Report {
+        failures: sent.failures.into_iter().map(|(_, failure)| failure).collect(),
+        ..Report::of(items)
+    })
 }

@@ -1,0 +1,86 @@
+//! Gets the review of a change from [`kr_ops::review`], and shows it as text or JSON.
+
+use kr_ops::change::{Change, Intent};
+use kr_ops::finding::{Finding, FindingType, Overrides};
+use kr_ops::review::state::State;
+use kr_ops::review::{Review, Reviewed, Risk, read};
+
+use super::confirm;
+use crate::context::Context;
+use crate::error::CliError;
+
+/// Replaces the advice for mistyped words by the corrected line, if the user has typed all of them.
+pub(super) fn with_corrected_line(mut refusal: CliError, review: &Review, context: &Context) -> CliError {
+    let corrections: Vec<_> = review.refusals.iter().flat_map(|mistake| &mistake.corrections).collect();
+    let mut words = context.typed_words.clone();
+    if corrections.is_empty() || !corrections.iter().all(|correction| correction.apply(&mut words)) {
+        return refusal;
+    }
+
+    // The correction is a guess, so the line must still ask.
+    words.retain(|word| word != "--yes" && word != "-y");
+    let Some(line) = (context.program.runnable_line)(&words) else { return refusal };
+
+    refusal.hints.retain(|hint| corrections.iter().all(|correction| correction.advice() != *hint));
+    refusal.hints.insert(0, format!("did you mean `{line}`?"));
+    refusal
+}
+
+/// Prints the harmful consequences of a change that this command only plans.
+pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliError> {
+    if context.dialog.is_some() {
+        // The dialog shows the review of the command that runs the plan.
+        return Ok(());
+    }
+    let reviewed = read_and_review(context, Intent { overrides: Overrides::All, ..change.into() }).await?;
+    print_harm(context, reviewed.review());
+    Ok(())
+}
+
+/// Reads the state that the changes touch, and reviews them.
+pub(super) async fn read_and_review(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
+    let mut state = State::default();
+    if !intent.changes.iter().all(Change::is_of_service) {
+        let client = context.client().await?;
+        // The review discards the gaps in what it reads about access, so the earlier ones must be taken first.
+        context.collect_incomplete();
+        state = Box::pin(read::state(&client, &intent.changes)).await?;
+    }
+    Ok(Reviewed::of(&state, intent))
+}
+
+pub(super) fn print_harm(context: &mut Context, review: &Review) {
+    for mut of_kind in review.findings.iter().cloned() {
+        of_kind.retain(|finding| finding.kind != FindingType::Note);
+        context.print_findings(&of_kind);
+    }
+}
+
+/// Returns the field `review` of a JSON document.
+pub(super) fn document(review: &Review) -> serde_json::Value {
+    let finding = |finding: &Finding| serde_json::json!({ "type": finding.kind.name(), "id": finding.kind.id(), "message": finding.text });
+    let warnings = review.all_findings().filter(|finding| finding.kind != FindingType::Note);
+    serde_json::json!({
+        "action": review.action,
+        "risk": review.risk,
+        "needs_yes": review.risk == Risk::Lossy,
+        "effects": review.effects,
+        "warnings": warnings.map(|warning| &warning.text).collect::<Vec<_>>(),
+        "refusals": review.refusals.iter().map(|refusal| &refusal.text).collect::<Vec<_>>(),
+        "findings": review.refusals.iter().chain(review.all_findings()).map(finding).collect::<Vec<_>>(),
+        "partitions": review.predicted,
+    })
+}
+
+/// Prints in a dry run everything that the question at a terminal would print.
+pub(super) fn print_verdict(context: &mut Context, review: &Review) {
+    let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
+    let place =
+        confirm::place(context, &review.operations).map(|place| format!(" {place}")).unwrap_or_default();
+    context.status(format!("would {}{place}{needs}:", review.action));
+    for effect in &review.effects {
+        context.status(format!("  {effect}"));
+    }
+
+    context.review = Some(document(review));
+}
