@@ -11,6 +11,7 @@ use kr_ops::error::{Kind, OpsError};
 use kr_ops::report::Report;
 use kr_text::causes::with_causes;
 use kr_text::escape::escape;
+use kr_text::message::{Level, Message};
 
 use crate::process::io::Io;
 
@@ -114,18 +115,22 @@ pub fn ignore_closed_pipe(written: Result<(), CliError>) -> Result<(), CliError>
 
 /// Prints the error to stderr and returns the exit code.
 pub fn report(error: CliError, io: &mut Io) -> Exit {
-    if error.kind != Kind::ClosedPipe {
-        // Output from before the failure must appear before the message.
-        let _ = io.flush();
-        // A user who presses Ctrl-C needs no message, unless something is left behind.
-        if error.kind != Kind::Interrupted || !error.hints.is_empty() {
-            io.print_stderr(&format!("error: {}", escape(&with_causes(&error))));
-        }
-        for hint in &error.hints {
-            io.print_stderr(&format!("hint: {}", escape(hint)));
-        }
+    // Output from before the failure must appear before the message.
+    let _ = io.flush();
+    for message in messages(&error) {
+        io.print_stderr(&escape(&message.to_string()));
     }
     Exit::from(error.kind)
+}
+
+/// Returns the error and its hints.
+pub(crate) fn messages(error: &CliError) -> Vec<Message> {
+    // A user who presses Ctrl-C needs no message, unless something is left behind.
+    if error.kind == Kind::ClosedPipe || error.kind == Kind::Interrupted && error.hints.is_empty() {
+        return Vec::new();
+    }
+    let hints = error.hints.iter().map(|hint| Level::Hint.message(hint));
+    [Level::Error.message(with_causes(error))].into_iter().chain(hints).collect()
 }
 
 #[cfg(test)]

@@ -140,12 +140,12 @@ fn run_parsed(
 
     let mut context = Context::new(PROGRAM, cli.global, config, environment, io);
     context.view = view;
-    context.typed_words = typed_words(&args);
+    context.ui.typed_words = typed_words(&args);
     if selects_nothing {
         return show_nothing(&matches, &mut context).unwrap_or_else(|error| context.report_error(&error));
     }
     note_unknown_zone(&mut context);
-    carry_out(cli.command, &matches, context)
+    carry_out(cli.command, &matches, &mut context)
 }
 
 /// Explains why times are printed in UTC if `TZ` is no time zone here. The parser of times refuses local ones.
@@ -168,7 +168,7 @@ fn show_nothing(matches: &ArgMatches, context: &mut Context) -> Result<Exit, Cli
     context.io.flush().map(|()| Exit::DONE)
 }
 
-fn run_line(words: Vec<OsString>, mut context: Context) -> Exit {
+fn run_line(words: Vec<OsString>, context: &mut Context) -> Exit {
     let parsed = tree::full()
         .try_get_matches_from(words)
         .and_then(|matches| Cli::from_arg_matches(&matches).map(|cli| (cli, matches)));
@@ -178,7 +178,11 @@ fn run_line(words: Vec<OsString>, mut context: Context) -> Exit {
             carry_out(cli.command, &matches, context)
         }
         Err(error) => {
-            context.io.print_stderr(&error.render().to_string());
+            // clap gives its message only as text.
+            let text = error.render().to_string();
+            let mut lines = text.trim_start_matches("error: ").lines();
+            context.error(lines.next().unwrap_or_default());
+            lines.filter(|line| !line.is_empty()).for_each(|line| context.statement(line));
             Exit::USAGE
         }
     }
@@ -195,25 +199,25 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
 }
 
 /// Runs a parsed command in its own runtime and reports its error, if any.
-fn carry_out(command: Command, matches: &ArgMatches, mut context: Context) -> Exit {
+fn carry_out(command: Command, matches: &ArgMatches, context: &mut Context) -> Exit {
     let _rights = rights::declare(matches);
     context.declare_need_of_controller(matches);
     let (path, own_matches) = args::innermost(matches);
-    context.overrides = args::overrides(own_matches);
+    context.change.overrides = args::overrides(own_matches);
     if let Some(declaration) = Declaration::find(&path) {
-        context.coverage = declaration.covers;
+        context.ui.coverage = declaration.covers;
         // Early requests only help a command that runs once.
         if watch_option::interval(matches).is_none() {
-            context.needs = declaration.client_needs();
+            context.connections.needs = declaration.client_needs();
         }
     }
 
-    match run_in_new_runtime(command, matches, &mut context) {
+    match run_in_new_runtime(command, matches, context) {
         Ok(exit) => context.final_exit(exit),
         Err(error) => {
-            if !context.has_shown {
+            if !context.ui.has_shown {
                 // A script that asked for JSON gets a document even if the command printed none.
-                show_failure(&error, matches, &mut context);
+                show_failure(&error, matches, context);
             }
             context.report_error(&error)
         }
@@ -261,9 +265,9 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
             kind,
             context.config.context_name(),
             &context.shown_failure(&Failure::of_command(error)),
-            &context.last_incomplete,
-            context.review.as_ref(),
-            context.journal_id.as_deref(),
+            &context.ui.last_incomplete,
+            context.change.review.as_ref(),
+            context.change.journal_id.as_deref(),
         )
     {
         // There is nowhere left to report a failure of this stream.

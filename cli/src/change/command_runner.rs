@@ -1,6 +1,6 @@
 //! Runs the changes of `kr tui` as commands in this process, with their questions, safety rules and journal.
 //!
-//! A dry run returns its review as a value.
+//! A dry run returns its review as a value, and each command its errors and other messages.
 //!
 //! The user has confirmed the change in the terminal UI before. Yes/no questions are therefore answered with yes, and
 //! questions for a name with the typed text. If another name is required, it is returned to the terminal UI. The command
@@ -17,6 +17,7 @@ use kr_monitor::lab::scenario::{ScenarioId, ScenarioProgress};
 use kr_monitor::lab::{Fault, Node};
 use kr_monitor::poller::Adviser;
 use kr_records::schemas::{ConfiguredRegistry, RecordSchemas};
+use kr_text::message::{Level, Message};
 use kr_text::zone;
 use kr_tui::app::command_runner::MigrationFeed;
 use kr_tui::change::{ChangeReview, Command, CommandInput, CommandResult};
@@ -71,7 +72,11 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
         let dialog = Arc::new(ReviewDialog { subject: command.subject.clone(), ..ReviewDialog::default() });
         let mut result = self.execute(command, typed, Some(&dialog));
         result.review = dialog.review.get().cloned().map(|review| {
-            Box::new(ChangeReview { messages: result.said.clone(), table: result.output.clone(), ..review })
+            Box::new(ChangeReview {
+                messages: result.messages.clone(),
+                table: result.output.clone(),
+                ..review
+            })
         });
         result
     }
@@ -150,7 +155,7 @@ impl CommandRunner {
                     preview.plan.get_or_init(|| first.output.clone());
                 }
                 let ran = run_words(&command.words, first.output.into_bytes(), preview.as_ref());
-                CommandResult { said: first.said + &ran.said, ..ran }
+                CommandResult { messages: [first.messages, ran.messages].concat(), ..ran }
             }
         }
     }
@@ -162,7 +167,7 @@ impl CommandRunner {
         input: Vec<u8>,
         typed: &str,
         dialog: Option<&Arc<ReviewDialog>>,
-        run: &dyn Fn(Context) -> Exit,
+        run: &dyn Fn(&mut Context) -> Exit,
     ) -> CommandResult {
         let stdout = CapturedOutput::default();
         let stderr = CapturedOutput::default();
@@ -182,11 +187,17 @@ impl CommandRunner {
         // The time zone is set per thread, and this is not the thread of the terminal UI.
         let _zone = zone::choose(self.global.utc);
         let mut context = self.context(io);
-        context.preview = preview.cloned();
-        context.dialog = dialog.cloned();
-        let code = run(context).0;
+        context.change.preview = preview.cloned();
+        context.change.dialog = dialog.cloned();
+        context.ui.collected = Some(Vec::new());
+        let code = run(&mut context).0;
+
+        // Progress and the warnings of other tasks still go to standard error.
+        let mut messages: Vec<Message> =
+            stderr.text().lines().map(|line| Level::Statement.message(line)).collect();
+        messages.extend(context.ui.collected.take().unwrap_or_default());
         let wanted = wanted.lock().unwrap_or_else(PoisonError::into_inner).take();
-        CommandResult { code, output: stdout.text(), said: stderr.text(), wanted, review: None }
+        CommandResult { code, output: stdout.text(), messages, wanted, review: None }
     }
 
     /// Returns a new preview for a dry run, and the same one for the change that follows it.
@@ -204,7 +215,7 @@ impl CommandRunner {
         let global = GlobalArgs { no_color: true, quiet: false, verbose: 0, ..self.global.clone() };
         let mut context =
             Context::new(self.program, global, self.config.clone(), self.environment.clone(), io);
-        context.known_options = Some(self.client.clone());
+        context.connections.known_options = Some(self.client.clone());
         context
     }
 }

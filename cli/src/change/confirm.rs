@@ -76,7 +76,7 @@ pub(super) fn confirm_for(
     }
 
     // The terminal UI has shown the review already.
-    if context.preview.is_none() {
+    if context.change.preview.is_none() {
         context.io.print_stderr(&format!("about to {}{destination}:", escape(question.action)));
         for effect in question.effects {
             context.statement(format!("  {effect}"));
@@ -89,7 +89,7 @@ pub(super) fn confirm_for(
         None => context.io.ask.agree("continue?"),
     };
     // The time for the answer does not count towards the time limit of the command.
-    context.deadline.extend(asked.elapsed());
+    context.connections.deadline.extend(asked.elapsed());
     match agreed.map_err(unanswered)? {
         true => Ok(()),
         false => Err(refused("not confirmed")),

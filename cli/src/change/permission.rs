@@ -73,8 +73,8 @@ async fn permit(
     // The terminal UI shows a dry run in place of the question.
     let changes = &reviewed.intent().changes;
     let is_asked = !change.dry_run && needs_answer(context, review, change)?;
-    let is_shown = context.preview.is_some() || is_asked && context.io.can_ask();
-    let shown = context.preview.clone().unwrap_or_default();
+    let is_shown = context.change.preview.is_some() || is_asked && context.io.can_ask();
+    let shown = context.change.preview.clone().unwrap_or_default();
     if is_shown && shown.identities.get().is_none() {
         let identities = Box::pin(reviewed.identities().completed(&servers, changes)).await;
         if let Some(unread) = identities.unread(changes).first() {
@@ -86,7 +86,7 @@ async fn permit(
     }
 
     if change.dry_run {
-        match context.dialog.clone() {
+        match context.change.dialog.clone() {
             Some(dialog) => {
                 shown.review.get_or_init(|| ShownReview::of(reviewed));
                 dialog.show(context, review, name_in_dialog(context, review, change, &dialog)?);
@@ -112,7 +112,7 @@ async fn permit(
     context.print_incomplete();
     if is_asked {
         let answer = ask(context, review, left_out, &server_name(&servers, cluster_id.as_deref()));
-        answer.inspect_err(|_| context.review = Some(document(review)))?;
+        answer.inspect_err(|_| context.change.review = Some(document(review)))?;
     } else if let Some(place) = place(context, &review.operations) {
         context.status(format!("{place}: {}", review.action));
     }

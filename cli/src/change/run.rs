@@ -46,10 +46,10 @@ impl ChangeRun {
         mut intent: Intent,
         args: ChangeArgs,
     ) -> Result<Self, CliError> {
-        if context.is_script {
+        if context.change.is_script {
             intent.source = Source::Script;
         }
-        intent.overrides = context.overrides.clone();
+        intent.overrides = context.change.overrides.clone();
         if !args.dry_run && !intent.changes.is_empty() {
             intent.journal_failure = context.journal_failure();
         }
@@ -57,13 +57,13 @@ impl ChangeRun {
         let reviewed = read_and_review(context, intent).await?;
         let review = reviewed.review();
         if let Err(refusal) = reviewed.check() {
-            context.review = Some(document(review));
+            context.change.review = Some(document(review));
             let refusal = with_corrected_line(refusal, review, context);
             return Err(confirm::with_place(refusal, context, &review.operations));
         }
 
         // A dialog gets the findings with the review.
-        if context.dialog.is_none() {
+        if context.change.dialog.is_none() {
             review.findings.iter().for_each(|of_kind| context.print_findings(of_kind));
         }
         throttles::note_if_ignored(context, reviewed.intent()).await?;
@@ -219,8 +219,8 @@ impl ChangeRun {
         }
 
         let has_moves = self.intent().changes.iter().any(|change| matches!(change, Change::MoveReplicas(_)));
-        if has_moves && context.interruption_hints.is_empty() {
-            context.interruption_hints =
+        if has_moves && context.change.interruption_hints.is_empty() {
+            context.change.interruption_hints =
                 reassignment::interruption_hints("run the same command again to finish");
         }
         kr_ops::send::send(servers, &self.reviewed, &options, context).await

@@ -12,7 +12,7 @@ use crate::error::CliError;
 /// Replaces the advice for mistyped words by the corrected line, if the user has typed all of them.
 pub(super) fn with_corrected_line(mut refusal: CliError, review: &Review, context: &Context) -> CliError {
     let corrections: Vec<_> = review.refusals.iter().flat_map(|mistake| &mistake.corrections).collect();
-    let mut words = context.typed_words.clone();
+    let mut words = context.ui.typed_words.clone();
     if corrections.is_empty() || !corrections.iter().all(|correction| correction.apply(&mut words)) {
         return refusal;
     }
@@ -28,7 +28,7 @@ pub(super) fn with_corrected_line(mut refusal: CliError, review: &Review, contex
 
 /// Prints the harmful consequences of a change that this command only plans.
 pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliError> {
-    if context.dialog.is_some() {
+    if context.change.dialog.is_some() {
         // The dialog shows the review of the command that runs the plan.
         return Ok(());
     }
@@ -82,5 +82,5 @@ pub(super) fn print_verdict(context: &mut Context, review: &Review) {
         context.status(format!("  {effect}"));
     }
 
-    context.review = Some(document(review));
+    context.change.review = Some(document(review));
 }

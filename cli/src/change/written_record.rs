@@ -10,10 +10,10 @@ use crate::context::Context;
 use crate::error::{CliError, Exit};
 
 /// Reviews and sends a record in a runtime of its own, and prints the result.
-pub(super) fn run(write: &RecordWrite, dry_run: bool, mut context: Context) -> Exit {
+pub(super) fn run(write: &RecordWrite, dry_run: bool, context: &mut Context) -> Exit {
     let change = ChangeArgs { dry_run, ..ChangeArgs::default() };
     let sent = match context.environment.new_runtime() {
-        Ok(runtime) => runtime.block_on(send(write, &change, &mut context)),
+        Ok(runtime) => runtime.block_on(send(write, &change, context)),
         Err(error) => Err(CliError::internal("cannot start the runtime").caused_by(error)),
     };
     sent.unwrap_or_else(|error| context.report_error(&error))

@@ -440,11 +440,11 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
             run_to_the_end(command, context).await
         }
         command => {
-            let is_watched = context.watched.is_some();
-            let is_run_by_other_command = context.known_options.is_some();
+            let is_watched = context.watch.items.is_some();
+            let is_run_by_other_command = context.connections.known_options.is_some();
             let has_no_deadline = applies_timeout_itself(&command) || is_watched || is_run_by_other_command;
             let time_limit = if has_no_deadline { None } else { context.global.timeout };
-            context.deadline = time_limit.map(Deadline::after).unwrap_or_default();
+            context.connections.deadline = time_limit.map(Deadline::after).unwrap_or_default();
             run_until_interrupted(command, context).await
         }
     };
@@ -468,7 +468,7 @@ fn applies_timeout_itself(command: &Command) -> bool {
 
 /// Runs a command until it ends or is interrupted.
 async fn run_until_interrupted(command: Command, context: &mut Context) -> Result<Exit, CliError> {
-    let deadline = context.deadline.clone();
+    let deadline = context.connections.deadline.clone();
     let time_limit = context.global.timeout.unwrap_or_default();
     let broken_off = tokio::select! {
         outcome = run_to_the_end(command, context) => return outcome,
@@ -480,7 +480,7 @@ async fn run_until_interrupted(command: Command, context: &mut Context) -> Resul
     };
     let is_unknown = true;
     context.break_off_journal_entry(&broken_off, is_unknown);
-    Err(context.interruption_hints.drain(..).fold(broken_off, CliError::hint))
+    Err(context.change.interruption_hints.drain(..).fold(broken_off, CliError::hint))
 }
 
 /// Completes shortly after the deadline. By then every request has failed with its own error, unless the command is

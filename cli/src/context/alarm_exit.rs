@@ -96,7 +96,7 @@ impl AlarmExit {
     /// Returns the exit code, and prints the reason for a failure.
     pub(crate) fn finish(self, context: &mut Context) -> Exit {
         let exit = self.code();
-        if exit != Exit::DONE && context.watched.is_none() {
+        if exit != Exit::DONE && context.watch.items.is_none() {
             context.status(format!("exit code {}: {}", exit.0, self.failure_reason()));
         }
         exit

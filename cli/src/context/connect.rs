@@ -26,10 +26,11 @@ const SUGGESTIONS_MAX: usize = 3;
 impl Context {
     /// Returns the client of the workers, or `None` if none are configured. It does not connect. Cheap to clone.
     pub fn connect(&mut self) -> Result<Option<Connect>, CliError> {
-        if self.connect.is_none() && self.config.service_url(Service::Connect).is_some() {
-            self.connect = Connect::new(&self.service_options(Service::Connect)?)?;
+        if self.connections.selected.connect.is_none() && self.config.service_url(Service::Connect).is_some()
+        {
+            self.connections.selected.connect = Connect::new(&self.service_options(Service::Connect)?)?;
         }
-        Ok(self.connect.clone())
+        Ok(self.connections.selected.connect.clone())
     }
 
     /// Like [`Context::connect`], for a command that goes on if the settings of the workers are unusable.

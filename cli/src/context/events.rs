@@ -13,11 +13,11 @@ impl Observer for Context {
             Event::Findings(findings) => self.print_findings(&findings),
             Event::Progress(StepProgress { label, done, total, state }) => {
                 let mut progress =
-                    self.step_progress.take().unwrap_or_else(|| self.start_progress(total, label));
+                    self.ui.step_progress.take().unwrap_or_else(|| self.start_progress(total, label));
                 progress.set_total(total);
                 progress.explain(&state);
                 progress.set(done, &mut self.io);
-                self.step_progress = Some(progress);
+                self.ui.step_progress = Some(progress);
             }
             Event::ProgressEnded => self.end_step_progress(),
             Event::Undo(event) => self.record_undo(event),

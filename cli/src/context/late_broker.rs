@@ -28,7 +28,7 @@ impl Context {
 
     /// Without a `limit`, the error says how to set one.
     async fn client_within(&mut self, limit: Option<Duration>) -> Result<Client, CliError> {
-        let client = match &self.client {
+        let client = match &self.connections.selected.client {
             Some(client) => client.clone(),
             None => self.first_client(limit).await?,
         };
@@ -37,13 +37,14 @@ impl Context {
     }
 
     async fn first_client(&mut self, limit: Option<Duration>) -> Result<Client, CliError> {
-        let mut options = Options { tap: Some(self.quota_warning.clone()), ..self.client_options()? };
+        let mut options =
+            Options { tap: Some(self.connections.quota_warning.clone()), ..self.client_options()? };
         if !options.controllers {
-            options.needs = self.needs;
+            options.needs = self.connections.needs;
         }
 
         match Box::pin(self.connect_within(options, limit.unwrap_or_default())).await {
-            Ok(client) => Ok(self.client.insert(client).clone()),
+            Ok(client) => Ok(self.connections.selected.client.insert(client).clone()),
             Err(error) if limit.is_none() && error.is_temporary() => {
                 Err(self.unreachable(error).hint(WAIT_HINT))
             }
@@ -63,7 +64,7 @@ impl Context {
             outcome => return outcome,
         };
 
-        let left = self.deadline.limit(limit.saturating_sub(began.elapsed()));
+        let left = self.connections.deadline.limit(limit.saturating_sub(began.elapsed()));
         if left >= NOTICEABLE_WAIT {
             self.status(format!("waiting up to {}: {}", show_duration(limit), failure.with_causes()));
         }

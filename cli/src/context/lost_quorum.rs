@@ -19,21 +19,21 @@ impl Context {
         let (path, options) = innermost(matches);
         let is_change = options.ids().any(|id| id == "dry_run");
         let is_listed = WITHOUT_DRY_RUN.iter().any(|command| is_below(&path, command));
-        self.needs_controller |= is_change || is_listed;
+        self.connections.needs_controller |= is_change || is_listed;
     }
 
     /// Starts to watch the calls of the client if the command needs the controller.
     pub(super) fn watch_quorum(&mut self, client: &Client) {
-        if self.needs_controller && self.quorum_watch.is_none() {
-            let stderr = self.stderr.clone();
+        if self.connections.needs_controller && self.connections.quorum_watch.is_none() {
+            let stderr = self.connections.stderr.clone();
             let warn =
                 move |diagnosis: &str| stderr.print(&format!("warning: {}; waiting\n", escape(diagnosis)));
-            self.quorum_watch = Some(QuorumWatch::start(client.clone(), warn));
+            self.connections.quorum_watch = Some(QuorumWatch::start(client.clone(), warn));
         }
     }
 
     /// Returns the diagnosis of a lost quorum if that explains the failure.
     pub(super) fn lost_quorum_hints(&self, failure: &Failure) -> Option<Vec<String>> {
-        if failure.may_lack_controller() { self.quorum_watch.as_ref()?.hints() } else { None }
+        if failure.may_lack_controller() { self.connections.quorum_watch.as_ref()?.hints() } else { None }
     }
 }

@@ -1,22 +1,48 @@
-//! Journal entry of the change in progress.
+//! State of the change in progress, with its entry in the journal.
 //!
-//! The context holds the entry, so that it outlives a command that is interrupted.
+//! The context holds it, so that it outlives a command that is interrupted.
+
+use std::sync::Arc;
 
 use jiff::Timestamp;
 use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome, RunningChange};
 use kr_client::undo::UndoData;
 use kr_ops::change::Change;
+use kr_ops::finding::Overrides;
 use kr_ops::review::{Reviewed, Risk};
 use kr_ops::undo::log::{UndoEvent, UndoLog};
 use kr_text::causes::with_causes;
 use kr_text::message::Level;
 
 use super::Context;
+use super::review_dialog::{Preview, ReviewDialog};
 use crate::error::CliError;
 use crate::process::signals;
 
+/// State of the changes of a command.
+#[derive(Default)]
+pub(crate) struct ChangeState {
+    /// Mistakes that `--unsafe` overrides.
+    pub overrides: Overrides,
+    /// True if the command emulates one of Kafka's scripts.
+    pub is_script: bool,
+    /// Change that the dry run of a dialog has shown, if the TUI runs the command.
+    pub preview: Option<Arc<Preview>>,
+    /// Dialog of the TUI that shows the review of this dry run.
+    pub dialog: Option<Arc<ReviewDialog>>,
+    /// Verdict of a dry run or a refusal, for the JSON document.
+    pub review: Option<serde_json::Value>,
+    /// Id of the latest entry in the journal, for the JSON document.
+    pub journal_id: Option<String>,
+    /// Hints about what goes on if the command is interrupted now.
+    pub interruption_hints: Vec<String>,
+    /// Hints for undoing the changes whose result has not been shown yet.
+    pub(super) undo_hints: Vec<String>,
+    entry: Option<OpenEntry>,
+}
+
 /// Open entry in the journal.
-pub(crate) struct OpenEntry {
+struct OpenEntry {
     journal: Journal,
     id: String,
     risk: Risk,
@@ -85,8 +111,8 @@ impl Context {
         let is_delayed =
             |change: &Change| matches!(change, Change::MoveReplicas(step) if step.starts_later());
         let running = intent.changes.iter().any(is_delayed).then(|| journal.announce(&id)).flatten();
-        self.journal_id = Some(id.clone());
-        self.open_change = Some(OpenEntry {
+        self.change.journal_id = Some(id.clone());
+        self.change.entry = Some(OpenEntry {
             journal,
             id,
             risk: review.risk,
@@ -98,7 +124,7 @@ impl Context {
 
     /// Notes the progress of the change. The journal gets a provisional end, which remains if the process is killed.
     pub(super) fn record_undo(&mut self, event: UndoEvent) {
-        let Some(entry) = &mut self.open_change else { return };
+        let Some(entry) = &mut self.change.entry else { return };
         let Some(undo) = entry.undo.apply(event) else { return };
         if let Err(reason) = entry.write_end(Outcome::Unknown, Vec::new(), Some(undo)) {
             self.warn_of_journal(&reason);
@@ -107,7 +133,7 @@ impl Context {
 
     /// Writes the end of the change. If it was risky or did not finish, a hint after the result says how to undo it.
     pub(crate) fn close_journal_entry(&mut self, outcome: Outcome, failures: Vec<String>) {
-        let Some(entry) = self.open_change.take() else { return };
+        let Some(entry) = self.change.entry.take() else { return };
         let undo = match outcome {
             Outcome::Done | Outcome::Partly => entry.undo.certain(),
             Outcome::Unknown => entry.undo.possible(),
@@ -118,6 +144,7 @@ impl Context {
         let restores = undo.as_ref().filter(|_| needs_hint).map(UndoData::restores);
         match entry.write_end(outcome, failures, undo) {
             Ok(()) => self
+                .change
                 .undo_hints
                 .extend(restores.map(|restores| format!("{restores} with `kr undo {}`", entry.id))),
             Err(reason) => self.warn_of_journal(&reason),
@@ -126,7 +153,7 @@ impl Context {
 
     /// Writes that the change has ended with an error. `is_unknown` is true if its last request may have had an effect.
     pub(crate) fn break_off_journal_entry(&mut self, error: &CliError, is_unknown: bool) {
-        let Some(entry) = &self.open_change else { return };
+        let Some(entry) = &self.change.entry else { return };
         let outcome = match entry.undo.certain() {
             _ if is_unknown => Outcome::Unknown,
             Some(_) => Outcome::Partly,

@@ -14,8 +14,8 @@ impl Context {
     /// Returns the schema registry for a command that also works without it. Asks nothing and prints nothing, and returns
     /// `None` if its settings cannot be used.
     pub fn optional_registry(&mut self) -> Option<Registry> {
-        if self.registry.is_some() || !self.config.has_registry() {
-            return self.registry.clone();
+        if self.connections.selected.registry.is_some() || !self.config.has_registry() {
+            return self.connections.selected.registry.clone();
         }
         let mut options = self.client_options().ok()?;
         self.config

@@ -33,16 +33,12 @@ impl Context {
     /// Selects another cluster. Gaps in the data of the previous one are reported under its name.
     pub(crate) fn switch_cluster(&mut self, global: GlobalArgs, previous: &str) -> Result<(), CliError> {
         let mut config = self.config.select(&global, &self.environment)?;
-        if self.client.is_some() {
+        if self.connections.selected.client.is_some() {
             config.add_doubts_about_source(&self.config);
         }
         self.config = config;
         self.global = global;
-        self.other_clients.extend(self.client.take().map(|client| (previous.to_owned(), client)));
-        self.registry = None;
-        self.connect = None;
-        self.resolved_options = None;
-        self.known_options = None;
+        self.connections.deselect(previous);
         Ok(())
     }
 }

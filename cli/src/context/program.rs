@@ -17,7 +17,7 @@ pub struct Program {
     /// Returns the command tree with the complete help texts.
     pub tree: fn() -> clap::Command,
     /// Runs a command line in a runtime of its own, and prints its error. The first word is the name of the program.
-    pub run_line: fn(Vec<OsString>, Context) -> Exit,
+    pub run_line: fn(Vec<OsString>, &mut Context) -> Exit,
     /// Runs a command line in the current runtime, and returns its error.
     pub run_nested: for<'a> fn(Vec<OsString>, &'a mut Context) -> NestedRun<'a>,
     /// Returns the words after `kr` as a command line, unless they contain a secret.

@@ -30,7 +30,7 @@ fn unknown_resource(error: &CliError) -> Option<ResourceName> {
 
 /// Adds suggestions to the result of a command: to its error, or on stderr if only some targets failed.
 pub(crate) async fn names(outcome: Result<Exit, CliError>, context: &mut Context) -> Result<Exit, CliError> {
-    let mut unknown = std::mem::take(&mut context.unknown);
+    let mut unknown = std::mem::take(&mut context.ui.unknown);
     if let Err(error) = &outcome {
         unknown.extend(unknown_resource(error));
     }

@@ -45,7 +45,7 @@ impl Context {
                 ("matches", "a pattern must match the whole name, and * stands for any text")
             }
         };
-        let visible = if self.incomplete.is_empty() { "" } else { "visible " };
+        let visible = if self.ui.incomplete.is_empty() { "" } else { "visible " };
         self.tip(format!("no {visible}{noun} {verb} \"{name}\"; {advice}"));
     }
 }

@@ -41,9 +41,9 @@ pub fn leave_denials_to_diagnosis(context: &mut Context) {
         return;
     }
 
-    context.coverage = Coverage::Named;
+    context.ui.coverage = Coverage::Named;
     context.collect_incomplete();
-    for (gap, notice) in &mut context.incomplete {
+    for (gap, notice) in &mut context.ui.incomplete {
         // A hidden topic that one of the user's own groups reads still gets its warning.
         if gap.needs.is_some() && gap.subject != Listing::CommittedOffsets.name() {
             *notice = Notice::Silent;
@@ -89,13 +89,13 @@ pub fn forget_expected_denials(client: &Client, context: &mut Context) {
 /// Returns true if the command will warn that its data may be outdated or incomplete.
 pub fn has_incomplete_data(context: &mut Context) -> bool {
     context.collect_incomplete();
-    !context.incomplete.is_empty()
+    !context.ui.incomplete.is_empty()
 }
 
 /// Returns the subjects of the data that the command has asked for, and for which this user lacks a permission.
 pub fn hidden_subjects(context: &mut Context) -> Vec<String> {
     context.collect_incomplete();
-    let denied = context.incomplete.iter().filter(|(gap, _)| gap.needs.is_some());
+    let denied = context.ui.incomplete.iter().filter(|(gap, _)| gap.needs.is_some());
     denied.map(|(gap, _)| gap.subject.clone()).collect()
 }
 

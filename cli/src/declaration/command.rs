@@ -30,9 +30,10 @@ pub enum Need {
 
 /// Part of the cluster that a command is about. It decides how stderr reports data that needs a right on the whole cluster.
 /// Documents always list such gaps, and `-v` always warns of them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Coverage {
     /// All of it. Each gap is a warning.
+    #[default]
     Cluster,
     /// The part that the user can see. One note lists the gaps.
     Visible,

@@ -118,8 +118,8 @@ impl Invocation<'_> {
         };
 
         let mut context = Context::new(program, self.global.clone(), config, environment, io);
-        context.is_script = true;
-        context.overrides = match consent::take_overrides(&mut options, self.is_link) {
+        context.change.is_script = true;
+        context.change.overrides = match consent::take_overrides(&mut options, self.is_link) {
             Ok(overrides) => overrides,
             Err(error) => return exit_code(context.report_error(&error)),
         };

@@ -111,7 +111,7 @@ async fn run_once(
     let real_stdout = std::mem::replace(&mut context.io.stdout, Box::new(captured_stdout.clone()));
     let real_stderr = std::mem::replace(&mut context.io.stderr, Box::new(captured_stderr.clone()));
     context.io.stdin = stdin.again();
-    context.watched = Some(Vec::new());
+    context.watch.items = Some(Vec::new());
 
     let outcome = commands::run(cli.command, context).await;
     let is_interrupted = matches!(&outcome, Err(error) if error.kind == Kind::Interrupted);
@@ -123,7 +123,7 @@ async fn run_once(
 
     context.io.stdout = real_stdout;
     context.io.stderr = real_stderr;
-    let items = context.watched.take().unwrap_or_default();
+    let items = context.watch.items.take().unwrap_or_default();
     let stdout = captured_stdout.text();
     let failed_without_output = exit != Exit::DONE && stdout.is_empty() && items.is_empty();
     let is_fatal = has_error || failed_without_output;

@@ -190,10 +190,8 @@ impl ChangeExecutor {
             let command = command_run.command.clone();
             let typed = command_run.typed.clone();
             let ran = spawn_blocking(move || runner.run(&command, &typed)).await;
-            let ran = ran.unwrap_or_else(|error| CommandResult {
-                code: 1,
-                said: format!("error: the command ended unexpectedly: {error}"),
-                ..CommandResult::default()
+            let ran = ran.unwrap_or_else(|error| {
+                CommandResult::failed(format!("the command ended unexpectedly: {error}"))
             });
             let _ = outbox.other.send(Msg::CommandEnded(command_run, ran)).await;
         });

@@ -34,7 +34,7 @@ struct NoCommands;
 
 impl CommandRunner for NoCommands {
     fn run(&self, _: &Command, _: &str) -> CommandResult {
-        CommandResult { code: 1, said: format!("error: {REFUSAL}"), ..CommandResult::default() }
+        CommandResult::failed(REFUSAL)
     }
 
     fn nodes(&self) -> Result<Vec<Node>, String> {

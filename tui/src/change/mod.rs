@@ -17,6 +17,7 @@ use kr_monitor::format::words::ids;
 use kr_monitor::lab::Fault;
 use kr_ops::resend::write::RecordWrite;
 use kr_ops::review::Risk;
+use kr_text::message::{Level, Message};
 use kr_text::shell::word;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -166,7 +167,7 @@ pub struct ChangeReview {
     /// Warnings of the review.
     pub warnings: Vec<String>,
     /// Warnings and notes that the command has printed besides, such as those about data that it could not read.
-    pub messages: String,
+    pub messages: Vec<Message>,
     /// Effects that the table does not repeat.
     pub effects: Vec<String>,
     /// Table with the expected result.
@@ -182,12 +183,27 @@ pub struct CommandResult {
     pub code: u8,
     /// Standard output.
     pub output: String,
-    /// Standard error: questions, warnings, errors and hints.
-    pub said: String,
+    /// Errors, warnings, notes and hints.
+    pub messages: Vec<Message>,
     /// Text that the context requires as confirmation, if it was missing.
     pub wanted: Option<String>,
     /// Review of a dry run; `None` if there is nothing to change.
     pub review: Option<Box<ChangeReview>>,
+}
+
+impl CommandResult {
+    /// Returns the result of a command that could not run.
+    pub fn failed(reason: impl std::fmt::Display) -> Self {
+        Self { code: 1, messages: vec![Level::Error.message(reason)], ..Self::default() }
+    }
+
+    /// Returns the first error.
+    pub fn error(&self) -> Option<&str> {
+        self.messages
+            .iter()
+            .find(|message| message.level == Level::Error)
+            .map(|message| message.text.as_str())
+    }
 }
 
 impl ChangeRequest {

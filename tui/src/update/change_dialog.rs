@@ -312,7 +312,8 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut result: Comma
 
     let has_failed = result.code != 0;
     if has_failed && let Some(form) = dialog.form.take() {
-        let error = Some(format!("{}{}", result.said, result.output).trim().to_owned());
+        let messages: String = result.messages.iter().map(|message| message.to_string() + "\n").collect();
+        let error = Some(format!("{messages}{}", result.output).trim().to_owned());
         model.overlay = Some(reopened(form, error));
     } else if !has_failed && let Some(review) = result.review.take() {
         dialog.word.clone_from(&review.required_name);
@@ -336,6 +337,5 @@ fn notice_of_command(command_run: &RunningCommand, ran: &CommandResult) -> Strin
     if ran.code == 0 {
         return format!("done: {words}");
     }
-    let why = ran.said.lines().find_map(|line| line.strip_prefix("error: ")).unwrap_or("failed");
-    format!("{words}: {why}")
+    format!("{words}: {}", ran.error().unwrap_or("failed"))
 }

@@ -1,6 +1,7 @@
 //! Menu of actions, and the dialog of a change.
 
 use kr_ops::review::Risk;
+use kr_text::message::{Level, Message};
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout};
 use ratatui::text::Line;
@@ -90,7 +91,9 @@ fn body(model: &Model, dialog: &Dialog, width: u16) -> Vec<Line<'static>> {
             dialog.review.iter().flat_map(|review| review_lines(theme, review, width)).collect()
         }
         ChangeProgress::Doing => vec![theme.line("running", Tone::Dim)],
-        ChangeProgress::Done(ran) => [table(theme, &ran.output), messages(theme, &ran.said, width)].concat(),
+        ChangeProgress::Done(ran) => {
+            [table(theme, &ran.output), messages(theme, &ran.messages, width)].concat()
+        }
     };
 
     match dialog.editor() {
@@ -175,13 +178,13 @@ fn table(theme: Theme, output: &str) -> Vec<Line<'static>> {
     output.lines().map(|line| theme.line(line, Tone::Plain)).collect()
 }
 
-/// Returns the messages that a command has printed.
-fn messages(theme: Theme, text: &str, width: u16) -> Vec<Line<'static>> {
+/// Returns the lines for the messages of a command.
+fn messages(theme: Theme, messages: &[Message], width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    for line in text.lines() {
+    for message in messages {
         let tone =
-            if line.starts_with("error") || line.starts_with("warning") { Tone::Warn } else { Tone::Plain };
-        lines.extend(wrap(theme.span(line, tone), width, 2));
+            if matches!(message.level, Level::Error | Level::Warning) { Tone::Warn } else { Tone::Plain };
+        lines.extend(wrap(theme.span(message.to_string(), tone), width, 2));
     }
     lines
 }

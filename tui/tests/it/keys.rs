@@ -70,7 +70,11 @@ fn errands(robot: &Robot) -> Vec<RunningCommand> {
 
 /// Returns the dialog for the deletion of topic `audit` in each of its stages.
 fn deletions() -> Vec<(&'static str, Robot)> {
-    let said = |code, said: &str| CommandResult { code, said: said.to_owned(), ..CommandResult::default() };
+    let said = |code, said: &str| CommandResult {
+        code,
+        messages: crate::robot::messages(said),
+        ..CommandResult::default()
+    };
     let trying = || robot("4 ! G enter");
     let (mut asking, mut refused) = (trying(), trying());
     let trial = errands(&asking).pop().expect("the dry run was sent");

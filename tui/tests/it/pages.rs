@@ -144,7 +144,7 @@ fn sent(robot: &Robot) -> Vec<RunningCommand> {
 
 /// Ends the last command. Returns its command line.
 fn finish(robot: &mut Robot, code: u8, said: &str) -> String {
-    end_command(robot, CommandResult { code, said: said.to_owned(), ..reviewed(None) })
+    end_command(robot, CommandResult { code, messages: crate::robot::messages(said), ..reviewed(None) })
 }
 
 /// Ends the last command with this result, in which only a dry run keeps the review. Returns its command line.

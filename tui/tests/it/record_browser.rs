@@ -141,7 +141,12 @@ impl Robot {
     fn ends_command(&mut self, code: u8, said: &str) -> RunningCommand {
         let Some(Cmd::Task(TaskCommand::Act(run))) = self.wanted.pop() else { panic!("{}", self.text()) };
         let review = reviewed(None).review.filter(|_| run.is_trial);
-        let result = CommandResult { code, said: said.to_owned(), review, ..CommandResult::default() };
+        let result = CommandResult {
+            code,
+            messages: crate::robot::messages(said),
+            review,
+            ..CommandResult::default()
+        };
         self.send(Msg::CommandEnded(run.clone(), result));
         run
     }

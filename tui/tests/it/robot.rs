@@ -14,6 +14,7 @@ use kr_monitor::snapshot::{
 };
 use kr_ops::review::Risk;
 use kr_test_support::sample::sample_by;
+use kr_text::message::{Level, Message};
 use kr_tui::change::{ChangeReview, CommandResult};
 use kr_tui::commands::COMMANDS;
 use kr_tui::model::msg::{Cmd, Msg, RunningCommand, TaskCommand};
@@ -342,7 +343,7 @@ fn errands(robot: &Robot) -> Vec<RunningCommand> {
 }
 
 fn ran(code: u8, output: &str, said: &str) -> CommandResult {
-    CommandResult { code, output: output.to_owned(), said: said.to_owned(), ..CommandResult::default() }
+    CommandResult { code, output: output.to_owned(), messages: messages(said), ..CommandResult::default() }
 }
 
 /// Returns a robot that has selected the deletion of topic `audit`, and the dry run that it sent.
@@ -380,7 +381,7 @@ fn dialog_shows_the_action_warnings_effects_and_command_in_this_order() {
         place: "in context prod".to_owned(),
         risk: Risk::Lossy,
         warnings: vec!["a producer writes to it".to_owned()],
-        messages: "note: cannot read the groups\n".to_owned(),
+        messages: messages("note: cannot read the groups"),
         effects: vec!["billing loses its offsets".to_owned()],
         table: "audit  12 records\n".to_owned(),
         required_name: Some("audit".to_owned()),
@@ -639,4 +640,15 @@ fn palette_opens_objects_by_name() {
     robot.press("enter").expect("orders-7");
     robot.press(":").write("broker 2");
     robot.press("enter").expect("broker 2");
+}
+
+/// Returns the messages that a command would print as these lines.
+pub fn messages(lines: &str) -> Vec<Message> {
+    let message = |line: &str| {
+        let levels = [Level::Error, Level::Warning, Level::Note, Level::Hint, Level::Statement];
+        levels
+            .into_iter()
+            .find_map(|level| Some(level.message(line.strip_prefix(&level.message("").to_string())?)))
+    };
+    lines.lines().filter_map(message).collect()
 }

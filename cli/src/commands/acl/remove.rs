@@ -72,7 +72,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     let findings = remaining_acls(overlooked, &found, context);
 
     let mut report = Report::default();
-    let needs_match = !args.if_exists && !args.all && !context.is_script;
+    let needs_match = !args.if_exists && !args.all && !context.change.is_script;
     if needs_match {
         report.failures.extend(unmatched(&args.filter, &found));
     }
@@ -109,7 +109,7 @@ fn remaining_acls(mut overlooked: Vec<(Acl, &str)>, found: &[Acl], context: &Con
 
     let finding = |(acl, options)| {
         let text = format!("the ACL '{acl}' stays; to remove it, {options}");
-        if context.is_script { Finding::note(text) } else { Finding::incomplete(text) }
+        if context.change.is_script { Finding::note(text) } else { Finding::incomplete(text) }
     };
     overlooked.into_iter().map(finding).collect()
 }

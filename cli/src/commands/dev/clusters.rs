@@ -32,7 +32,7 @@ impl NameArgs {
     /// Uses the cluster that the global options select, or the name in the environment, unless a name was given.
     pub(super) fn resolve(&mut self, context: &Context) -> Result<(), CliError> {
         self.name = explicit_name(self.name.as_deref(), context)?;
-        context.dev_cluster.get_or_init(|| self.as_str().to_owned());
+        context.ui.dev_cluster.get_or_init(|| self.as_str().to_owned());
         Ok(())
     }
 
@@ -60,7 +60,7 @@ impl WhichArgs {
             Some(name) => name,
             None => current_cluster(context)?,
         };
-        context.dev_cluster.get_or_init(|| name.clone());
+        context.ui.dev_cluster.get_or_init(|| name.clone());
         Ok(name)
     }
 

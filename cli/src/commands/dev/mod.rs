@@ -269,7 +269,7 @@ Examples:
 
 /// Starts a cluster from a metadata snapshot, as `kr dev up` does.
 pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Result<Exit, CliError> {
-    context.dev_cluster.get_or_init(|| seeded.name.clone());
+    context.ui.dev_cluster.get_or_init(|| seeded.name.clone());
     let args = up::UpArgs {
         name: NameArgs { name: Some(seeded.name) },
         shape: ShapeArgs::default(),

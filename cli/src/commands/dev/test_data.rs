@@ -252,7 +252,7 @@ async fn run_nested(
     };
     let global = GlobalArgs { quiet: true, ..GlobalArgs::default() };
     let mut inner = Context::new(context.program, global, config, context.environment.clone(), io);
-    inner.known_options = options;
+    inner.connections.known_options = options;
     // `kr dev` handles signals itself.
     crate::process::signals::stop_handling();
     let outcome = (context.program.run_nested)(words, &mut inner).await;

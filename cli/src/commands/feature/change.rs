@@ -86,7 +86,7 @@ pub async fn upgrade(args: &UpgradeArgs, context: &mut Context) -> Result<Exit, 
 /// Runs `kr feature downgrade`.
 pub async fn downgrade(args: &DowngradeArgs, context: &mut Context) -> Result<Exit, CliError> {
     // Only the controller knows if a downgrade loses metadata, so that refusal has no id.
-    let kind = if context.overrides == Overrides::All {
+    let kind = if context.change.overrides == Overrides::All {
         UpgradeType::UnsafeDowngrade
     } else {
         UpgradeType::SafeDowngrade

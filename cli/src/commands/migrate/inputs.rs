@@ -165,7 +165,7 @@ impl InputArgs {
     fn without_zookeeper(&self, error: CliError, context: &mut Context) -> Result<(), CliError> {
         // Files that cannot be read give no hint, and the first error stays.
         let files = self.properties.read(context).unwrap_or_default();
-        if context.migration_folder.is_some() && are_final(&files) {
+        if context.ui.migration_folder.is_some() && are_final(&files) {
             return Ok(());
         }
         Err(with_port_hint(error, &files))

@@ -375,7 +375,7 @@ fn show(
 
 /// Returns the existing folder or a new one. With `--sample`, it copies the sample into it.
 fn open_folder(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Folder, CliError> {
-    context.migration_folder = Some(path.to_owned());
+    context.ui.migration_folder = Some(path.to_owned());
     let mut folder = Folder::open(path)
         .map_err(folder_error)?
         .unwrap_or_else(|| Folder { path: path.to_owned(), stored: Default::default() });

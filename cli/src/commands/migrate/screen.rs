@@ -58,7 +58,7 @@ pub fn follow_folder(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
     let thread = std::thread::Builder::new().name("kr-tui-migration".to_owned()).spawn(move || {
         let mut context = Context::new(program, global, config, environment, Io::behind_screen());
-        context.known_options = Some(brokers);
+        context.connections.known_options = Some(brokers);
         let reader = StatePoller::new(&source, &metadata);
         runtime.block_on(Box::pin(poll(reader, &status_sender, &alarm_sender, &mut context)));
     });

@@ -46,7 +46,7 @@ pub(super) async fn run(
 ) -> Result<Exit, CliError> {
     let view = &context.view;
     let has_output_options =
-        !view.columns.is_empty() || view.sort.is_some() || view.no_headers || context.watched.is_some();
+        !view.columns.is_empty() || view.sort.is_some() || view.no_headers || context.watch.items.is_some();
     if has_output_options || !matches!(view.format, Format::Table | Format::Prometheus) {
         return Err(CliError::usage(
             "--listen prints nothing, so it does not work with --watch or output options",

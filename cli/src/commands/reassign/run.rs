@@ -122,7 +122,7 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
                 assignments.iter().map(|assignment| word(assignment)).collect::<Vec<_>>().join(" ")
             }
         };
-        context.interruption_hints = change::reassignment::interruption_hints(&format!(
+        context.change.interruption_hints = change::reassignment::interruption_hints(&format!(
             "run the same command again to finish, or stop the moves with `kr reassign cancel {file}`"
         ));
     }

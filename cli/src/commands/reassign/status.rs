@@ -41,7 +41,7 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let (items, failures) = progress(&client, &under_way).await;
 
     // Only `--watch` repeats the check often enough for a verdict.
-    if let Some(shortfall) = context.throttle_alarm.check(&client, under_way.keys()).await.cloned() {
+    if let Some(shortfall) = context.watch.throttle_alarm.check(&client, under_way.keys()).await.cloned() {
         context.warning(shortfall.title());
         for step in shortfall.advice() {
             context.hint(step);

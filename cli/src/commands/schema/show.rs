@@ -117,7 +117,7 @@ async fn resolve(text: &str, context: &mut Context) -> Result<SchemaName, CliErr
 
 /// Runs `kr schema show`.
 pub async fn run(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
-    if args.text && (context.view.format != Format::Table || context.watched.is_some()) {
+    if args.text && (context.view.format != Format::Table || context.watch.items.is_some()) {
         return Err(CliError::usage("--text does not work with -o or --watch"));
     }
     if args.text && context.view.arranges_table() {

@@ -92,7 +92,7 @@ impl ConfiguredContexts {
         let config = self.config.reload(&global, &self.environment)?;
         let io = Io::behind_screen();
         let mut context = Context::new(self.program, global, config, self.environment.clone(), io);
-        context.unanswered = self.first.client.unanswered.clone();
+        context.connections.unanswered = self.first.client.unanswered.clone();
         access(&mut context, self.is_read_only, None).map_err(|mut error| {
             if error.kind == Kind::Refused || error.message.starts_with("sasl.password") {
                 error.hints.insert(0, format!("to type a password, start `kr tui {}`", option("-c", name)));

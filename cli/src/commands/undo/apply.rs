@@ -250,7 +250,8 @@ fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Cont
         "did not undo \"{}\": without a confirmation, an undo needs the id of the change",
         entry.begun.action
     );
-    let unsafe_option = context.overrides.option().map(|option| format!(" {option}")).unwrap_or_default();
+    let unsafe_option =
+        context.change.overrides.option().map(|option| format!(" {option}")).unwrap_or_default();
     Err(CliError::new(Kind::Refused, message)
         .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id))
         .hint("a script gets the id from `journal_id` in the JSON output of its change"))

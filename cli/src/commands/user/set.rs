@@ -90,7 +90,7 @@ pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
     let client = context.client().await?;
     let known = existing_credentials(&client, &args.name).await?;
 
-    let credentials = new_credentials(args, &known, &password, context.is_script);
+    let credentials = new_credentials(args, &known, &password, context.change.is_script);
     let row = |credential: &NewCredential| UserSetRow {
         name: args.name.clone(),
         mechanism: credential.mechanism.name(),

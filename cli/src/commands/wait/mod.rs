@@ -118,7 +118,7 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
     let time_limit = context.global.timeout.unwrap_or(DEFAULT_TIMEOUT);
     let began = Instant::now();
     // A single request must not exceed the total time by much, but the last one still needs time for its response.
-    context.deadline = Deadline::after(time_limit.saturating_add(LAST_CHECK_GRACE));
+    context.connections.deadline = Deadline::after(time_limit.saturating_add(LAST_CHECK_GRACE));
     let needs_brokers = args.conditions.iter().any(|condition| matches!(condition, Awaited::OfBrokers(_)));
     let needs_workers = args.conditions.iter().any(|condition| matches!(condition, Awaited::OfWorkers(_)));
     let connect = if needs_workers { Some(context.required_connect().await?) } else { None };

@@ -68,7 +68,7 @@ impl TopicSelection {
         if !self.regex && !self.prefix {
             // No topic can have such a name, so it gets a hint when the command has failed.
             let wildcards = names.iter().filter(|name| name.contains('*'));
-            context.unknown.extend(wildcards.map(|name| ResourceName::Topic(name.clone())));
+            context.ui.unknown.extend(wildcards.map(|name| ResourceName::Topic(name.clone())));
 
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             return Ok(client.describe_topics(&names).await?);

@@ -220,7 +220,7 @@ async fn selected_groups(
 
 /// Requests the offsets that a dialog of `kr tui` has shown, if the user has confirmed one.
 fn keep_shown_offsets(wanted: &mut BTreeMap<String, changes::RequestedPositions>, context: &Context) {
-    if let Some(shown) = context.preview.as_ref().and_then(|preview| preview.review.get()) {
+    if let Some(shown) = context.change.preview.as_ref().and_then(|preview| preview.review.get()) {
         changes::pin_positions(wanted, shown);
     }
 }

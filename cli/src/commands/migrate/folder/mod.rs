@@ -103,7 +103,7 @@ impl FolderArg {
             ));
         }
 
-        context.migration_folder = Some(path.clone());
+        context.ui.migration_folder = Some(path.clone());
         let mut folder = Folder::open(path).map_err(folder_error)?.ok_or_else(|| {
             if !path.exists() && path.extension().is_some() {
                 return CliError::usage(format!("{} does not exist", path.display()));
