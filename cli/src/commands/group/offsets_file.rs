@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{CommittedOffset, GroupType, TopicPartition};
 use kr_ops::group::reset::positions::FileOffsets;
+use kr_ops::group::reset::request::GroupTypes;
 use kr_text::whole::Whole;
 use kr_text::{document, escape, file, names, spreadsheet};
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
@@ -44,9 +45,6 @@ pub enum FileError {
     #[error("a file is limited to {GROUPS_MAX} groups, and a table to {LINES_MAX} lines of 1 MiB")]
     TooLarge,
 }
-
-/// Types by group (`None` if the file contains no groups).
-pub type GroupTypes = BTreeMap<Option<String>, GroupType>;
 
 /// Content of a file of offsets.
 #[derive(Default)]

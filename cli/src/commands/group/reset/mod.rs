@@ -1,34 +1,25 @@
 //! `kr group reset`: sets committed offsets. It shows which records are read again or skipped in each partition, asks
 //! for confirmation, commits the offsets and verifies them.
 //!
-//! Groups with members are rejected, as by the coordinator, because members would overwrite the offsets. Positions are
-//! converted to offsets before anything is committed ([`kr_ops::group::reset`]). A group that is not named gets
-//! offsets only in topics that it reads.
+//! [`kr_ops::group::reset::request`] plans the reset.
 
 pub mod apply;
 pub mod offset_change;
 mod target;
-mod unknown_groups;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_ops::group::changeable::{self, ChangeableGroup};
 use kr_ops::group::reset::changes;
-use kr_ops::group::reset::findings;
-use kr_ops::group::reset::positions::{
-    FileOffsets, GROUPS_NAMED, Source, Target, offsets_of_other, requested_positions, restore_saved, source,
-};
-use kr_ops::group::reset::readers::TopicReaders;
-use kr_ops::group::reset::whole;
+use kr_ops::group::reset::positions::{FileOffsets, GROUPS_NAMED, Target};
+use kr_ops::group::reset::request::{GroupNaming, PlannedReset, ResetRequest};
 use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::log_position::{PositionError, check_offset};
 use kr_text::duration::parse_duration;
 use kr_text::list::first_few;
-use kr_text::shell::option;
 
-use super::offsets_file::{GroupTypes, OffsetsFile};
+use super::offsets_file::OffsetsFile;
 use super::select::GroupSelection;
 use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
@@ -101,6 +92,18 @@ pub struct ImportArgs {
     change: ChangeArgs,
 }
 
+impl ResetArgs {
+    fn naming(&self) -> GroupNaming {
+        if self.pick.is_pattern() {
+            GroupNaming::Pattern
+        } else if self.creates_groups {
+            GroupNaming::AnyName
+        } else {
+            GroupNaming::ExistingNames
+        }
+    }
+}
+
 impl From<ImportArgs> for ResetArgs {
     fn from(ImportArgs { file, names, topics, wait_empty, change }: ImportArgs) -> Self {
         let topics = TopicArgs { topics, all_topics: false };
@@ -138,62 +141,27 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let (file, saved_types) = read_file(&target, context)?.map(|file| (file.offsets, file.types)).unzip();
-    let mut names = selected_groups(args, file.as_ref(), context).await?;
-
-    let client = context.client().await?;
-    let source = source(&client, target.clone(), file).await?;
-    source.check_choices(&args.topics.topics)?;
-    let common_topics = Vec::from_iter(source.common_topics(&args.topics.topics));
-    let mut readers = None;
-    if args.pick.is_pattern() && !common_topics.is_empty() {
-        let found = TopicReaders::find(&client, &names, &common_topics, &source).await?;
-        names.retain(|name| found.topics_by_group.contains_key(name));
-        readers = Some(found);
-    }
-
-    let (mut standing, mut failures) =
-        changeable::find_changeable_groups(&client, &names, "reset the offsets of", args.wait_empty).await;
-    let mut findings = Vec::new();
-    if args.pick.is_pattern() {
-        // A group may have expired since it was listed.
-        standing.retain(|_, group| group.state.is_some());
-    } else if !args.creates_groups {
-        findings.extend(unknown_groups::find(&client, &standing, &target, args).await);
-    }
-
-    // The other group may have committed during the wait.
-    let source = match (&target, args.wait_empty) {
-        (Target::Group(other), Some(_)) => &Source::Group(offsets_of_other(&client, other).await?),
-        _ => &source,
+    let groups = selected_groups(args, file.as_ref(), context).await?;
+    let preview = context.change.preview.clone();
+    let request = ResetRequest {
+        groups,
+        naming: args.naming(),
+        target: &target,
+        position: &args.to,
+        file,
+        saved_types: saved_types.unwrap_or_default(),
+        topics: &args.topics.topics,
+        all_topics: args.topics.all_topics,
+        wait_empty: args.wait_empty,
+        shown: preview.as_ref().and_then(|preview| preview.review.get()),
+        now,
     };
-    inherit_types(&mut standing, source, &saved_types.unwrap_or_default());
-    let (mut wanted, more) =
-        requested_positions(&client, source, &args.topics.topics, args.topics.all_topics, standing).await?;
-    failures.extend(more);
-    if let Some(readers) = &readers {
-        readers.limit(&mut wanted);
-        let unread = unread_topics(readers, &common_topics, &failures, &args.to);
-        if args.topics.topics.is_empty() && !readers.topics_by_group.is_empty() {
-            // A file or another group may have more topics than the selected groups read.
-            unread.iter().for_each(|topic| context.note(&topic.message));
-        } else if !unread.is_empty() {
-            wanted.values_mut().for_each(|wanted| wanted.is_complete = false);
-            failures.extend(unread);
-        }
-        note_skipped_groups(readers, context);
-        failures.extend_from_slice(&readers.failures);
-    }
-
-    keep_shown_offsets(&mut wanted, context);
-    let mut changes = whole::plan(&client, wanted, &mut failures, context).await;
-    if let Source::File(file) = source {
-        restore_saved(&client, file, &mut changes).await;
-    }
+    let PlannedReset { changes, failures, findings, gap } =
+        request.plan(&context.client().await?, context).await?;
 
     check_position(&args.to, &target, &changes)?;
-    findings.extend(findings::findings(&target, &changes, now.as_millisecond()));
-    if changes.is_empty() && failures.is_empty() && findings.is_empty() && readers.is_none() {
-        context.status("the groups have no committed offsets for the selected partitions");
+    if let Some(message) = gap {
+        context.note_incomplete(Incomplete { subject: "groups".to_owned(), needs: None, message });
     }
     let planned =
         PlannedOffsets { action: "reset the offsets of", step: Change::SetOffsets, changes, findings };
@@ -216,59 +184,6 @@ async fn selected_groups(
     check_groups(file, &names, &args.to)?;
     note_unused_groups(file, &names, context);
     Ok(names)
-}
-
-/// Requests the offsets that a dialog of `kr tui` has shown, if the user has confirmed one.
-fn keep_shown_offsets(wanted: &mut BTreeMap<String, changes::RequestedPositions>, context: &Context) {
-    if let Some(shown) = context.change.preview.as_ref().and_then(|preview| preview.review.get()) {
-        changes::pin_positions(wanted, shown);
-    }
-}
-
-/// Gives new groups the type of the other group, or the type that the file has saved for them.
-fn inherit_types(groups: &mut BTreeMap<String, ChangeableGroup>, source: &Source, saved: &GroupTypes) {
-    for (name, group) in groups {
-        let source_type = match source {
-            Source::Group(other) => Some(&other.group_type),
-            Source::File(_) => saved.get(&Some(name.clone())).or(saved.get(&None)),
-            Source::Position(_) => None,
-        };
-        if let Some(source_type) = source_type {
-            group.inherit_type(*source_type);
-        }
-    }
-}
-
-/// Returns a failure for each topic without a reader, except those that have failed, for example because they do not exist.
-fn unread_topics(readers: &TopicReaders, topics: &[&str], failures: &[Failure], to: &str) -> Vec<Failure> {
-    let has_failed = |topic: &str| failures.iter().any(|failure| failure.target == topic);
-    let unread = topics.iter().copied().filter(|topic| !readers.has_reader(topic) && !has_failed(topic));
-    unread.map(|topic| no_reader(topic, to)).collect()
-}
-
-fn no_reader(topic: &str, to: &str) -> Failure {
-    let options = format!("{} {}", option("--topic", topic), option("--to", to));
-    Failure::new("NO_READER", topic, format!("none of the selected groups consumes topic \"{topic}\""))
-        .hint(format!("to give a group its first offsets, name it: `kr group reset GROUP {options}`"))
-}
-
-/// Names the groups that the reset leaves alone.
-fn note_skipped_groups(readers: &TopicReaders, context: &mut Context) {
-    if !readers.others.is_empty() {
-        let count = counted(readers.others.len(), "group");
-        let named = first_few(&readers.others, GROUPS_NAMED);
-        context.status(format!(
-            "skipping {count} without offsets or subscriptions in the selected topics: {named}"
-        ));
-    }
-    if !readers.unknown.is_empty() {
-        let count = counted(readers.unknown.len(), "group");
-        let named = first_few(&readers.unknown, GROUPS_NAMED);
-        let message = format!(
-            "skipped {count} with unknown subscriptions and without offsets in the selected topics: {named}"
-        );
-        context.note_incomplete(Incomplete { subject: "groups".to_owned(), needs: None, message });
-    }
 }
 
 /// Returns an error if `--to` is a number that is probably meant as a time. The form `offset:N` is explicit.

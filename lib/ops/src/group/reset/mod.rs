@@ -1,6 +1,6 @@
 //! Resets of committed offsets.
 //!
-//! [`positions`] resolves what the user asked for, [`changes`] plans the new offsets with the rule in [`plan`], and [`commit`]
+//! [`request`] plans a whole reset with the other files. [`positions`] resolves what the user asked for, [`changes`] plans the new offsets with the rule in [`plan`], and [`commit`]
 //! commits and verifies them. [`readers`] limits a reset of groups that were not named, and [`whole`] omits
 //! the groups that would be changed partly. [`findings`] judges the plan.
 
@@ -11,4 +11,6 @@ pub mod offset_change;
 pub mod plan;
 pub mod positions;
 pub mod readers;
+pub mod request;
+mod unknown_groups;
 pub mod whole;

@@ -2,22 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use kr_ops::finding::{Correction, Finding, Mistake};
-use kr_ops::group::changeable::ChangeableGroup;
-use kr_ops::group::reset::positions::{GROUPS_NAMED, Target};
+use kr_client::Client;
 use kr_text::list::first_few;
 use kr_text::shell::{operand_with, option, word};
 use kr_text::spelling;
 
-use super::ResetArgs;
-use crate::commands::prelude::*;
+use super::positions::{GROUPS_NAMED, Target};
+use super::request::ResetRequest;
+use crate::finding::{Correction, Finding, Mistake};
+use crate::group::changeable::ChangeableGroup;
 
 /// Returns a mistake if some of the groups do not exist. A group that cannot be described is not among them.
 pub async fn find(
     client: &Client,
     groups: &BTreeMap<String, ChangeableGroup>,
-    target: &Target,
-    args: &ResetArgs,
+    request: &ResetRequest<'_>,
 ) -> Option<Finding> {
     let unknown: Vec<&str> =
         groups.iter().filter(|(_, group)| group.state.is_none()).map(|(name, _)| name.as_str()).collect();
@@ -35,13 +34,14 @@ pub async fn find(
             mistake = mistake.corrected(Correction::new(name, near));
         }
     }
-    Some(mistake.hint(format!("to create a group, use `kr {}`", creating_command(unknown[0], target, args))))
+    Some(mistake.hint(format!("to create a group, use `kr {}`", creating_command(unknown[0], request))))
 }
 
 /// Returns the command that creates a group with the offsets of the reset.
-fn creating_command(group: &str, target: &Target, args: &ResetArgs) -> String {
+fn creating_command(group: &str, request: &ResetRequest<'_>) -> String {
+    let target = request.target;
     let mut options: Vec<String> =
-        args.topics.topics.iter().map(|choice| option("--topic", &choice.to_string())).collect();
+        request.topics.iter().map(|choice| option("--topic", &choice.to_string())).collect();
     match target {
         Target::Group(other) => {
             format!("group clone {} {}", word(other), operand_with(group, &options.join(" ")))
@@ -54,7 +54,7 @@ fn creating_command(group: &str, target: &Target, args: &ResetArgs) -> String {
             if options.is_empty() {
                 options.push("--topic TOPIC".to_owned());
             }
-            options.push(option("--to", if target.is_relative() { "POSITION" } else { &args.to }));
+            options.push(option("--to", if target.is_relative() { "POSITION" } else { request.position }));
             format!("group create {}", operand_with(group, &options.join(" ")))
         }
     }
