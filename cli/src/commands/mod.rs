@@ -449,6 +449,7 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
         }
     };
 
+    let outcome = outcome.map_err(|error| context.change.undo_hints.drain(..).fold(error, CliError::hint));
     context.end_command(outcome.as_ref().err());
     outcome
 }

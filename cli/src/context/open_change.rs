@@ -9,8 +9,9 @@ use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome, RunningChange
 use kr_client::undo::UndoData;
 use kr_ops::change::Change;
 use kr_ops::finding::Overrides;
+use kr_ops::observer::UndoEvent;
 use kr_ops::review::{Reviewed, Risk};
-use kr_ops::undo::log::{UndoEvent, UndoLog};
+use kr_ops::undo::log::UndoLog;
 use kr_text::causes::with_causes;
 use kr_text::message::Level;
 
@@ -37,7 +38,7 @@ pub(crate) struct ChangeState {
     /// Hints about what goes on if the command is interrupted now.
     pub interruption_hints: Vec<String>,
     /// Hints for undoing the changes whose result has not been shown yet.
-    pub(super) undo_hints: Vec<String>,
+    pub undo_hints: Vec<String>,
     entry: Option<OpenEntry>,
 }
 

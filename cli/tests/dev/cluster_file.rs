@@ -75,7 +75,7 @@ fn apply_removes_the_drift_and_undo_restores_everything() {
     user.done(&["apply", &changed, "--prune", "--yes"]);
     assert_eq!(user.done(&["diff", &changed]), "no differences\n");
     assert_eq!(user.done(&["apply", &changed, "--prune", "--section", "topics,acls,quotas"]), "no changes\n");
-    user.done(&["undo", "apply", "last", "--yes"]);
+    user.done(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(user.done(&["export"]), before);
 
     user.done(&["apply", &changed, "--yes"]);
@@ -143,7 +143,7 @@ fn killed_apply_is_undone_although_some_parts_were_not_made() {
     user.done(&["topic", "delete", "new", "--yes"]);
     user.done(&["acl", "add", "--allow", "billing", "--op", "write", "-t", "orders"]);
     std::fs::write(&path, killed).unwrap();
-    user.done(&["undo", "apply", "last", "--yes"]);
+    user.done(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(user.done(&["export"]), before);
 }
 

@@ -376,7 +376,7 @@ fn reset_of_all_groups_also_selects_those_that_never_read_the_topic() {
     scripts.done(&format!("{RESET} --all-groups --topic orders --to-offset 1 --execute"));
     assert_eq!(scripts.offsets(), "billing,orders,0,1\nweb,clicks,0,0\nweb,clicks,1,0\nweb,orders,0,1\n");
 
-    scripts.done("kr undo --yes");
+    scripts.done("kr undo LAST_ID --yes");
     assert_eq!(scripts.offsets(), TWO_GROUPS);
 }
 
@@ -438,7 +438,7 @@ fn deletion_of_offsets_needs_confirmation_and_can_be_undone() {
          clicks          1          Successful     \n"
     );
     assert_eq!(scripts.offsets(), "billing,orders,0,2\nweb,clicks,0,0\n");
-    scripts.done("kr undo --yes");
+    scripts.done("kr undo LAST_ID --yes");
     assert_eq!(scripts.offsets(), TWO_GROUPS);
 }
 

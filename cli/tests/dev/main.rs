@@ -83,6 +83,7 @@ use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
+use kr_test_support::journal::with_last_id;
 use kr_test_support::machine;
 use kr_test_support::process::{self, Signal};
 use serde_json::Value;
@@ -101,7 +102,8 @@ impl User {
 
     fn command(&self, args: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kr"));
-        command.args(args).env_clear().envs(environment(self.home.path()));
+        let journal = self.home.path().join(".local/state/kr/journal.jsonl");
+        command.args(with_last_id(args, Some(&journal))).env_clear().envs(environment(self.home.path()));
         command
     }
 

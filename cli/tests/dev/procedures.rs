@@ -44,7 +44,7 @@ broker config set --default max.connections.per.ip=1000
 broker config set --default log.cleaner.threads=2
 broker config unset --default log.cleaner.threads
 broker config set 1 num.io.threads=9
-undo apply last
+undo LAST_ID
 quota set --user app producer_byte_rate=1MiB/s
 quota set --user-default consumer_byte_rate=10MiB/s
 quota set --client-id web request_percentage=50
@@ -156,7 +156,7 @@ fn run_elects_the_planned_leader_if_it_waits_and_the_undo_elects_the_previous_on
     let reorder = format!("reassign run {}", plan(&user, "led", &[1, 3]));
     said(&user, &reorder, 0);
     assert_eq!(leader(), 1);
-    said(&user, "undo apply last --yes", 0);
+    said(&user, "undo LAST_ID --yes", 0);
     assert_eq!(leader(), 3);
 
     assert!(said(&user, &format!("{reorder} --no-wait"), 0).contains("kr partition leaders elect"));
@@ -176,7 +176,7 @@ fn demoted_broker_leads_again_after_the_undo() {
     };
     said(&user, "broker demote 1", 0);
     expect("3 3,2,1 2 2,3,1 2 2,1,3");
-    said(&user, "undo apply last", 0);
+    said(&user, "undo LAST_ID", 0);
     expect("1 1,2,3 1 1,3,2 2 2,1,3");
     said(&user, "broker demote 9", 1);
 }
@@ -206,7 +206,7 @@ fn file_for_a_running_dev_cluster_is_reviewed_and_can_be_undone() {
     user.produce("orders", 0..1);
     let file = user.file("c.yaml", "topics: [{name: orders, configs: {retention.ms: 1}}]");
     assert!(said(&user, &format!("dev up -d --file {file}"), 0).contains("older records will be deleted"));
-    assert_eq!(document(&user, "undo apply last")["items"][0]["then"], "not set");
+    assert_eq!(document(&user, "undo LAST_ID")["items"][0]["then"], "not set");
 }
 
 #[test]

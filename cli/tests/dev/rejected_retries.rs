@@ -34,7 +34,7 @@ fn rejected_retry_of_a_reset_is_done_if_the_offset_has_moved() {
 
     assert!(user.fails(&reset_after("before")).1.contains("may have made the change"));
     user.done(&reset_after("after"));
-    user.done(&words("undo last --yes"));
+    user.done(&words("undo LAST_ID --yes"));
 }
 
 #[test]

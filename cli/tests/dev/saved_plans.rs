@@ -84,7 +84,7 @@ fn more_partitions_replicas_and_in_sync_replicas_are_applied_and_undone_in_a_saf
     assert_eq!(order, "topics/t/assign\ntopics/t/min.insync.replicas\ntopics/t/partitions\n");
     user.done(&["diff", &wanted]);
     assert_eq!(user.done(&words("throttle list -o name")), "");
-    let (code, message) = user.fails(&words("undo apply last --yes"));
+    let (code, message) = user.fails(&words("undo LAST_ID --yes"));
     assert!(
         code == 1 && message.contains("cannot restore the 1 partition of topic \"t\": it keeps 2"),
         "{message}"

@@ -91,7 +91,7 @@ fn later_entries_reveal_a_recreated_topic_without_ids() {
     }
 
     user.done(&words("topic delete t --yes"));
-    user.done(&words("undo --yes"));
+    user.done(&words("undo LAST_ID --yes"));
 
     for id in &ids {
         assert_refused(&user, id, "topic \"t\" was deleted after the change");

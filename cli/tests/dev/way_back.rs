@@ -57,7 +57,7 @@ fn later_wave_and_undo_spare_the_replicas_of_a_colleague() {
 
     assert_eq!(output.status.code(), Some(6), "{output:?}");
     assert!(text(&output.stderr).contains("second-0 was given the replicas 3,1,2"), "{output:?}");
-    user.done(&words("undo last --yes"));
+    user.done(&words("undo LAST_ID --yes"));
     assert_eq!(replicas(&user), ["[3,1]", "[3,1,2]"]);
 }
 
@@ -112,7 +112,7 @@ fn undo_of_a_resumed_run_takes_back_the_whole_plan_with_its_throttle() {
     assert!(review("-v").contains("throttled to 976 KiB/s"), "{}", review("-v"));
     assert!(review("--throttle 2MiB/s").contains("throttled to 2.00 MiB/s"));
     assert!(!review("--no-throttle").contains("throttled to"));
-    user.done(&words("undo last --yes"));
+    user.done(&words("undo LAST_ID --yes"));
     assert_eq!(replicas(&user), ["[3,1]", "[3,1]"]);
     assert_eq!(user.item(&words("partition list first"))["leader"], 3);
     assert!(!user.done(&words("throttle list")).contains("throttled"));
@@ -178,7 +178,7 @@ fn assignments_move_partitions_unless_a_file_has_their_name() {
 
     user.done(&words("reassign run first-0=2,3 second-0=1,3 --throttle 1M --interval 100ms --yes"));
     assert_eq!(replicas(&user), ["[2,3]", "[1,3]"]);
-    user.done(&words("undo last --yes"));
+    user.done(&words("undo LAST_ID --yes"));
     assert_eq!(replicas(&user), ["[3,1]", "[3,1]"]);
 
     user.file("first-0=2,3", PLAN);
@@ -283,7 +283,7 @@ fn undo_during_a_wave_stops_the_run() {
     let user = cluster("first");
     let run = start_run(&user, "first");
 
-    user.done(&words("undo last --yes"));
+    user.done(&words("undo LAST_ID --yes"));
 
     assert_eq!(run.wait_with_output().unwrap().status.code(), Some(1));
     assert_eq!(replicas(&user), ["[3,1]", "[3,1]"]);
@@ -302,6 +302,6 @@ fn undo_reports_the_log_directories_that_it_leaves() {
     assert!(review.contains("an undo does not restore log directories"), "{review}");
     user.done(&["reassign", "run", &plan, "--yes"]);
 
-    let (code, said) = user.fails(&words("undo last --yes"));
+    let (code, said) = user.fails(&words("undo LAST_ID --yes"));
     assert!(code == 1 && said.contains("cannot restore the log directories"), "{said}");
 }

@@ -159,7 +159,7 @@ fn changes_are_journalled_and_can_be_undone_once() {
 
     let shown = desk.kr(&["undo", "show", "last"]);
     assert!(shown.stdout.contains("deleted with all its records"), "{}", shown.stdout);
-    assert_eq!(desk.kr(&["undo", "apply", "last"]).code, 6);
+    assert_eq!(desk.kr(&["undo", "LAST_ID"]).code, 6);
     assert!(desk.has("new"));
     let ran = desk.kr(&["undo", "apply", entry["id"].as_str().unwrap(), "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.stderr);
@@ -173,7 +173,7 @@ fn undo_recreates_a_deleted_topic_without_its_records() {
     let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "delete", "orders", "--yes"]).code, 0);
     assert!(!desk.has("orders"));
-    let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
+    let ran = desk.kr(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.stderr);
     assert!(desk.has("orders"));
 }
@@ -183,7 +183,7 @@ fn undo_is_rejected_after_a_later_change() {
     let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "delete", "orders", "--yes"]).code, 0);
     desk.cluster.state().add_topic("orders", 1);
-    let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
+    let ran = desk.kr(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(ran.code, 6);
     assert!(ran.stderr.contains("overwrites later changes to topic \"orders\""), "{}", ran.stderr);
 }
@@ -217,11 +217,11 @@ fn undo_does_not_delete_a_topic_with_new_records() {
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     let records = batch(&["a", "b"], Codec::None);
     desk.cluster.state().partition("new", 0).append(&records).unwrap();
-    let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
+    let ran = desk.kr(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(ran.code, 6, "{}", ran.page());
     assert!(desk.has("new"));
     assert!(desk.kr(&["undo", "show", "last"]).stdout.contains("2 records written"));
-    assert_eq!(desk.kr(&["undo", "apply", "last", "--yes", "--unsafe=changed-since"]).code, 0);
+    assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes", "--unsafe=changed-since"]).code, 0);
 }
 
 #[test]
@@ -232,11 +232,11 @@ fn repeated_undo_reverts_earlier_changes() {
         let pair = format!("retention.ms={value}");
         assert_eq!(desk.kr(&["topic", "config", "set", "orders", &pair, "--yes"]).code, 0);
     }
-    assert_eq!(desk.kr(&["undo", "apply", "last", "--yes"]).code, 0);
+    assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes"]).code, 0);
     assert_eq!(retention().as_deref(), Some("777"));
-    assert_eq!(desk.kr(&["undo", "apply", "last", "--yes"]).code, 0);
+    assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes"]).code, 0);
     assert_eq!(retention(), None);
-    assert_ne!(desk.kr(&["undo", "apply", "last", "--yes"]).code, 0);
+    assert_ne!(desk.kr(&["undo", "LAST_ID", "--yes"]).code, 0);
 }
 
 #[test]
@@ -246,7 +246,7 @@ fn undo_does_not_skip_an_irreversible_change() {
     let records = batch(&["a", "b"], Codec::None);
     desk.cluster.state().partition("orders", 0).append(&records).unwrap();
     assert_eq!(desk.kr(&["topic", "trim", "orders", "--to", "end", "--yes"]).code, 0);
-    let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
+    let ran = desk.kr(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(ran.code, 1, "{}", ran.page());
     assert!(desk.has("new"));
 }
@@ -257,7 +257,7 @@ fn undo_skips_a_command_that_changed_nothing() {
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     assert_eq!(desk.kr(&["topic", "create", "new", "--if-not-exists"]).code, 0);
     assert_eq!(last_outcome(&desk), "create 1 topic: unchanged");
-    assert_eq!(desk.kr(&["undo", "apply", "last", "--yes"]).code, 0);
+    assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes"]).code, 0);
     assert!(!desk.has("new"));
 }
 
@@ -312,8 +312,8 @@ fn undo_of_configs_asks_if_records_are_lost() {
     let desk = Fixture::with("");
     desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     assert_eq!(desk.kr(&["topic", "config", "set", "orders", "retention.ms=900"]).code, 0);
-    assert_eq!(desk.kr(&["undo", "apply", "last"]).code, 6);
-    assert_eq!(desk.kr(&["undo", "apply", "last", "--yes"]).code, 0);
+    assert_eq!(desk.kr(&["undo", "LAST_ID"]).code, 6);
+    assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes"]).code, 0);
 }
 
 /// Each broker reports a throttle that is set for all brokers, but it can only be removed where it is set.
@@ -369,7 +369,7 @@ fn partly_failed_change_can_be_undone() {
     let entry: serde_json::Value = serde_json::from_str(&desk.kr(&["journal", "-o", "json"]).stdout).unwrap();
     let entry = &entry["items"][0];
     assert_eq!((entry["outcome"].as_str(), entry["undoable"].as_bool()), (Some("partly"), Some(true)));
-    let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
+    let ran = desk.kr(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     let mut state = desk.cluster.state();
     assert_eq!([0, 1].map(|index| state.partition("orders", index).replicas.clone()), [[1, 2, 3]; 2]);

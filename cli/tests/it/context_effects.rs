@@ -166,7 +166,9 @@ fn options_before_and_after_the_command_must_agree() {
         assert!(code == 2 && said.contains("-c names two contexts"), "{line}: {said}");
     }
     assert_eq!(shell.done("-c b context current -c b"), "b\n");
-    assert!(shell.done("-b x:1 context current -c b -b y:1").contains("-b before the command has no effect"));
+    let (code, said) = shell.run("-b x:1 topic list -b CLOSED");
+    assert!(code == 4 && said.contains("warning: -b is given twice"), "{said}");
+    assert_eq!(shell.run("-b x:1 produce orders -b CLOSED").0, 6);
 
     assert_eq!(shell.run("topic list -b CLOSED -X brokers=CLOSED").0, 4, "only the connection fails");
     assert_eq!(shell.run("topic list -b CLOSED -X brokers=other:1").0, 2);
@@ -197,17 +199,15 @@ fn changed_project_file_stops_only_the_changes_that_it_would_redirect() {
 }
 
 #[test]
-fn login_of_the_current_context_for_unknown_controllers_is_warned_of() {
+fn credentials_of_the_current_context_go_only_to_controllers_on_its_hosts() {
     let shell = Shell::new();
     let login = "-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=PLAIN -X sasl.username=ops";
     shell.done(&format!("context add prod -b p:1 {login} --sasl-password-stdin <<< secret"));
-    let said =
-        |options: &str| shell.run(&format!("context export --as java -q --bootstrap-controller {options}")).1;
+    let authenticates = |options: &str| {
+        shell.done(&format!("context export --as java --bootstrap-controller {options}")).contains("SASL")
+    };
 
-    assert!(said("other:2").contains("gets the login of the current context \"prod\""));
-    for options in ["p:2", "other:2 -c prod", "other:2 -X security.protocol=PLAINTEXT"] {
-        assert!(!said(options).contains("warning"), "{options}");
-    }
+    assert_eq!(["other:2", "p:2", "other:2 -c prod"].map(authenticates), [false, true, true]);
 }
 
 #[test]
@@ -337,25 +337,25 @@ fn login_goes_with_its_registry() {
     assert!(!export("http://q:2", "context export").0.contains("own:pw"));
     assert!(export("http://p:2", &of_shell("context export p")).0.contains("own:pw"));
     let of_other_registry = of_shell("KR_SCHEMA_REGISTRY_URL=http://q:2 schema list -c bare --timeout 1s");
-    assert!(shell.run(&of_other_registry).1.contains("goes to the schema registry"));
+    assert!(shell.run(&of_other_registry).1.contains("is not sent to the schema registry"));
     for url in ["", "http://p:2"] {
         let (text, said) = export(url, &of_shell("context export"));
-        assert!(text.contains("shell:pw") && !said.contains("goes to"), "{said}");
+        assert!(text.contains("shell:pw") && !said.contains("is not sent"), "{said}");
     }
     assert!(export("", "context export").1.contains("is set but empty"));
     assert!(!export("", "KR_BOOTSTRAP_SERVERS=d:1 context export").1.contains("is set but empty"));
 }
 
 #[test]
-fn password_of_other_brokers_is_warned_of() {
+fn password_of_other_brokers_is_not_sent() {
     let shell = Shell::new();
     shell.done(
         "context add p -b CLOSED -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN -X sasl.username=u",
     );
-    for (brokers, warns) in [("q:1", true), ("CLOSED", false), ("", false)] {
+    for (brokers, is_withheld) in [("q:1", true), ("CLOSED", false), ("", false)] {
         let (_, said) = shell
             .run(&format!("KR_BOOTSTRAP_SERVERS={brokers} KR_SASL_PASSWORD=x topic list -c p --timeout 1s"));
-        assert_eq!(said.contains("goes to the brokers"), warns, "{said}");
+        assert_eq!(said.contains("is not sent"), is_withheld, "{said}");
     }
 
     let (code, said) = shell.run("KR_SASL_PASSWORD=x context export p --as java");

@@ -79,6 +79,7 @@ use kr::process::ask::AnswerSource;
 use kr::process::io::Screen;
 use kr::{Environment, Io};
 use kr_test_support::fake::FakeCluster;
+use kr_test_support::journal::with_last_id;
 use kr_test_support::{clock, machine};
 
 /// Result of a command.
@@ -193,9 +194,10 @@ fn run_in(setting: Setting, args: &[&str]) -> Ran {
         stderr_is_terminal: setting.is_terminal,
         measure: || Some(Screen { rows: 40, columns: 120 }),
     };
-    let words = ["kr"].iter().chain(args).map(std::ffi::OsString::from);
+    let environment = Environment::of(setting.environment).with_runtime(clock::runtime);
+    let words = with_last_id(&[&["kr"], args].concat(), environment.journal_file().as_deref());
     machine::raise_file_limit();
-    let exit = kr::run(words, Environment::of(setting.environment).with_runtime(clock::runtime), io);
+    let exit = kr::run(words.into_iter().map(Into::into), environment, io);
     schemas::assert_matches_schema(&stdout.text(), args);
     Ran { code: exit.0, stdout: stdout.text(), stderr: stderr.text() }
 }

@@ -195,7 +195,7 @@ fn register_adds_imports_first_and_can_be_repeated_and_undone() {
         1,
         "cannot delete acme/unit.proto@1: schema 4 refers to it",
     );
-    project.expect("undo apply last --yes", 0, "soft-deleted");
+    project.expect("undo LAST_ID --yes", 0, "soft-deleted");
     assert_eq!(project.versions(), UNCHANGED);
 }
 
@@ -272,7 +272,7 @@ fn reference_takes_an_import_from_the_registry() {
     let references = json!([{ "name": "shop.Order", "subject": "orders-value", "version": 2 }]);
     assert_eq!(project.items("schema show batches")[0]["references"], references);
     project.items("schema delete batches orders-value --yes");
-    project.items("undo apply last");
+    project.items("undo LAST_ID");
     assert_eq!(project.items("schema list batches")[0]["references"], json!(["orders-value@4"]));
 }
 
@@ -283,12 +283,12 @@ fn soft_deletion_is_undone_with_its_ids_and_its_level() {
     project.expect("schema delete orders-value", 6, "confirmation required");
     project.expect("schema delete orders-value nope --yes", 1, "there is no subject \"nope\"");
     assert_eq!(project.items("schema list --deleted")[0]["deleted"], true);
-    project.items("undo apply last");
+    project.items("undo LAST_ID");
     assert_eq!(project.versions(), "orders-value@3=1 orders-value@4=2");
     assert_eq!(project.items("schema compatibility get orders-value")[0]["level"], "BACKWARD_TRANSITIVE");
     project.items("schema delete orders-value --permanent --yes");
     project.expect("schema show 2", 1, "no schema 2");
-    project.expect("undo apply last", 1, "cannot be undone");
+    project.expect("undo LAST_ID", 1, "cannot be undone");
 }
 
 #[test]
@@ -296,7 +296,7 @@ fn undo_restores_all_deleted_versions_in_their_order() {
     for names in ["orders-value@1 orders-value@2", "orders-value@2 orders-value@1"] {
         let project = Project::new();
         project.items(&format!("schema delete {names} --yes"));
-        project.items("undo last");
+        project.items("undo LAST_ID");
         assert_eq!(project.versions(), "orders-value@3=1 orders-value@4=2", "{names}");
     }
 }
@@ -307,7 +307,7 @@ fn undo_reports_a_deleted_version_that_was_not_the_latest() {
     project.registry.register("orders-value", Format::Avro, &order(""), &[]);
     project.items("schema delete orders-value@1 orders-value@3 --yes");
 
-    project.expect("undo last", 1, "cannot restore orders-value@1");
+    project.expect("undo LAST_ID", 1, "cannot restore orders-value@1");
     assert_eq!(project.versions(), "orders-value@2=2 orders-value@4=3");
 }
 
@@ -324,7 +324,7 @@ fn failed_registration_names_the_imports_that_it_has_registered() {
     project.expect(
         "schema register bills ~/acme/bill.proto",
         1,
-        "these imports were registered: unit.proto@1;",
+        "these imports were registered: unit.proto@1\nhint: revert this change",
     );
     assert!(!project.run("schema register bills ~/acme/bill.proto").page().contains("these imports"));
 }
@@ -335,13 +335,13 @@ fn level_is_restored_only_on_its_registry_and_only_if_it_is_unchanged() {
     project.expect("schema compatibility set NONE", 2, "use --default");
     project.items("schema compatibility set --default NONE");
     project.expect(
-        "undo apply last --schema-registry-url http://127.0.0.1:1",
+        "undo LAST_ID --schema-registry-url http://127.0.0.1:1",
         6,
         "was made on the schema registry URL",
     );
     project.registry.call("PUT", "/config", &json!({ "compatibility": "FULL" }));
-    project.expect("undo apply last", 6, "overwrites later changes to compatibility level of the registry");
-    project.items("undo apply last --unsafe=changed-since");
+    project.expect("undo LAST_ID", 6, "overwrites later changes to compatibility level of the registry");
+    project.items("undo LAST_ID --unsafe=changed-since");
     let wanted = json!([{ "subject": "orders-value", "level": "BACKWARD", "is_default": true }]);
     assert_eq!(project.items("schema compatibility get orders-value"), wanted);
 }
@@ -440,7 +440,7 @@ fn undo_names_a_reference_that_an_earlier_undo_has_renumbered() {
     project.items("schema register batches ~/orders.avsc --reference shop.Order=orders-value");
     project.items("schema delete batches --yes");
     project.items("schema delete orders-value --yes");
-    project.items("undo last");
+    project.items("undo LAST_ID");
     project.expect("undo last --dry-run", 1, "it refers to orders-value@2");
 }
 
@@ -452,7 +452,7 @@ fn soft_deletion_before_a_refused_permanent_one_can_be_undone() {
     project.items("schema delete batches --yes");
     project.expect("schema delete orders-value --permanent --yes", 1, "it is now soft-deleted");
     assert_eq!(project.versions(), "");
-    project.items("undo last");
+    project.items("undo LAST_ID");
     assert_eq!(project.versions(), "orders-value@3=1 orders-value@4=2");
 }
 
@@ -464,7 +464,7 @@ fn undo_restores_the_soft_deleted_version_beside_a_permanently_deleted_one() {
         project.items("schema register batches ~/orders.avsc --reference shop.Order=orders-value");
         project.items("schema delete batches --yes");
         project.expect(&format!("schema delete {versions} --permanent --yes"), 1, "it is now soft-deleted");
-        project.expect("undo last", 1, "cannot restore orders-value@1");
+        project.expect("undo LAST_ID", 1, "cannot restore orders-value@1");
         assert_eq!(project.versions(), "orders-value@3=2");
     }
 }
@@ -486,7 +486,7 @@ fn other_settings_of_a_subject_are_removed_only_after_a_confirmation() {
     let project = Project::new();
     project.items("schema compatibility set orders-value FULL");
     project.registry.call("PUT", "/config/orders-value", &json!({ "normalize": true }));
-    for line in ["undo last", "schema compatibility unset orders-value", "schema delete orders-value"] {
+    for line in ["undo LAST_ID", "schema compatibility unset orders-value", "schema delete orders-value"] {
         project.expect(line, 6, "cannot restore them: normalize");
     }
     assert!(!project.run("schema delete orders-value@2 --dry-run").page().contains("normalize"));

@@ -159,6 +159,31 @@ pub enum Change {
     Connectors(crate::connectors::ConnectorSteps),
 }
 
+/// Pattern for the steps that change a schema registry or Kafka Connect. Matches on [`Change`] have no catch-all, so that the
+/// compiler lists the places that a new kind of step needs.
+macro_rules! service_steps {
+    () => {
+        Change::RegisterSchemas(_)
+            | Change::CopySchemas(_)
+            | Change::RestoreSchemas(_)
+            | Change::DeleteSchemas(_)
+            | Change::SetCompatibility(_)
+            | Change::Connectors(_)
+    };
+}
+
+/// Pattern for the steps that write records, which have their own senders.
+macro_rules! record_steps {
+    () => {
+        Change::CopyRecords(_)
+            | Change::ResendRecords(_)
+            | Change::WriteRecord(_)
+            | Change::GenerateRecords(_)
+    };
+}
+
+pub(crate) use {record_steps, service_steps};
+
 /// New number of partitions of a topic.
 #[derive(Clone, Debug)]
 pub struct PartitionIncrease {
@@ -549,6 +574,11 @@ impl Change {
         vec![moves.into(), Self::ElectLeaders(Election::Preferred, elected.collect())]
     }
 
+    /// Returns the moves of replicas between brokers; none for another kind of step.
+    pub fn moves(&self) -> &[Move] {
+        if let Self::MoveReplicas(step) = self { &step.moves } else { &[] }
+    }
+
     /// Returns the names of the topics that the step changes or refers to, except those that it creates.
     pub fn topics(&self) -> BTreeSet<&str> {
         match self {
@@ -576,20 +606,30 @@ impl Change {
             Self::WriteRecord(record) => [record.target.topic.as_str()].into(),
             Self::GenerateRecords(load) if !load.is_temporary => [load.topic.as_str()].into(),
             Self::AbortTransactions(open) => open.iter().map(|one| &*one.topic_partition.topic).collect(),
-            _ => BTreeSet::new(),
+            Self::CreateTopics(_)
+            | Self::AddAcls(_)
+            | Self::RemoveAcls(_)
+            | Self::SetCredentials(_)
+            | Self::DeleteCredentials(_)
+            | Self::SetQuotas(_)
+            | Self::CreateToken { .. }
+            | Self::RenewTokens(..)
+            | Self::ExpireTokens(..)
+            | Self::DeleteGroups(_)
+            | Self::RemoveMembers { .. }
+            | Self::GenerateRecords(_)
+            | Self::FenceProducer { .. }
+            | Self::SetFeatures(..)
+            | Self::AddVoter { .. }
+            | Self::RemoveVoter { .. }
+            | Self::UnregisterBroker(_)
+            | Self::UnregisterController(_)
+            | service_steps!() => BTreeSet::new(),
         }
     }
 
     /// Returns true if the step changes the schema registry or Kafka Connect, and not the brokers.
     pub fn is_of_service(&self) -> bool {
-        matches!(
-            self,
-            Self::RegisterSchemas(_)
-                | Self::CopySchemas(_)
-                | Self::RestoreSchemas(_)
-                | Self::DeleteSchemas(_)
-                | Self::SetCompatibility(_)
-                | Self::Connectors(_)
-        )
+        matches!(self, service_steps!())
     }
 }

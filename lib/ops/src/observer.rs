@@ -3,10 +3,12 @@
 //! Results are return values. An event is something that must reach the user or the journal even if the operation fails
 //! or is interrupted afterwards.
 
+use std::collections::BTreeMap;
+
+use kr_client::undo::UndoData;
 use kr_text::list::remainder;
 
 use crate::finding::Finding;
-use crate::undo::log::UndoEvent;
 
 /// Maximum number of warnings of one kind.
 const WARNINGS_MAX: usize = 10;
@@ -28,6 +30,19 @@ pub enum Event {
     ProgressEnded,
     /// Progress that the journal must know.
     Undo(UndoEvent),
+}
+
+/// Progress of a change, with the data that undoes it.
+#[derive(Debug)]
+pub enum UndoEvent {
+    /// A step is about to be sent. The journal must get these parts first.
+    Planned(Vec<UndoData>),
+    /// One part of a step with several requests is about to be sent. Later parts are certainly not made yet.
+    Started(UndoData),
+    /// The cluster has answered, and has made these of the announced parts.
+    Completed(Vec<UndoData>),
+    /// The change has written this number of records to each of the topics that it has created.
+    Written(BTreeMap<String, i64>),
 }
 
 /// Progress of a step that copies data.

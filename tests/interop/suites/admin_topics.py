@@ -95,7 +95,7 @@ class TopicTests:
 
     def test_name_of_a_deleted_topic_can_be_used_at_once(self):
         self.create("renewed", 1, 3)
-        for again in (("topic", "create", "renewed", "--if-not-exists"), ("undo", "apply", "last", "--yes")):
+        for again in (("topic", "create", "renewed", "--if-not-exists"), ("undo", "LAST_ID", "--yes")):
             self.kr("topic", "delete", "renewed", "--yes")
             self.kr(*again)
             self.settle("renewed")

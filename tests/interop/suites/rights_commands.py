@@ -214,7 +214,7 @@ topic offsets team.orders
 topic config set team.orders max.message.bytes=2000000 --dry-run
 topic config set team.orders max.message.bytes=2000000 --yes
 topic config get team.orders
-undo --yes
+undo LAST_ID --yes
 topic add-partitions team.spare 2 --yes
 topic analyze team.orders
 partition describe team.orders-0
@@ -229,7 +229,7 @@ group peek team.app
 topic groups team.orders
 group reset team.app -t team.orders --to latest --dry-run
 group reset team.app -t team.orders --to latest --yes
-undo --yes
+undo LAST_ID --yes
 group reset team.app --all-topics --to latest --yes
 wait --for lag=team.app<1
 group explain team.app --between 10ms

@@ -100,7 +100,7 @@ class ClusterFile(unittest.TestCase):
     def test_killed_apply_is_undone_or_completed(self):
         second = self.write("second.json", json.dumps(team_file(SIZE // 5)))
         self.kill_apply(second)
-        self.cluster.admin("undo", "apply", "last", "--yes", seconds=300)
+        self.cluster.admin("undo", "LAST_ID", "--yes", seconds=300)
         self.wait_until_equal(self.first)
         self.kill_apply(second)
         for path in (second, self.first):

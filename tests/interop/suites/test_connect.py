@@ -149,7 +149,7 @@ class Workers:
             before = self.item("connect", "offset", "list", name)
             self.kr("connect", "offset", "reset", name, "--yes")
             self.assertIn("no offsets", self.kr("connect", "offset", "list", name))
-            self.kr("undo", "apply", "last", "--yes")
+            self.kr("undo", "LAST_ID", "--yes")
             self.assertEqual(before, self.item("connect", "offset", "list", name))
 
         self.kr("connect", "offset", "reset", "archive", "--yes")

@@ -149,7 +149,7 @@ class OnApache(Drills, unittest.TestCase):
         until("no replica goes there", lambda: at.items("reassign", "plan", "rebalance")[0]["moves"] == [])
         at.kr("broker", "config", "unset", 4, "cordoned.log.dirs")
         at.kr("broker", "demote", 2)
-        at.kr("undo", "apply", "last")
+        at.kr("undo", "LAST_ID")
         at.kr("broker", "demote", 3)
         until("broker 3 leads nothing", lambda: at.items("partition", "list", "--leader", 3) == [])
         at.kr("broker", "config", "set", 3, "cordoned.log.dirs=*")

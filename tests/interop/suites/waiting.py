@@ -3,6 +3,8 @@
 import subprocess
 import time
 
+
+from journal import with_last_id
 POLL = 0.02
 
 
@@ -26,7 +28,7 @@ def until(what, met, seconds=60, state=None, poll=POLL):
 def run(command, stdin=None, seconds=120, env=None, check=True):
     """Runs a command and returns its result. With `check`, a failure raises an error that includes the output."""
     done = subprocess.run(
-        [str(word) for word in command],
+        with_last_id([str(word) for word in command], env),
         input=stdin,
         stdin=subprocess.DEVNULL if stdin is None else None,
         capture_output=True,

@@ -14,7 +14,7 @@ fn files_with(text: &str) -> Vec<String> {
 
 #[test]
 fn only_reviewed_changes_and_record_commands_get_the_consent_of_the_client() {
-    assert_eq!(files_with(".consent("), ["cli/src/change/permission.rs", "cli/src/context/mod.rs"]);
+    assert_eq!(files_with(".consent("), ["cli/src/change/permission.rs", "cli/src/context/connections.rs"]);
     let record_commands = ["/commands/produce/", "/commands/consume/", "/kafka_scripts/consumer.rs"];
     let of_records = |path: &String| record_commands.iter().any(|command| path.contains(command));
     let callers = files_with(".client_for(");
@@ -67,5 +67,39 @@ fn only_records_have_senders_of_their_own() {
     for call in ["client.alter_", "client.create_", "client.delete_", "Guard::open", "Options::unguarded"] {
         // A fixture empties the dev cluster that it has started itself.
         assert!(files_with(call).iter().all(|path| path.contains("/dev/fixture/")), "{call}");
+    }
+}
+
+/// Returns the line numbers of the `_` arms in matches that have an arm for one of these variants of `Change`.
+fn catch_all_lines(text: &str, variants: &[&str]) -> Vec<usize> {
+    let lines: Vec<&str> = text.lines().collect();
+    let indent = |line: &str| line.len() - line.trim_start().len();
+    let is_step = |arm: &str| {
+        let name = arm.trim_start().strip_prefix("Change::").and_then(|rest| rest.split(['(', ' ']).next());
+        name.is_some_and(|name| variants.contains(&name))
+    };
+
+    let catch_alls = (0..lines.len()).filter(|index| lines[*index].trim_start().starts_with("_ =>"));
+    let follows_step = |index: &usize| {
+        let depth = indent(lines[*index]);
+        let mut earlier =
+            lines[..*index].iter().rev().take_while(|line| line.is_empty() || indent(line) >= depth);
+        earlier.any(|line| indent(line) == depth && is_step(line))
+    };
+    catch_alls.filter(follows_step).map(|index| index + 1).collect()
+}
+
+#[test]
+fn matches_on_a_change_have_no_catch_all() {
+    let definition = tree::read("lib/ops/src/change.rs");
+    let body = definition.split("pub enum Change {").nth(1).unwrap().split("\n}").next().unwrap();
+    let variants: Vec<&str> =
+        body.lines().filter_map(|line| line.trim_start().split(['(', ' ']).next()).collect();
+    assert_eq!(catch_all_lines("match step {\n  Change::AddAcls(_) => 1,\n  _ => 0,\n}", &variants), [3]);
+
+    for file in
+        ["lib/ops/src/", "lib/copy/src/", "cli/src/"].iter().flat_map(|folder| tree::files(folder, &[".rs"]))
+    {
+        assert_eq!(catch_all_lines(&file.text, &variants), [0; 0], "{}", file.path);
     }
 }

@@ -4,6 +4,7 @@
 pub mod clock;
 pub mod fake;
 pub mod files;
+pub mod journal;
 pub mod machine;
 #[cfg(unix)]
 pub mod process;

@@ -9,7 +9,7 @@
 //! `-o jsonl` and `-o yaml` is accepted as well. Blanks around a group's name count only between quotes.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use kr_client::admin::{CommittedOffset, GroupType, TopicPartition};
 use kr_ops::group::reset::positions::FileOffsets;

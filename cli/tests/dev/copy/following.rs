@@ -44,7 +44,7 @@ fn retention_is_raised_with_yes_and_never_lowered() {
     clusters.says(COPY, 0, &["deletes records earlier than its source"]);
     clusters.says(&format!("{COPY} --verify"), 3, &["deletes records earlier than its source"]);
     clusters.says(&format!("{COPY} --verify --yes"), 0, &["now has retention.ms=2000000"]);
-    clusters.done("undo apply last -c new --yes");
+    clusters.done("undo LAST_ID -c new --yes");
     assert_eq!(clusters.config("orders", "retention.ms"), "1000000");
 
     clusters.done("topic config set orders retention.ms=500000 compression.type=zstd -c old --yes");

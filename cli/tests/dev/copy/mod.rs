@@ -216,7 +216,7 @@ fn deleted_and_changed_records_are_reported() {
 fn undo_removes_the_topic_of_a_copy() {
     let clusters = Clusters::with_orders("");
     clusters.done("copy orders --from old --to new");
-    clusters.done("undo apply last -c new --yes");
+    clusters.done("undo LAST_ID -c new --yes");
     assert_eq!(clusters.done("topic list -c new -o name"), "");
 
     clusters.done("copy orders --from old --to new");

@@ -22,7 +22,7 @@ const EVERYDAY: &[&str] = &[
     "topic create new -p 2",
     "topic add-partitions new 3 --yes",
     "topic delete new --yes",
-    "undo apply last --yes",
+    "undo LAST_ID --yes",
     "copy orders --as copied --verify",
 ];
 
@@ -128,7 +128,7 @@ fn other_overrides_survive_a_change_with_alter_configs() {
     service.done("topic config set orders segment.ms=999999");
     assert_eq!(words(&overrides()), ["retention.ms", "segment.ms"]);
 
-    service.done("undo apply last --yes");
+    service.done("undo LAST_ID --yes");
     assert_eq!(words(&overrides()), ["retention.ms"]);
 }
 

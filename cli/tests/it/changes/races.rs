@@ -32,7 +32,7 @@ fn apply(fixture: &Fixture, topics: &str) -> Ran {
 
 fn assert_unchanged(fixture: &Fixture, ran: &Ran) {
     assert_eq!(ran.code, 0, "{}", ran.page());
-    let undo = fixture.line("undo apply last --yes");
+    let undo = fixture.line("undo --dry-run");
     assert!(undo.stderr.contains("no change can be undone"), "{}", undo.page());
 }
 
@@ -66,7 +66,7 @@ fn undo_keeps_the_topic_of_the_other_run() {
     let ran = apply(&fixture, "[{name: theirs, partitions: 1}, {name: ours, partitions: 1}]");
     assert!(ran.code == 0 && !ran.stdout.contains("theirs"), "{}", ran.page());
 
-    assert_eq!(fixture.line("undo apply last --yes").code, 0);
+    assert_eq!(fixture.line("undo LAST_ID --yes").code, 0);
     assert!(fixture.has("theirs") && !fixture.has("ours"));
 }
 
@@ -107,7 +107,7 @@ fn undo_skips_a_repeated_reset() {
         assert_eq!(fixture.line("offset reset billing --topic orders --to latest --yes").code, 0);
     }
 
-    assert_eq!(fixture.line("undo apply last --yes").code, 0);
+    assert_eq!(fixture.line("undo LAST_ID --yes").code, 0);
     assert_eq!(fixture.cluster.state().groups["billing"].committed[&("orders".to_owned(), 0)], 1);
 }
 
@@ -147,7 +147,7 @@ fn plan_stops_at_a_topic_that_was_replaced_during_an_earlier_step() {
 
     assert!(ran.code == 6 && ran.stderr.contains("created again"), "{}", ran.page());
     assert_eq!(fixture.cluster.state().topics["orders"].partitions.len(), 3);
-    assert_eq!(fixture.line("undo last --yes").code, 0);
+    assert_eq!(fixture.line("undo LAST_ID --yes").code, 0);
     assert!(!fixture.has("new"));
 }
 

@@ -43,7 +43,7 @@ fn max_blast_counts_the_partitions_that_a_command_changes() {
 fn undo_has_the_size_of_the_change() {
     let desk = Fixture::with("max_blast = 1");
     assert_eq!(desk.line("topic config set orders segment.ms=5 segment.bytes=5").code, 0);
-    let ran = desk.line("undo apply last");
+    let ran = desk.line("undo LAST_ID");
     assert_eq!(ran.code, 0, "{}", ran.page());
 }
 
@@ -64,7 +64,7 @@ fn every_way_to_a_single_replica_warns_and_asks() {
     assert_eq!(desk.line("topic set-rf orders 1 --yes").code, 0);
     // Adding replicas deletes nothing, so a script needs no --yes.
     assert_eq!(desk.line("topic set-rf orders 3").code, 0);
-    check("undo apply last");
+    check("undo LAST_ID");
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn every_way_to_raise_min_isr_above_the_replicas_warns() {
     for value in [4, 2] {
         assert_eq!(desk.line(&format!("topic config set orders min.insync.replicas={value} --yes")).code, 0);
     }
-    check("undo apply last");
+    check("undo LAST_ID");
     assert!(
         !desk.line("broker config set --default min.insync.replicas=4").stderr.contains(TOO_FEW_REPLICAS)
     );
@@ -104,11 +104,9 @@ fn dry_run_of_a_shorter_retention_names_the_loss() {
     assert!(!harmless.stderr.contains("deleted") && harmless.stderr.contains("--yes"), "{}", harmless.page());
 
     desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
-    for line in [
-        "topic config set orders retention.ms=5",
-        "config unset topic/orders retention.ms",
-        "undo apply last",
-    ] {
+    for line in
+        ["topic config set orders retention.ms=5", "config unset topic/orders retention.ms", "undo LAST_ID"]
+    {
         let ran = desk.line(&format!("{line} --dry-run"));
         assert!(ran.stderr.contains("older records will be deleted"), "{line}: {}", ran.page());
     }
@@ -130,12 +128,12 @@ fn undo_of_a_reset_asks_like_a_reset() {
     desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
     desk.commit("billing", "orders", 0, 1);
     assert_eq!(desk.line("group reset billing -t orders:0 --to earliest --yes").code, 0);
-    assert_eq!(desk.line("undo apply last").code, 6);
+    assert_eq!(desk.line("undo LAST_ID").code, 6);
 }
 
 #[test]
 fn undo_is_protected_only_by_the_rules_of_its_own_operation() {
     let desk = Fixture::with("protected = [\"broker.config\"]");
     assert_eq!(desk.line("topic config set orders segment.ms=5").code, 0);
-    assert_eq!(desk.line("undo apply last").code, 0);
+    assert_eq!(desk.line("undo LAST_ID").code, 0);
 }

@@ -29,7 +29,7 @@ fn number_of_requests_does_not_grow_with_the_objects() {
         &["topic config set t.* --regex segment.ms=5 --yes"],
         &["topic describe t.* --regex --section groups,producers"],
         &["topic set-rf t0 2 MORE --yes", "topic set-rf t0 3 MORE --throttle 1MiB/s --yes"],
-        &["topic create NEW", "undo apply last --yes"],
+        &["topic create NEW", "undo LAST_ID --yes"],
         &["group reset --all-groups --all-topics --to -1h --dry-run"],
         &["group delete --all-groups --yes", "undo apply last --dry-run"],
     ] {

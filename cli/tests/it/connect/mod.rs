@@ -170,7 +170,7 @@ fn apply_shows_the_difference_and_can_be_undone() {
     project.expect("connect apply ~/archive.properties", 0, "archive    updated  running");
     project.expect("connect apply ~/archive.properties", 0, "unchanged");
     assert!(project.journal().contains("(hidden)"));
-    project.expect("undo apply last", 3, "file=/missing/out");
+    project.expect("undo LAST_ID", 3, "file=/missing/out");
     assert_eq!(project.config("archive"), before);
 }
 
@@ -189,7 +189,7 @@ fn apply_changes_nothing_if_one_file_is_invalid() {
     assert_eq!(project.changes(), Vec::<String>::new());
 
     project.expect("connect apply ~/good.json", 0, "created");
-    project.expect("undo apply last --yes", 0, "(absent)");
+    project.expect("undo LAST_ID --yes", 0, "(absent)");
     assert_eq!(project.config("good"), Value::Null);
 }
 
@@ -212,7 +212,7 @@ fn deletion_is_undone_with_config_and_state() {
     project.expect("connect delete mirror", 6, "confirmation required");
     project.expect("connect pause mirror", 0, "paused");
     project.expect("connect delete mirror --yes", 0, "deleted");
-    project.expect("undo apply last", 0, "paused");
+    project.expect("undo LAST_ID", 0, "paused");
     assert_eq!(
         (project.config("mirror"), project.run("connect list --state paused -o name").stdout),
         (before, "mirror\n".to_owned())
@@ -225,7 +225,7 @@ fn old_worker_restores_a_paused_connector_but_refuses_an_initial_state() {
     project.worker.state().is_old = true;
     project.expect("connect pause mirror", 0, "paused");
     project.expect("connect delete mirror --yes", 0, "deleted");
-    project.expect("undo apply last", 0, "runs briefly");
+    project.expect("undo LAST_ID", 0, "runs briefly");
     project.expect("connect list mirror", 0, "paused");
 
     project
@@ -239,7 +239,7 @@ fn reset_of_no_offsets_can_be_undone() {
     project.expect("connect stop mirror", 0, "stopped");
     project.worker.state().connectors["mirror"].stale_statuses.set(3);
     project.expect("connect offset reset mirror --yes", 0, "reset");
-    project.expect("undo apply last --yes", 0, "0 offsets");
+    project.expect("undo LAST_ID --yes", 0, "0 offsets");
 }
 
 #[test]
@@ -273,7 +273,7 @@ fn references_to_secrets_do_not_block_an_undo() {
     let before = project.config("bank");
 
     assert!(!project.run("connect delete bank --yes").page().contains("cannot restore"));
-    project.expect("undo apply last", 0, "running");
+    project.expect("undo LAST_ID", 0, "running");
     assert_eq!(project.config("bank"), before);
 }
 
@@ -328,7 +328,7 @@ fn offsets_are_reset_only_after_a_stop() {
     project.expect("connect stop mirror", 0, "stopped");
     project.expect("connect offset reset mirror --yes", 0, "reset");
     project.expect("connect offset list mirror", 0, "no offsets");
-    project.expect("undo apply last --yes", 0, "1 offset");
+    project.expect("undo LAST_ID --yes", 0, "1 offset");
     project.expect("connect offset list mirror", 0, "orders-0   7");
     project.expect("connect resume mirror", 0, "mirror     resumed  running");
 }

@@ -12,11 +12,11 @@ fn password_alone_does_not_replace_its_url() {
     project.expect("connect delete bank --yes", 0, "deleted");
 
     project.write("secret", SECRET);
-    project.expect("undo last --secret bank:url=file:~/secret", 1, "the whole text, in the form \"jdbc:");
+    project.expect("undo LAST_ID --secret bank:url=file:~/secret", 1, "the whole text, in the form \"jdbc:");
     assert!(project.config("bank").is_null());
 
     project.write("secret", &url);
-    project.expect("undo last --secret bank:url=file:~/secret", 0, "running");
+    project.expect("undo LAST_ID --secret bank:url=file:~/secret", 0, "running");
     assert_eq!(project.config("bank")["url"], url);
 }
 
@@ -41,7 +41,7 @@ fn deletion_with_an_unknown_outcome_keeps_the_config() {
         project.worker.state().failing_request = Some("DELETE /connectors/mirror");
 
         project.expect(&format!("connect delete {names} --yes"), 1, "answered 500");
-        project.expect("undo last", 0, "running");
+        project.expect("undo LAST_ID", 0, "running");
         assert_eq!(project.config("mirror"), before);
     }
 }
@@ -78,7 +78,7 @@ fn unknown_state_is_not_restored_as_running() {
     project.expect("connect delete mirror --dry-run", 0, "an undo creates it running");
     project.expect("connect resume mirror --dry-run", 0, "an undo leaves it running");
     project.expect("connect pause mirror", 0, "an undo leaves it paused");
-    project.expect("undo last", 1, "cannot be undone");
+    project.expect("undo LAST_ID", 1, "cannot be undone");
 }
 
 #[test]
@@ -88,8 +88,8 @@ fn deleted_connector_does_not_block_the_undo_of_others() {
     project.expect("connect pause gone mirror", 0, "paused");
     project.worker.state().connectors.remove("gone");
 
-    project.expect("undo last", 6, "later changes to connector gone");
-    project.expect("undo last --unsafe", 1, "there is no connector \"gone\"");
+    project.expect("undo LAST_ID", 6, "later changes to connector gone");
+    project.expect("undo LAST_ID --unsafe", 1, "there is no connector \"gone\"");
     project.expect("connect list mirror", 0, "running");
 }
 

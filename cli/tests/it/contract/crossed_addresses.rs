@@ -19,7 +19,7 @@ const MORE_ROWS: &[Row] = &[
     row("perf", Effect::Changes, "-t orders --only write -n 3", "", ""),
     row("produce", Effect::Streams, "orders -p 0 --acks 0", "", ""),
     row("undo", Effect::Changes, "", "", ""),
-    row("undo apply", Effect::Changes, "last", "", ""),
+    row("undo apply", Effect::Changes, "LAST_ID", "", ""),
 ];
 
 /// Nouns whose commands change only local files, a dev cluster or an HTTP service.

@@ -3,6 +3,7 @@
 //! A topic has an id. Kafka gives other objects none, so the values that the change would replace stand in for it. An object
 //! that no longer exists passes, because its request can harm nothing.
 
+mod evidence;
 mod read;
 mod replicas;
 mod transactions;
@@ -10,12 +11,13 @@ mod transactions;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
-use kr_client::admin::{QuotaValues, Reassignment, ScramCredential, TopicPartition};
+use kr_client::admin::{Reassignment, TopicPartition};
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
-use kr_wire::ids::{NodeId, Offset, TopicId};
+use kr_wire::ids::TopicId;
 
+use self::evidence::Identity;
 pub use self::read::Servers;
 use crate::change::Change;
 use crate::error::{Kind, OpsError};
@@ -24,35 +26,6 @@ use crate::target::Target;
 
 /// Action that a difference prevents in the middle of a change.
 pub(crate) const REMAINING: &str = "send the remaining changes";
-
-/// Evidence that distinguishes an object from another one with its name.
-#[derive(Clone, Debug, PartialEq)]
-enum Identity {
-    Absent,
-    TopicId(TopicId),
-    /// Number of partitions of a topic without an id, as before Kafka 2.8.
-    Partitions(usize),
-    /// Any number of records. Only the first one matters, because a topic that is in use gets more all the time.
-    SomeRecords,
-    /// Replicas that a partition has, or is moving to. One that is already as a change wants it counts as absent.
-    Replicas(Vec<NodeId>),
-    Offsets(BTreeMap<TopicPartition, Offset>),
-    /// Values that are set on a resource. A secret has none.
-    Configs(BTreeMap<String, Option<String>>),
-    /// Fingerprint of the config of a connector.
-    Connector(u64),
-    Credentials(Vec<ScramCredential>),
-    Quotas(QuotaValues),
-    RunningBroker,
-    /// Schema id by version.
-    Versions(BTreeMap<i32, i32>),
-    /// Producer, with the start of its transaction unless that has ended. The start is a time, or an offset in a partition.
-    Transaction {
-        producer_id: i64,
-        epoch: i32,
-        start: Option<i64>,
-    },
-}
 
 /// Identities of the targets of changes. Those that could not be read are missing.
 #[derive(Clone, Debug, Default)]
@@ -71,14 +44,12 @@ impl Identities {
             }
 
             // These steps have the ids that belong to the figures which they show.
-            let own_ids: BTreeMap<&str, Option<TopicId>> = match change {
-                Change::DeleteTopics(topics) => {
-                    topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect_map()
-                }
-                Change::TrimPartitions(trims) => {
-                    trims.iter().map(|trim| (&*trim.partition.topic, trim.topic_id)).collect_map()
-                }
-                _ => BTreeMap::new(),
+            let own_ids: BTreeMap<&str, Option<TopicId>> = if let Change::DeleteTopics(topics) = change {
+                topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect_map()
+            } else if let Change::TrimPartitions(trims) = change {
+                trims.iter().map(|trim| (&*trim.partition.topic, trim.topic_id)).collect_map()
+            } else {
+                BTreeMap::new()
             };
 
             for name in change.topics() {
@@ -94,14 +65,10 @@ impl Identities {
     pub(crate) async fn add_topics_of_offsets(&mut self, client: &Client, changes: &[Change]) {
         let mut names = BTreeSet::new();
         for change in changes {
-            match change {
-                Change::CreateGroups(_) | Change::SetOffsets(_) => names.extend(change.topics()),
-                Change::DeleteGroups(groups) => {
-                    names.extend(
-                        groups.iter().flat_map(|group| group.offsets.keys()).map(|name| &*name.topic),
-                    );
-                }
-                _ => {}
+            if let Change::CreateGroups(_) | Change::SetOffsets(_) = change {
+                names.extend(change.topics())
+            } else if let Change::DeleteGroups(groups) = change {
+                names.extend(groups.iter().flat_map(|group| group.offsets.keys()).map(|name| &*name.topic));
             }
         }
 

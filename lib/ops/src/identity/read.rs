@@ -11,13 +11,12 @@ use kr_connect::Connect;
 use kr_maps::CollectMap;
 use kr_registry::{Deleted, Registry, Version};
 
-use super::{Identity, replicas, transactions};
-use crate::change::Change;
+use super::evidence::{Found, Identity};
+use super::{replicas, transactions};
+use crate::change::{Change, record_steps};
 use crate::target::Target;
 use crate::topic::lookup::is_unknown;
 use crate::topic::measure::{Ends, all_partitions};
-
-pub(super) type Found = BTreeMap<Target, Identity>;
 
 /// Servers that changes are sent to.
 pub struct Servers {
@@ -111,7 +110,26 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
                 targets.extend(deleted.iter().map(|schemas| Target::Named(schemas.target.clone())))
             }
             Change::Connectors(steps) => targets.extend(steps.actions.keys().cloned().map(Target::Connector)),
-            _ => {}
+            Change::CreateTopics(_)
+            | Change::AddPartitions(_)
+            | Change::TrimPartitions(_)
+            | Change::MoveDirectories(_)
+            | Change::ElectLeaders(..)
+            | Change::AddAcls(_)
+            | Change::RemoveAcls(_)
+            | Change::CreateToken { .. }
+            | Change::RenewTokens(..)
+            | Change::ExpireTokens(..)
+            | Change::RemoveMembers { .. }
+            | Change::SetFeatures(..)
+            | Change::AddVoter { .. }
+            | Change::RemoveVoter { .. }
+            | Change::UnregisterController(_)
+            | Change::RegisterSchemas(_)
+            | Change::CopySchemas(_)
+            | Change::RestoreSchemas(_)
+            | Change::SetCompatibility(_)
+            | record_steps!() => {}
         }
     }
     targets
@@ -212,14 +230,10 @@ async fn configs(client: &Client, changes: &[Change]) -> Found {
 async fn offsets(client: &Client, changes: &[Change], targets: &BTreeSet<Target>) -> Found {
     let mut types: BTreeMap<String, GroupType> = BTreeMap::new();
     for change in changes {
-        match change {
-            Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
-                types.extend(groups.iter().map(|group| (group.group.clone(), group.group_type)))
-            }
-            Change::DeleteGroups(groups) => {
-                types.extend(groups.iter().map(|group| (group.group.clone(), group.group_type)))
-            }
-            _ => {}
+        if let Change::CreateGroups(groups) | Change::SetOffsets(groups) = change {
+            types.extend(groups.iter().map(|group| (group.group.clone(), group.group_type)))
+        } else if let Change::DeleteGroups(groups) = change {
+            types.extend(groups.iter().map(|group| (group.group.clone(), group.group_type)))
         }
     }
     if types.is_empty() {

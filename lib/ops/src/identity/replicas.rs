@@ -7,8 +7,7 @@ use kr_client::admin::{ChangeWait, Reassignment, TopicPartition};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
-use super::Identity;
-use super::read::Found;
+use super::evidence::{Found, Identity};
 use crate::change::Change;
 use crate::reassign::earlier_runs::has_same_brokers;
 use crate::reassign::plan::Move;
@@ -93,17 +92,12 @@ fn looks_moving(change: &Move, replicas: &[NodeId]) -> bool {
 }
 
 fn moves(changes: &[Change]) -> impl Iterator<Item = &Move> {
-    let steps = changes.iter().filter_map(|change| match change {
-        Change::MoveReplicas(step) => Some(&step.moves),
-        _ => None,
-    });
-    steps.flatten()
+    changes.iter().flat_map(Change::moves)
 }
 
 fn cancellations(changes: &[Change]) -> impl Iterator<Item = (&TopicPartition, &Reassignment)> {
-    let steps = changes.iter().filter_map(|change| match change {
-        Change::CancelMoves(under_way, _) => Some(under_way),
-        _ => None,
+    let steps = changes.iter().filter_map(|change| {
+        if let Change::CancelMoves(under_way, _) = change { Some(under_way) } else { None }
     });
     steps.flatten()
 }

@@ -6,8 +6,7 @@ use std::collections::BTreeSet;
 use kr_client::Client;
 use kr_client::admin::{ActiveProducer, TransactionDescription};
 
-use super::Identity;
-use super::read::Found;
+use super::evidence::{Found, Identity};
 use crate::change::Change;
 use crate::target::Target;
 

@@ -69,24 +69,19 @@ impl Disks {
 pub(crate) fn receivers(changes: &[Change]) -> BTreeSet<NodeId> {
     let mut brokers = BTreeSet::new();
     for change in changes {
-        match change {
-            Change::MoveReplicas(step) => {
-                for one in step.moves.iter().filter(|one| one.bytes != Some(0)) {
-                    brokers.extend(one.adding());
-                    brokers.extend(
-                        step.requested
-                            .get(&one.partition)
-                            .into_iter()
-                            .flat_map(|wanted| wanted.directories.keys()),
-                    );
-                }
-            }
-            Change::MoveDirectories(moves) => {
+        if let Change::MoveReplicas(step) = change {
+            for one in step.moves.iter().filter(|one| one.bytes != Some(0)) {
+                brokers.extend(one.adding());
                 brokers.extend(
-                    moves.iter().filter(|one| one.bytes > 0 && one.from != one.to).map(|one| one.broker),
+                    step.requested
+                        .get(&one.partition)
+                        .into_iter()
+                        .flat_map(|wanted| wanted.directories.keys()),
                 );
             }
-            _ => {}
+        } else if let Change::MoveDirectories(moves) = change {
+            brokers
+                .extend(moves.iter().filter(|one| one.bytes > 0 && one.from != one.to).map(|one| one.broker));
         }
     }
     brokers
@@ -138,14 +133,12 @@ impl<'a> Demand<'a> {
             placed: BTreeSet::new(),
         };
         for change in changes {
-            match change {
-                Change::MoveReplicas(step) => demand.add_plan(step),
-                Change::MoveDirectories(moves) => {
-                    for one in moves.iter().filter(|one| one.broker == broker) {
-                        demand.add_directory_move(0, &one.partition, &one.to, one.bytes);
-                    }
+            if let Change::MoveReplicas(step) = change {
+                demand.add_plan(step)
+            } else if let Change::MoveDirectories(moves) = change {
+                for one in moves.iter().filter(|one| one.broker == broker) {
+                    demand.add_directory_move(0, &one.partition, &one.to, one.bytes);
                 }
-                _ => {}
             }
         }
         demand.add_running_moves();

@@ -13,24 +13,23 @@ use super::lockout::{Comparison, Lockout};
 use super::state::{AccessState, Caller, State};
 use super::verdict::{Review, override_hint};
 use crate::acl::right::Right;
-use crate::change::{Change, Intent, NewCredential, Password, Source};
+use crate::change::{Change, Intent, NewCredential, Password, Source, record_steps, service_steps};
 use crate::error::{Kind, OpsError};
 use crate::finding::{Finding, Loss, Mistake};
 
 /// Checks the state after the step with this index.
 pub fn check(before: &State, after: &State, intent: &Intent, index: usize, review: &mut Review) {
     let access = &before.access;
-    match &intent.changes[index] {
-        Change::AddAcls(_) | Change::RemoveAcls(_) => {
-            let Some(comparison) = Comparison::new(access, &after.access) else { return };
-            let mut needed = intent.kept_rights.clone();
-            needed.extend(intent.changes[index + 1..].iter().flat_map(rights_of));
-            check_caller(&comparison, &needed, access, review);
-            check_nodes(&comparison, access, review);
-        }
-        Change::SetCredentials(credentials) => check_replaced(credentials, intent.source, access, review),
-        Change::DeleteCredentials(credentials) => check_deleted(credentials, access, review),
-        _ => {}
+    if let Change::AddAcls(_) | Change::RemoveAcls(_) = &intent.changes[index] {
+        let Some(comparison) = Comparison::new(access, &after.access) else { return };
+        let mut needed = intent.kept_rights.clone();
+        needed.extend(intent.changes[index + 1..].iter().flat_map(rights_of));
+        check_caller(&comparison, &needed, access, review);
+        check_nodes(&comparison, access, review);
+    } else if let Change::SetCredentials(credentials) = &intent.changes[index] {
+        check_replaced(credentials, intent.source, access, review)
+    } else if let Change::DeleteCredentials(credentials) = &intent.changes[index] {
+        check_deleted(credentials, access, review)
     }
 }
 
@@ -53,7 +52,31 @@ fn rights_of(change: &Change) -> Vec<Right> {
                 _ => None,
             })
             .collect(),
-        _ => Vec::new(),
+        Change::TrimPartitions(_)
+        | Change::MoveReplicas(_)
+        | Change::CancelMoves(..)
+        | Change::MoveDirectories(_)
+        | Change::ElectLeaders(..)
+        | Change::AddAcls(_)
+        | Change::RemoveAcls(_)
+        | Change::SetCredentials(_)
+        | Change::DeleteCredentials(_)
+        | Change::CreateToken { .. }
+        | Change::RenewTokens(..)
+        | Change::ExpireTokens(..)
+        | Change::CreateGroups(_)
+        | Change::SetOffsets(_)
+        | Change::DeleteGroups(_)
+        | Change::RemoveMembers { .. }
+        | Change::AbortTransactions(_)
+        | Change::FenceProducer { .. }
+        | Change::SetFeatures(..)
+        | Change::AddVoter { .. }
+        | Change::RemoveVoter { .. }
+        | Change::UnregisterBroker(_)
+        | Change::UnregisterController(_)
+        | service_steps!()
+        | record_steps!() => Vec::new(),
     }
 }
 

@@ -31,7 +31,7 @@ use super::state::{AccessState, Caller, ScramLogin, State};
 use super::{limits, predict};
 use crate::acl::authorizer::{Authorizer, broker_configs, knows_subnets, super_users, why_not_enforced};
 use crate::acl::right::Right;
-use crate::change::{Change, GroupOffsets};
+use crate::change::{Change, GroupOffsets, record_steps, service_steps};
 use crate::cluster::unconfirmed;
 use crate::config::key_change::KeyChange;
 use crate::error::OpsError;
@@ -76,56 +76,7 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     }
 
     for change in changes {
-        match change {
-            Change::CreateTopics(topics) => {
-                require_numbers(client, topics).await?;
-                let (free_names, ()) =
-                    tokio::join!(free_names(client, topics), read_defaults(client, topics, &mut state));
-                state.old_topics.free_names.extend(free_names);
-                read_fenced_brokers(client, topics, &mut state).await;
-            }
-            Change::DeleteTopics(topics) => {
-                let topics: Vec<Topic> = topics.iter().map(|(topic, _)| topic.clone()).collect();
-                state.old_topics.definitions.extend(definitions(client, &topics).await);
-            }
-            Change::AddPartitions(_) => {
-                let topics = Vec::from_iter(change.topics());
-                let both = async {
-                    tokio::join!(known_readers(client, &topics), empty_topics(client, &topics, &state.facts))
-                };
-                let ((readers, _), empty) = optional(client, both).await;
-                state.readers = readers;
-                state.empty_topics.extend(empty);
-            }
-            Change::SetFeatures(_, levels) if enables_eligible_leaders(levels) => {
-                let mut values = optional(
-                    client,
-                    config_values(client, [ConfigTarget::BrokerDefault].into_iter(), &[MIN_ISR]),
-                )
-                .await;
-                state.cluster_min_isr = values.pop_first().and_then(|(_, mut values)| values.remove(MIN_ISR));
-            }
-            Change::TrimPartitions(trims) if !trims.is_empty() => {
-                let (readers, knows_all) = known_readers(client, &Vec::from_iter(change.topics())).await;
-                state.readers = readers;
-                state.hides_readers = !knows_all;
-            }
-            Change::SetConfigs(changes, _) => read_for_configs(client, changes, &mut state).await,
-            Change::MoveReplicas(moves) if !moves.moves.is_empty() => {
-                let targets = moves.moves.iter().flat_map(|one| one.to.iter().copied()).collect();
-                state.cordoned.extend(optional(client, client.cordoned_brokers(targets)).await);
-                if let Some(rate) = moves.how.throttle {
-                    throttle::check_rights(client, &throttle::limits(&moves.moves, rate)).await?;
-                } else {
-                    read_throttles(client, &mut state.facts).await;
-                }
-            }
-            Change::SetOffsets(groups) => read_deleted_positions(client, groups, &mut state).await,
-            Change::DeleteGroups(groups) if !groups.is_empty() => {
-                state.hides_offsets = client.hidden_offsets().await.is_some();
-            }
-            _ => {}
-        }
+        Box::pin(read_for_step(client, change, &mut state)).await?;
     }
 
     let silent = state.facts.unreachable.keys().copied().collect();
@@ -134,6 +85,85 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     identities.add_known_topics(client, changes);
     optional(client, identities.add_topics_of_offsets(client, changes)).await;
     Ok(State { identities, ..state })
+}
+
+/// Reads what only one kind of step needs.
+async fn read_for_step(client: &Client, change: &Change, state: &mut State) -> Result<(), OpsError> {
+    match change {
+        Change::CreateTopics(topics) => {
+            require_numbers(client, topics).await?;
+            let (free_names, ()) =
+                tokio::join!(free_names(client, topics), read_defaults(client, topics, state));
+            state.old_topics.free_names.extend(free_names);
+            read_fenced_brokers(client, topics, state).await;
+        }
+        Change::DeleteTopics(topics) => {
+            let topics: Vec<Topic> = topics.iter().map(|(topic, _)| topic.clone()).collect();
+            state.old_topics.definitions.extend(definitions(client, &topics).await);
+        }
+        Change::AddPartitions(_) => {
+            let topics = Vec::from_iter(change.topics());
+            let both = async {
+                tokio::join!(known_readers(client, &topics), empty_topics(client, &topics, &state.facts))
+            };
+            let ((readers, _), empty) = optional(client, both).await;
+            state.readers = readers;
+            state.empty_topics.extend(empty);
+        }
+        Change::SetFeatures(_, levels) if enables_eligible_leaders(levels) => {
+            state.cluster_min_isr = cluster_min_isr(client).await;
+        }
+        Change::TrimPartitions(trims) if !trims.is_empty() => {
+            let (readers, knows_all) = known_readers(client, &Vec::from_iter(change.topics())).await;
+            state.readers = readers;
+            state.hides_readers = !knows_all;
+        }
+        Change::SetConfigs(changes, _) => read_for_configs(client, changes, state).await,
+        Change::MoveReplicas(moves) if !moves.moves.is_empty() => {
+            let targets = moves.moves.iter().flat_map(|one| one.to.iter().copied()).collect();
+            state.cordoned.extend(optional(client, client.cordoned_brokers(targets)).await);
+            if let Some(rate) = moves.how.throttle {
+                throttle::check_rights(client, &throttle::limits(&moves.moves, rate)).await?;
+            } else {
+                read_throttles(client, &mut state.facts).await;
+            }
+        }
+        Change::SetOffsets(groups) => read_deleted_positions(client, groups, state).await,
+        Change::DeleteGroups(groups) if !groups.is_empty() => {
+            state.hides_offsets = client.hidden_offsets().await.is_some();
+        }
+        Change::TrimPartitions(_)
+        | Change::MoveReplicas(_)
+        | Change::CancelMoves(..)
+        | Change::MoveDirectories(_)
+        | Change::ElectLeaders(..)
+        | Change::AddAcls(_)
+        | Change::RemoveAcls(_)
+        | Change::SetCredentials(_)
+        | Change::DeleteCredentials(_)
+        | Change::SetQuotas(_)
+        | Change::CreateToken { .. }
+        | Change::RenewTokens(..)
+        | Change::ExpireTokens(..)
+        | Change::CreateGroups(_)
+        | Change::DeleteGroups(_)
+        | Change::RemoveMembers { .. }
+        | Change::AbortTransactions(_)
+        | Change::FenceProducer { .. }
+        | Change::SetFeatures(..)
+        | Change::AddVoter { .. }
+        | Change::RemoveVoter { .. }
+        | Change::UnregisterBroker(_)
+        | Change::UnregisterController(_)
+        | service_steps!()
+        | record_steps!() => {}
+    }
+    Ok(())
+}
+
+async fn cluster_min_isr(client: &Client) -> Option<String> {
+    let values = config_values(client, [ConfigTarget::BrokerDefault].into_iter(), &[MIN_ISR]);
+    optional(client, values).await.pop_first()?.1.remove(MIN_ISR)
 }
 
 /// Reads the records that new configs affect, and the configs of the brokers if these change.
@@ -189,7 +219,30 @@ fn touched(changes: &[Change]) -> Touched<'_> {
                 touched.names.extend(change.topics());
                 touched.is_all |= edits.iter().any(reaches_all_topics);
             }
-            _ => {}
+            Change::CreateTopics(_)
+            | Change::TrimPartitions(_)
+            | Change::DeleteTopics(_)
+            | Change::MoveDirectories(_)
+            | Change::AddAcls(_)
+            | Change::RemoveAcls(_)
+            | Change::SetCredentials(_)
+            | Change::DeleteCredentials(_)
+            | Change::SetQuotas(_)
+            | Change::CreateToken { .. }
+            | Change::RenewTokens(..)
+            | Change::ExpireTokens(..)
+            | Change::CreateGroups(_)
+            | Change::SetOffsets(_)
+            | Change::DeleteGroups(_)
+            | Change::RemoveMembers { .. }
+            | Change::AbortTransactions(_)
+            | Change::FenceProducer { .. }
+            | Change::SetFeatures(..)
+            | Change::AddVoter { .. }
+            | Change::RemoveVoter { .. }
+            | Change::UnregisterController(_)
+            | service_steps!()
+            | record_steps!() => {}
         }
     }
     touched
@@ -265,10 +318,12 @@ async fn read_offline_partitions(client: &Client, state: &mut State) {
 }
 
 fn can_change_leaders(change: &Change) -> bool {
-    match change {
-        Change::ElectLeaders(_, partitions) => !partitions.is_empty(),
-        Change::MoveReplicas(moves) => !moves.moves.is_empty() || !moves.elections.is_empty(),
-        _ => false,
+    if let Change::ElectLeaders(_, partitions) = change {
+        !partitions.is_empty()
+    } else if let Change::MoveReplicas(moves) = change {
+        !moves.moves.is_empty() || !moves.elections.is_empty()
+    } else {
+        false
     }
 }
 
@@ -428,10 +483,14 @@ async fn access(client: &Client, changes: &[Change]) -> Result<AccessState, OpsE
     let changes_acls = changes
         .iter()
         .any(|change| matches!(change, Change::AddAcls(acls) | Change::RemoveAcls(acls) if !acls.is_empty()));
-    let takes_logins = changes.iter().any(|change| match change {
-        Change::SetCredentials(credentials) => credentials.iter().any(|credential| credential.replaces),
-        Change::DeleteCredentials(credentials) => !credentials.is_empty(),
-        _ => false,
+    let takes_logins = changes.iter().any(|change| {
+        if let Change::SetCredentials(credentials) = change {
+            credentials.iter().any(|credential| credential.replaces)
+        } else if let Change::DeleteCredentials(credentials) = change {
+            !credentials.is_empty()
+        } else {
+            false
+        }
     });
     if !changes_acls && !takes_logins {
         return Ok(AccessState::default());

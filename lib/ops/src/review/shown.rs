@@ -81,10 +81,7 @@ impl ShownReview {
 }
 
 fn moves(reviewed: &Reviewed) -> impl Iterator<Item = &Move> {
-    reviewed.intent().changes.iter().flat_map(|change| match change {
-        Change::MoveReplicas(step) => step.moves.as_slice(),
-        _ => &[],
-    })
+    reviewed.intent().changes.iter().flat_map(Change::moves)
 }
 
 /// Removes the words that are numbers. Names such as `orders-0` and `broker 2` stay.

@@ -55,22 +55,17 @@ pub fn raised_min_isr(change: &KeyChange) -> Option<i32> {
 fn awaited(change: &Change, facts: &Facts) -> Vec<TopicPartition> {
     let partitions = |name: &str| all_partitions(predict::topic(facts, name));
     let mut awaited = Vec::new();
-    match change {
-        Change::SetConfigs(changes, _) => {
-            for (change, configured) in
-                changes.iter().filter_map(|change| Some((change, raised_min_isr(change)?)))
-            {
-                let min_isr = MinIsr::new(configured, facts.profile);
-                let all = predict::topics_of(change, facts).into_iter().flat_map(|name| partitions(&name));
-                awaited.extend(all.filter(|name| needs_copy(facts, name, min_isr)));
-            }
+    if let Change::SetConfigs(changes, _) = change {
+        for (change, configured) in
+            changes.iter().filter_map(|change| Some((change, raised_min_isr(change)?)))
+        {
+            let min_isr = MinIsr::new(configured, facts.profile);
+            let all = predict::topics_of(change, facts).into_iter().flat_map(|name| partitions(&name));
+            awaited.extend(all.filter(|name| needs_copy(facts, name, min_isr)));
         }
-        Change::AddPartitions(increases) => {
-            let all =
-                increases.iter().filter(|more| more.follows_moves).flat_map(|more| partitions(&more.topic));
-            awaited.extend(all.filter(|name| after_move(facts, name).is_some()));
-        }
-        _ => {}
+    } else if let Change::AddPartitions(increases) = change {
+        let all = increases.iter().filter(|more| more.follows_moves).flat_map(|more| partitions(&more.topic));
+        awaited.extend(all.filter(|name| after_move(facts, name).is_some()));
     }
     awaited
 }
@@ -95,10 +90,12 @@ pub(super) fn expect(change: &Change, state: &mut State, review: &mut Review) {
 
 /// Returns the number of partitions whose moves a step must still wait for.
 pub async fn count_awaited(client: &Client, change: &Change) -> Result<usize, OpsError> {
-    let may_wait = match change {
-        Change::SetConfigs(changes, _) => changes.iter().any(|change| raised_min_isr(change).is_some()),
-        Change::AddPartitions(increases) => increases.iter().any(|increase| increase.follows_moves),
-        _ => false,
+    let may_wait = if let Change::SetConfigs(changes, _) = change {
+        changes.iter().any(|change| raised_min_isr(change).is_some())
+    } else if let Change::AddPartitions(increases) = change {
+        increases.iter().any(|increase| increase.follows_moves)
+    } else {
+        false
     };
     if !may_wait {
         return Ok(0);

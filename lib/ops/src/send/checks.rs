@@ -57,8 +57,7 @@ pub(super) async fn before_step(
 
     let names = Vec::from_iter(change.topics());
     if index > 0 {
-        let moves = if let Change::MoveReplicas(step) = change { step.moves.as_slice() } else { &[] };
-        reviewed.identities().check_step(client, &names, moves).await?;
+        reviewed.identities().check_step(client, &names, change.moves()).await?;
     }
 
     // Deletions and trims carry their ids. A config that deletes records is compared where it is sent.

@@ -11,20 +11,23 @@ use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
+use super::lost_responses::error_of_repetition;
 use super::{Sent, Target};
 use crate::change::{Change, PartitionIncrease};
 
 /// Removes the failures of the objects that are as the step wants them. A number of partitions is always a wanted state.
 pub async fn settle(client: &Client, change: &Change, wants_state: bool, sent: &mut Sent) {
-    let conflict = match change {
-        Change::AddPartitions(_) => ErrorCode::INVALID_PARTITIONS,
-        _ if !wants_state => return,
-        Change::CreateTopics(_) => ErrorCode::TOPIC_ALREADY_EXISTS,
-        Change::DeleteTopics(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
-        Change::DeleteGroups(_) => ErrorCode::GROUP_ID_NOT_FOUND,
-        Change::DeleteCredentials(_) => ErrorCode::RESOURCE_NOT_FOUND,
-        _ => return,
+    let is_deletion =
+        matches!(change, Change::DeleteTopics(_) | Change::DeleteGroups(_) | Change::DeleteCredentials(_));
+    let conflict = if matches!(change, Change::CreateTopics(_)) && wants_state {
+        Some(ErrorCode::TOPIC_ALREADY_EXISTS)
+    } else if matches!(change, Change::AddPartitions(_)) || is_deletion && wants_state {
+        error_of_repetition(change)
+    } else {
+        None
     };
+    let Some(conflict) = conflict else { return };
+
     let mut rejected = sent.failed_with(conflict);
     // After a lost response, the other run may have been this one.
     for (target, _) in sent.failures.iter().filter(|(_, failure)| failure.may_have_succeeded) {
@@ -34,12 +37,15 @@ pub async fn settle(client: &Client, change: &Change, wants_state: bool, sent: &
         return;
     }
 
-    let settled = match change {
-        Change::AddPartitions(increases) => grown(client, increases, &rejected).await,
-        Change::CreateTopics(topics) => created(client, topics, &rejected).await,
-        Change::DeleteCredentials(old) => without_credentials(client, old, rejected).await,
+    let settled = if let Change::AddPartitions(increases) = change {
+        grown(client, increases, &rejected).await
+    } else if let Change::CreateTopics(topics) = change {
+        created(client, topics, &rejected).await
+    } else if let Change::DeleteCredentials(old) = change {
+        without_credentials(client, old, rejected).await
+    } else {
         // The controller or the coordinator has reported the absence, so no read could be more recent.
-        _ => rejected,
+        rejected
     };
 
     sent.failures.retain(|(target, failure)| failure.code != Some(conflict.0) || !settled.contains(target));

@@ -6,9 +6,8 @@ use kr_connect::Connect;
 use super::{Sent, Target};
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 use crate::error::OpsError;
-use crate::observer::Observer;
+use crate::observer::{Observer, UndoEvent};
 use crate::report::Failure;
-use crate::undo::log::UndoEvent;
 
 /// Sends each action. A failure does not affect the others, and that of an only action is returned as an error.
 pub(super) async fn send(

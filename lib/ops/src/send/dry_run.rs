@@ -6,7 +6,7 @@ use kr_client::admin::AclOperation;
 use kr_client::{Client, Error, ErrorCode};
 
 use super::{Sent, Target, conflicts, requests};
-use crate::change::{Change, GroupOffsets, Intent};
+use crate::change::{Change, GroupOffsets, Intent, record_steps, service_steps};
 use crate::denied;
 use crate::error::OpsError;
 use crate::reassign::cancellation;
@@ -54,7 +54,28 @@ pub async fn validate(client: &Client, intent: &Intent) -> Result<Sent, OpsError
             }
             // This fails like the creation if tokens are disabled or not allowed on this connection.
             Change::CreateToken { .. } => drop(client.list_tokens(None).await?),
-            _ => {
+            Change::CreateTopics(_)
+            | Change::AddPartitions(_)
+            | Change::SetConfigs(..)
+            | Change::MoveReplicas(_)
+            | Change::MoveDirectories(_)
+            | Change::ElectLeaders(..)
+            | Change::AddAcls(_)
+            | Change::RemoveAcls(_)
+            | Change::SetCredentials(_)
+            | Change::DeleteCredentials(_)
+            | Change::SetQuotas(_)
+            | Change::RenewTokens(..)
+            | Change::ExpireTokens(..)
+            | Change::AbortTransactions(_)
+            | Change::FenceProducer { .. }
+            | Change::SetFeatures(..)
+            | Change::AddVoter { .. }
+            | Change::RemoveVoter { .. }
+            | Change::UnregisterBroker(_)
+            | Change::UnregisterController(_)
+            | service_steps!()
+            | record_steps!() => {
                 let validate_only = true;
                 requests::send_or_validate(client, change, validate_only, &mut sent).await?
             }

@@ -4,7 +4,7 @@ use kr_client::admin::{ConfigTarget, ExpectedMetadata, ExpectedTopic, GroupType}
 use kr_client::{Client, ErrorCode};
 
 use super::{Sent, Target};
-use crate::change::{Change, OffsetEdit};
+use crate::change::{Change, OffsetEdit, record_steps, service_steps};
 use crate::config::edit::read_back;
 use crate::config::key_change::KeyChange;
 use crate::observer::{Event, Observer};
@@ -46,7 +46,22 @@ pub fn has_effect(change: &Change, sent: &Sent) -> bool {
         Change::DeleteGroups(groups) => {
             groups.iter().any(|group| sent.may_be_made(&Target::Group(group.group.clone())))
         }
-        _ => true,
+        Change::TrimPartitions(_)
+        | Change::MoveDirectories(_)
+        | Change::SetCredentials(_)
+        | Change::CreateToken { .. }
+        | Change::RenewTokens(..)
+        | Change::ExpireTokens(..)
+        | Change::RemoveMembers { .. }
+        | Change::AbortTransactions(_)
+        | Change::FenceProducer { .. }
+        | Change::SetFeatures(..)
+        | Change::AddVoter { .. }
+        | Change::RemoveVoter { .. }
+        | Change::UnregisterBroker(_)
+        | Change::UnregisterController(_)
+        | service_steps!()
+        | record_steps!() => true,
     }
 }
 
@@ -113,7 +128,19 @@ impl PendingChanges {
             | Change::SetFeatures(..)
             | Change::UnregisterBroker(_) => self.expected.whole_log |= has_effect(change, sent),
             // The leader, coordinator or controller that has made the change also answers the reads.
-            _ => {}
+            Change::TrimPartitions(_)
+            | Change::MoveDirectories(_)
+            | Change::CreateGroups(_)
+            | Change::SetOffsets(_)
+            | Change::DeleteGroups(_)
+            | Change::RemoveMembers { .. }
+            | Change::AbortTransactions(_)
+            | Change::FenceProducer { .. }
+            | Change::AddVoter { .. }
+            | Change::RemoveVoter { .. }
+            | Change::UnregisterController(_)
+            | service_steps!()
+            | record_steps!() => {}
         }
     }
 

@@ -11,7 +11,7 @@ use kr_client::{Client, ErrorCode};
 use kr_wire::ids::NodeId;
 
 use super::{Sent, Target, conflicts};
-use crate::change::{Change, GroupOffsets, OffsetEdit};
+use crate::change::{Change, GroupOffsets, OffsetEdit, record_steps, service_steps};
 use crate::error::OpsError;
 use crate::report::Failure;
 
@@ -33,7 +33,7 @@ impl BeforeStep {
 }
 
 /// Returns the error with which the cluster rejects a step that it has made, if there is one.
-fn error_of_repetition(change: &Change) -> Option<ErrorCode> {
+pub(super) fn error_of_repetition(change: &Change) -> Option<ErrorCode> {
     Some(match change {
         Change::AddPartitions(_) => ErrorCode::INVALID_PARTITIONS,
         Change::DeleteTopics(_) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
@@ -49,7 +49,22 @@ fn error_of_repetition(change: &Change) -> Option<ErrorCode> {
         Change::UnregisterBroker(_) => ErrorCode::BROKER_ID_NOT_REGISTERED,
         Change::UnregisterController(_) => ErrorCode::CONTROLLER_ID_NOT_REGISTERED,
         Change::AbortTransactions(_) => ErrorCode::INVALID_TXN_STATE,
-        _ => return None,
+        Change::CreateTopics(_)
+        | Change::TrimPartitions(_)
+        | Change::SetConfigs(..)
+        | Change::MoveReplicas(_)
+        | Change::MoveDirectories(_)
+        | Change::AddAcls(_)
+        | Change::RemoveAcls(_)
+        | Change::SetCredentials(_)
+        | Change::SetQuotas(_)
+        | Change::CreateToken { .. }
+        | Change::RenewTokens(..)
+        | Change::CreateGroups(_)
+        | Change::FenceProducer { .. }
+        | Change::SetFeatures(..)
+        | service_steps!()
+        | record_steps!() => return None,
     })
 }
 
@@ -120,28 +135,30 @@ fn rejects_every_attempt(failure: &Failure) -> bool {
 
 /// Returns those of the rejected objects that are as the step wants them, and were not in the review.
 async fn made(client: &Client, change: &Change, mut rejected: BTreeSet<Target>) -> BTreeSet<Target> {
-    match change {
-        _ if rejected.is_empty() => rejected,
-        Change::AddPartitions(increases) => conflicts::grown(client, increases, &rejected).await,
-        Change::DeleteCredentials(old) => conflicts::without_credentials(client, old, rejected).await,
-        Change::SetOffsets(groups) => {
-            let edits =
-                groups.iter().flat_map(|group| group.offsets.iter().map(move |edit| (&group.group, edit)));
-            let deleted = edits.filter(|(_, edit)| edit.after.is_none() && edit.before.is_some());
-            let targets = deleted.map(|(group, edit)| Target::Offset(group.clone(), edit.partition.clone()));
-            &targets.collect() & &rejected
+    if rejected.is_empty() {
+        rejected
+    } else if let Change::AddPartitions(increases) = change {
+        conflicts::grown(client, increases, &rejected).await
+    } else if let Change::DeleteCredentials(old) = change {
+        conflicts::without_credentials(client, old, rejected).await
+    } else if let Change::SetOffsets(groups) = change {
+        let edits =
+            groups.iter().flat_map(|group| group.offsets.iter().map(move |edit| (&group.group, edit)));
+        let deleted = edits.filter(|(_, edit)| edit.after.is_none() && edit.before.is_some());
+        let targets = deleted.map(|(group, edit)| Target::Offset(group.clone(), edit.partition.clone()));
+        &targets.collect() & &rejected
+    } else if let Change::RemoveMembers { members, .. } = change {
+        for absent in members.iter().filter(|member| member.client.is_none()) {
+            rejected.remove(&Target::Named(absent.name.to_string()));
         }
-        Change::RemoveMembers { members, .. } => {
-            for absent in members.iter().filter(|member| member.client.is_none()) {
-                rejected.remove(&Target::Named(absent.name.to_string()));
-            }
-            rejected
-        }
+        rejected
+    } else if let Change::ExpireTokens(..) | Change::AbortTransactions(_) | Change::CancelMoves(..) = change {
         // The review has not seen that a token exists, and a transaction may have been committed instead. The sender of a
         // cancellation has asked [`cancelled`] already.
-        Change::ExpireTokens(..) | Change::AbortTransactions(_) | Change::CancelMoves(..) => BTreeSet::new(),
+        BTreeSet::new()
+    } else {
         // The rejection itself reports the wanted state, and no read could be more recent.
-        _ => rejected,
+        rejected
     }
 }
 

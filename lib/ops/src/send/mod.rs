@@ -35,13 +35,12 @@ pub use self::throttles::finish_earlier_runs;
 use crate::change::{Change, Source};
 use crate::error::OpsError;
 use crate::identity::Servers;
-use crate::observer::Observer;
+use crate::observer::{Observer, UndoEvent};
 use crate::passwords::Passwords;
 use crate::reassign::execution::ExecutionEnvironment;
 use crate::review::Reviewed;
 use crate::review::state::OldTopics;
 pub use crate::target::Target;
-use crate::undo::log::UndoEvent;
 
 /// Everything that steps need from the process that sends them.
 #[derive(Default)]

@@ -16,14 +16,13 @@ use super::undo;
 use crate::change::ReplicaMoves;
 use crate::error::OpsError;
 use crate::identity::Identities;
-use crate::observer::{Event, Observer, StepProgress};
+use crate::observer::{Event, Observer, StepProgress, UndoEvent};
 use crate::reassign::plan::{Move, RequestedReplicas};
 use crate::reassign::progress::{self, PlanProgress};
 use crate::reassign::throttle::Throttler;
 use crate::reassign::throttle_alarm::ThrottleAlarm;
 use crate::report::{Failure, Report, failures};
 use crate::topic::lookup::existing_topics;
-use crate::undo::log::UndoEvent;
 
 /// Execution of a plan.
 pub(crate) struct PlanExecution<'a> {

@@ -9,9 +9,8 @@ use kr_maps::CollectMap;
 
 use super::{Sent, Target, undo};
 use crate::change::GroupOffsets;
-use crate::observer::Observer;
+use crate::observer::{Observer, UndoEvent};
 use crate::report::Failure;
-use crate::undo::log::UndoEvent;
 
 /// Errors of a commit for a group that has members.
 const ACTIVE: [ErrorCode; 5] = [

@@ -5,16 +5,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
 use kr_client::admin::{
-    CredentialChange, NewPartitions, QuotaEdits, QuotaEntity, Reassignment, TopicPartition, TrimTarget,
+    CredentialChange, Election, NewPartitions, OpenTransaction, QuotaEdits, QuotaEntity, Reassignment,
+    TopicPartition, TrimTarget,
 };
 use kr_client::{Client, Error, ErrorCode};
+use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, Offset};
 
 use super::lost_responses::{self, BeforeStep};
 use super::moves::PlanExecution;
 use super::{SendOptions, Sent, Target, offsets, planned_leaders};
-use crate::change::{Change, DirectoryMove, NewCredential, Password, ReplicaMoves, Token, Trim};
+use crate::change::{
+    Change, DeletedGroup, DirectoryMove, NewCredential, Password, RemovedMember, ReplicaMoves, Token, Trim,
+    record_steps, service_steps,
+};
 use crate::config::edit::by_target;
 use crate::credentials::new_credential;
 use crate::error::OpsError;
@@ -36,7 +41,11 @@ pub async fn send(
     observer: &mut dyn Observer,
 ) -> Result<(), OpsError> {
     match change {
-        _ if change.has_validation() => send_or_validate(client, change, false, sent).await?,
+        Change::CreateTopics(_)
+        | Change::AddPartitions(_)
+        | Change::SetConfigs(..)
+        | Change::SetQuotas(_)
+        | Change::SetFeatures(..) => send_or_validate(client, change, false, sent).await?,
         Change::TrimPartitions(trims) => trim(client, trims, sent).await,
         Change::DeleteTopics(topics) => {
             let topics: Vec<_> = topics.iter().map(|(topic, _)| (topic.name.as_str(), topic.id)).collect();
@@ -44,24 +53,14 @@ pub async fn send(
         }
         Change::CancelMoves(under_way, origins) => cancel(client, under_way, origins, sent, observer).await?,
         Change::MoveDirectories(moves) => move_directories(client, moves, sent).await,
-        Change::ElectLeaders(_, partitions) if partitions.is_empty() => {}
-        Change::ElectLeaders(election, partitions) => sent.record(
-            client.elect_leaders(*election, Some(&partitions.iter().cloned().collect())).await?,
-            Target::Partition,
-        ),
+        Change::ElectLeaders(election, partitions) => elect(client, *election, partitions, sent).await?,
         Change::AddAcls(acls) | Change::RemoveAcls(acls) if acls.is_empty() => {}
         Change::AddAcls(acls) => sent.record(client.create_acls(acls).await?, Target::Acl),
         Change::RemoveAcls(acls) => sent.record(client.delete_acls(acls).await?, Target::Acl),
         Change::SetCredentials(new) => {
             sent.record(client.alter_users(&credentials(new, options)?).await?, Target::User)
         }
-        Change::DeleteCredentials(old) => {
-            let changes: Vec<_> = old
-                .iter()
-                .map(|(user, mechanism)| (user.clone(), CredentialChange::Delete(*mechanism)))
-                .collect();
-            sent.record(client.alter_users(&changes).await?, Target::User);
-        }
+        Change::DeleteCredentials(old) => delete_credentials(client, old, sent).await?,
         Change::CreateToken { owner, renewers, lifetime_ms } => {
             sent.token = Some(client.create_token(owner.as_ref(), renewers, *lifetime_ms).await?)
         }
@@ -74,32 +73,11 @@ pub async fn send(
         Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
             offsets::send(client, groups, sent, observer).await
         }
-        _ => send_to_groups_and_nodes(client, change, sent).await?,
-    }
-    Ok(())
-}
-
-/// Sends the steps about groups, transactions and nodes.
-async fn send_to_groups_and_nodes(client: &Client, change: &Change, sent: &mut Sent) -> Result<(), OpsError> {
-    match change {
-        Change::DeleteGroups(groups) => {
-            let ids: Vec<String> = groups.iter().map(|group| group.group.clone()).collect();
-            sent.record(client.delete_groups(&ids).await, Target::Group);
-        }
+        Change::DeleteGroups(groups) => delete_groups(client, groups, sent).await,
         Change::RemoveMembers { group, members, reason, .. } => {
-            let names: Vec<_> = members.iter().map(|member| member.name.clone()).collect();
-            sent.record(client.remove_members(group, &names, reason).await?, |name| {
-                Target::Named(name.to_string())
-            });
+            remove_members(client, group, members, reason, sent).await?
         }
-        Change::AbortTransactions(transactions) => {
-            for open in transactions {
-                let result = client.abort_transaction(&open.topic_partition, &open.producer).await;
-                sent.record([(open.topic_partition.clone(), result)], |at| {
-                    Target::Transaction(at, open.producer.id)
-                });
-            }
-        }
+        Change::AbortTransactions(open) => abort_transactions(client, open, sent).await,
         Change::FenceProducer { transactional_id: id, .. } => {
             sent.record([(id.clone(), client.terminate_transaction(id).await)], Target::TransactionalId)
         }
@@ -113,8 +91,58 @@ async fn send_to_groups_and_nodes(client: &Client, change: &Change, sent: &mut S
         Change::UnregisterController(id) => {
             sent.record([(*id, client.unregister_controller(*id).await)], Target::Node)
         }
-        _ => return Err(OpsError::internal("moves, records and services have their own senders")),
+        Change::MoveReplicas(_) | service_steps!() | record_steps!() => {
+            return Err(OpsError::internal("moves, records and services have their own senders"));
+        }
     }
+    Ok(())
+}
+
+async fn elect(
+    client: &Client,
+    election: Election,
+    partitions: &[TopicPartition],
+    sent: &mut Sent,
+) -> Result<(), Error> {
+    if !partitions.is_empty() {
+        let partitions = partitions.iter().cloned().collect();
+        sent.record(client.elect_leaders(election, Some(&partitions)).await?, Target::Partition);
+    }
+    Ok(())
+}
+
+async fn delete_groups(client: &Client, groups: &[DeletedGroup], sent: &mut Sent) {
+    let ids: Vec<String> = groups.iter().map(|group| group.group.clone()).collect();
+    sent.record(client.delete_groups(&ids).await, Target::Group);
+}
+
+async fn remove_members(
+    client: &Client,
+    group: &str,
+    members: &[RemovedMember],
+    reason: &str,
+    sent: &mut Sent,
+) -> Result<(), Error> {
+    let names: Vec<_> = members.iter().map(|member| member.name.clone()).collect();
+    sent.record(client.remove_members(group, &names, reason).await?, |name| Target::Named(name.to_string()));
+    Ok(())
+}
+
+async fn abort_transactions(client: &Client, transactions: &[OpenTransaction], sent: &mut Sent) {
+    for open in transactions {
+        let result = client.abort_transaction(&open.topic_partition, &open.producer).await;
+        sent.record([(open.topic_partition.clone(), result)], |at| Target::Transaction(at, open.producer.id));
+    }
+}
+
+async fn delete_credentials(
+    client: &Client,
+    old: &[(String, ScramMechanism)],
+    sent: &mut Sent,
+) -> Result<(), Error> {
+    let changes: Vec<_> =
+        old.iter().map(|(user, mechanism)| (user.clone(), CredentialChange::Delete(*mechanism))).collect();
+    sent.record(client.alter_users(&changes).await?, Target::User);
     Ok(())
 }
 
@@ -125,47 +153,40 @@ pub async fn send_or_validate(
     validate_only: bool,
     sent: &mut Sent,
 ) -> Result<(), Error> {
-    match change {
-        Change::CreateTopics(topics) => {
-            let created = sent.values(client.create_topics(topics, validate_only).await?, Target::Topic);
-            sent.topics.extend(created);
+    if let Change::CreateTopics(topics) = change {
+        let created = sent.values(client.create_topics(topics, validate_only).await?, Target::Topic);
+        sent.topics.extend(created);
+    } else if let Change::AddPartitions(increases) = change {
+        let new = increases.iter().map(|more| NewPartitions {
+            name: more.topic.clone(),
+            count: i32::try_from(more.after).unwrap_or(i32::MAX),
+            assignments: more.assignments.clone(),
+        });
+        let mut results = client.add_partitions(&new.collect::<Vec<_>>(), validate_only).await?;
+        // Before the moves that this step follows, only a denial is certain.
+        if validate_only && increases.iter().any(|more| more.follows_moves) {
+            let is_denial = |error: &Error| error.required_right().is_some();
+            results.retain(|(_, result)| result.as_ref().is_err_and(is_denial));
         }
-        Change::AddPartitions(increases) => {
-            let new = increases.iter().map(|more| NewPartitions {
-                name: more.topic.clone(),
-                count: i32::try_from(more.after).unwrap_or(i32::MAX),
-                assignments: more.assignments.clone(),
-            });
-            let mut results = client.add_partitions(&new.collect::<Vec<_>>(), validate_only).await?;
-            // Before the moves that this step follows, only a denial is certain.
-            if validate_only && increases.iter().any(|more| more.follows_moves) {
-                let is_denial = |error: &Error| error.required_right().is_some();
-                results.retain(|(_, result)| result.as_ref().is_err_and(is_denial));
-            }
-            sent.record(results, Target::Topic);
+        sent.record(results, Target::Topic);
+    } else if let Change::SetConfigs(changes, name) = change {
+        let edits = by_target(changes.iter().map(|change| (change.target.clone(), change.edit.clone())));
+        for (target, result) in client.alter_configs(&edits, validate_only).await? {
+            sent.record([(name(&target), result)], |_| Target::Configs(target.clone()));
         }
-        Change::SetConfigs(changes, name) => {
-            let edits = by_target(changes.iter().map(|change| (change.target.clone(), change.edit.clone())));
-            for (target, result) in client.alter_configs(&edits, validate_only).await? {
-                sent.record([(name(&target), result)], |_| Target::Configs(target.clone()));
-            }
+    } else if let Change::SetQuotas(quotas) = change {
+        let mut edits: BTreeMap<QuotaEntity, QuotaEdits> = BTreeMap::new();
+        for quota in quotas {
+            edits
+                .entry(QuotaEntity(quota.entity.clone()))
+                .or_default()
+                .insert(quota.key.clone(), quota.after);
         }
-        Change::SetQuotas(quotas) => {
-            let mut edits: BTreeMap<QuotaEntity, QuotaEdits> = BTreeMap::new();
-            for quota in quotas {
-                edits
-                    .entry(QuotaEntity(quota.entity.clone()))
-                    .or_default()
-                    .insert(quota.key.clone(), quota.after);
-            }
-            sent.record(client.alter_quotas(&Vec::from_iter(edits), validate_only).await?, Target::Quota);
-        }
-        Change::SetFeatures(direction, levels) => {
-            let updates: Vec<_> =
-                levels.iter().map(|level| (level.name.clone(), level.after, *direction)).collect();
-            client.update_features(&updates, validate_only).await?;
-        }
-        _ => {}
+        sent.record(client.alter_quotas(&Vec::from_iter(edits), validate_only).await?, Target::Quota);
+    } else if let Change::SetFeatures(direction, levels) = change {
+        let updates: Vec<_> =
+            levels.iter().map(|level| (level.name.clone(), level.after, *direction)).collect();
+        client.update_features(&updates, validate_only).await?;
     }
     Ok(())
 }
@@ -176,17 +197,18 @@ pub async fn with_new_partitions<'a>(
     change: &'a Change,
     observer: &mut dyn Observer,
 ) -> Result<Cow<'a, Change>, OpsError> {
-    match change {
-        Change::MoveReplicas(step) if !step.grown.is_empty() => {
-            let factors = step.grown.iter().map(|(topic, (_, factor))| (topic.clone(), *factor));
-            let mut new = to_factors(factors, &describe_cluster(client, observer).await?)?;
-            new.retain(|one| one.partition.partition.0 >= step.grown[&*one.partition.topic].0);
-            Ok(Cow::Owned(Change::MoveReplicas(ReplicaMoves {
-                moves: [step.moves.clone(), new].concat(),
-                ..step.clone()
-            })))
-        }
-        _ => Ok(Cow::Borrowed(change)),
+    if let Change::MoveReplicas(step) = change
+        && !step.grown.is_empty()
+    {
+        let factors = step.grown.iter().map(|(topic, (_, factor))| (topic.clone(), *factor));
+        let mut new = to_factors(factors, &describe_cluster(client, observer).await?)?;
+        new.retain(|one| one.partition.partition.0 >= step.grown[&*one.partition.topic].0);
+        Ok(Cow::Owned(Change::MoveReplicas(ReplicaMoves {
+            moves: [step.moves.clone(), new].concat(),
+            ..step.clone()
+        })))
+    } else {
+        Ok(Cow::Borrowed(change))
     }
 }
 

@@ -9,11 +9,9 @@ use kr_schema::Level;
 use super::{Sent, Target};
 use crate::change::CompatibilityLevel;
 use crate::error::OpsError;
-use crate::observer::Observer;
+use crate::observer::{Observer, UndoEvent};
 use crate::report::failure_of_subject;
-use crate::schema_deletion::{DeletedSchemas, undo_of};
-use crate::undo::log::UndoEvent;
-use crate::undo::registry_checks::BY_HAND;
+use crate::schema_deletion::{BY_HAND, DeletedSchemas, undo_of};
 
 /// Sender of one step.
 pub(super) struct RegistrySender<'a> {

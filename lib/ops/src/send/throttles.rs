@@ -27,55 +27,53 @@ pub(super) async fn send_step(
 ) -> Result<(), OpsError> {
     let environment = &options.moves;
     let restores = !reviewed.intent().keeps_throttles;
-    match change {
-        Change::MoveReplicas(step) => {
-            let is_throttled = step.how.is_throttled() && !step.moves.is_empty();
-            let mut store = match open_for_plan(client, step, environment).await {
-                Ok(store) => store,
-                Err(error) if is_throttled => return Err(error),
-                Err(error) => {
-                    observer.note(with_causes(&error));
-                    ThrottleStore::default()
-                }
-            };
-            let _run = if is_throttled { store.announce_run() } else { None };
-            let execution = PlanExecution { client, step, identities: reviewed.identities() };
-            let result =
-                requests::move_replicas(execution, Throttler::new(client, step, &mut store), sent, observer)
-                    .await;
-
-            if restores {
-                // The user has agreed to the end of a throttle together with its start.
-                let is_allowed = is_throttled || environment.may_restore_throttles;
-                restore(client, &mut store, &change.topics(), is_allowed, observer).await;
-            }
-            result
-        }
-        Change::CancelMoves(..) if restores => {
-            requests::send(client, change, options, sent, observer).await?;
-            finish_earlier_runs(client, &ReplicaMoves::default(), &change.topics(), environment, observer)
-                .await;
-            Ok(())
-        }
-        Change::SetConfigs(changes, _)
-            if changes.iter().any(|change| KEYS.contains(&change.key.as_str())) =>
-        {
-            // A damaged file must not keep the user from setting a throttle by hand.
-            let mut store = ThrottleStore::open(environment.throttle_file.as_deref()).unwrap_or_default();
-            let _lock = store.lock().await?;
-            if reviewed.intent().clears_stale_throttles {
-                throttle::check_still_unneeded(client, changes).await?;
-            }
-
-            requests::send(client, change, options, sent, observer).await?;
-            let made = changes.iter().filter(|change| sent.is_made(&Target::Configs(change.target.clone())));
-            let is_undo = reviewed.intent().undoes.is_some();
-            if let Err(error) = throttle::forget_restored(&mut store, made, is_undo) {
+    if let Change::MoveReplicas(step) = change {
+        let is_throttled = step.how.is_throttled() && !step.moves.is_empty();
+        let mut store = match open_for_plan(client, step, environment).await {
+            Ok(store) => store,
+            Err(error) if is_throttled => return Err(error),
+            Err(error) => {
                 observer.note(with_causes(&error));
+                ThrottleStore::default()
             }
-            Ok(())
+        };
+        let _run = if is_throttled { store.announce_run() } else { None };
+        let execution = PlanExecution { client, step, identities: reviewed.identities() };
+        let result =
+            requests::move_replicas(execution, Throttler::new(client, step, &mut store), sent, observer)
+                .await;
+
+        if restores {
+            // The user has agreed to the end of a throttle together with its start.
+            let is_allowed = is_throttled || environment.may_restore_throttles;
+            restore(client, &mut store, &change.topics(), is_allowed, observer).await;
         }
-        _ => requests::send(client, change, options, sent, observer).await,
+        result
+    } else if let Change::CancelMoves(..) = change
+        && restores
+    {
+        requests::send(client, change, options, sent, observer).await?;
+        finish_earlier_runs(client, &ReplicaMoves::default(), &change.topics(), environment, observer).await;
+        Ok(())
+    } else if let Change::SetConfigs(changes, _) = change
+        && changes.iter().any(|change| KEYS.contains(&change.key.as_str()))
+    {
+        // A damaged file must not keep the user from setting a throttle by hand.
+        let mut store = ThrottleStore::open(environment.throttle_file.as_deref()).unwrap_or_default();
+        let _lock = store.lock().await?;
+        if reviewed.intent().clears_stale_throttles {
+            throttle::check_still_unneeded(client, changes).await?;
+        }
+
+        requests::send(client, change, options, sent, observer).await?;
+        let made = changes.iter().filter(|change| sent.is_made(&Target::Configs(change.target.clone())));
+        let is_undo = reviewed.intent().undoes.is_some();
+        if let Err(error) = throttle::forget_restored(&mut store, made, is_undo) {
+            observer.note(with_causes(&error));
+        }
+        Ok(())
+    } else {
+        requests::send(client, change, options, sent, observer).await
     }
 }
 

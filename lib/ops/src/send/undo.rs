@@ -11,7 +11,9 @@ use kr_kafka::secrets::HIDDEN;
 use kr_maps::CollectMap;
 
 use super::{Sent, Target};
-use crate::change::{Change, DeletedGroup, GroupOffsets, NewCredential, ReplicaMoves};
+use crate::change::{
+    Change, DeletedGroup, GroupOffsets, NewCredential, ReplicaMoves, record_steps, service_steps,
+};
 use crate::config::key_change::KeyChange;
 use crate::reassign::ids;
 use crate::reassign::plan::Move;
@@ -67,7 +69,24 @@ pub fn of(change: &Change, old_topics: &OldTopics, sent: &Sent) -> Vec<UndoData>
             )
         }
         // Moves and the steps of services report each of their parts. The journal has no form for the others.
-        _ => Vec::new(),
+        Change::TrimPartitions(_)
+        | Change::MoveReplicas(_)
+        | Change::CancelMoves(..)
+        | Change::MoveDirectories(_)
+        | Change::ElectLeaders(..)
+        | Change::CreateToken { .. }
+        | Change::RenewTokens(..)
+        | Change::ExpireTokens(..)
+        | Change::RemoveMembers { .. }
+        | Change::AbortTransactions(_)
+        | Change::FenceProducer { .. }
+        | Change::SetFeatures(..)
+        | Change::AddVoter { .. }
+        | Change::RemoveVoter { .. }
+        | Change::UnregisterBroker(_)
+        | Change::UnregisterController(_)
+        | service_steps!()
+        | record_steps!() => Vec::new(),
     }
 }
 

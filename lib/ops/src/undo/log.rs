@@ -2,24 +2,10 @@
 //!
 //! A sender announces each step before its first request, so the journal has its undo even if the process is killed.
 
-use std::collections::BTreeMap;
-
 use kr_client::undo::UndoData;
 
 use crate::change::{Change, Intent, Source};
-
-/// Progress of a change, with the data that undoes it.
-#[derive(Debug)]
-pub enum UndoEvent {
-    /// A step is about to be sent. The journal must get these parts first.
-    Planned(Vec<UndoData>),
-    /// One part of a step with several requests is about to be sent. Later parts are certainly not made yet.
-    Started(UndoData),
-    /// The cluster has answered, and has made these of the announced parts.
-    Completed(Vec<UndoData>),
-    /// The change has written this number of records to each of the topics that it has created.
-    Written(BTreeMap<String, i64>),
-}
+use crate::observer::UndoEvent;
 
 /// Undo of a change in progress.
 #[derive(Debug, Default)]
@@ -86,7 +72,7 @@ impl UndoLog {
 }
 
 /// Adds parts to a list, each within the previous one if they belong together.
-pub(crate) fn append(list: &mut Vec<UndoData>, parts: impl IntoIterator<Item = UndoData>) {
+fn append(list: &mut Vec<UndoData>, parts: impl IntoIterator<Item = UndoData>) {
     for part in parts {
         let alone = match list.last_mut() {
             Some(last) => last.absorb(part),

@@ -13,10 +13,8 @@ use kr_text::shell::operand;
 
 use crate::error::OpsError;
 use crate::finding::Finding;
+use crate::schema_deletion::BY_HAND;
 use crate::subject_settings::{loss_of_level, loss_of_others};
-
-/// Advice for versions that an undo cannot register.
-pub(crate) const BY_HAND: &str = "register the missing versions with `kr schema register`; `kr schema list --deleted --versions` shows their ids, and `kr schema show ID --text` their schemas";
 
 /// Returns the consequences for the settings that the undo removes, although the change has not made them.
 pub async fn side_effects(registry: &Registry, changes: &[RegistryChange]) -> Result<Vec<Finding>, OpsError> {

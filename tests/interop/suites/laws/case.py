@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from random import Random
 
 from cluster import KR
+from journal import with_last_id
 
 from .client import Client
 from .model import Names, State
@@ -46,8 +47,8 @@ class Case:
     def start(self, command: str, bootstrap: str | None = None) -> Iterator[subprocess.Popen[str]]:
         """Starts `kr`, and kills it at the end of the block."""
         self.transcript.append(f"$ kr {command}")
-        words = [KR, *shlex.split(command), "-b", bootstrap or self.client.bootstrap]
         env = {"HOME": str(self.home), "PATH": os.environ["PATH"]}
+        words = with_last_id([KR, *shlex.split(command), "-b", bootstrap or self.client.bootstrap], env)
         pipe = subprocess.PIPE
         with subprocess.Popen(words, cwd=self.home, env=env, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, text=True) as process:
             try:

@@ -22,7 +22,7 @@ def undo_skips_repetition(case: Case, change: Change) -> None:
     case.run(change.command)
     case.run(change.command)
 
-    case.run("undo apply last --yes")
+    case.run("undo LAST_ID --yes")
     case.expect(change.before)
 
 
