@@ -11555,7 +11555,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    id?: string               # Id of the change or its first characters, or `last` [default: the last change, after confirmation]
+    id?: string               # Id of the change or its first characters; required with --yes [default: the last change]
   ]
 
   def "nu-complete kr undo list output" [] {

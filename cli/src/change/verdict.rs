@@ -74,7 +74,16 @@ pub(super) fn document(review: &Review) -> serde_json::Value {
 
 /// Prints in a dry run everything that the question at a terminal would print.
 pub(super) fn print_verdict(context: &mut Context, review: &Review) {
-    let needs = if review.risk == Risk::Lossy { ", after a confirmation or with --yes" } else { "" };
+    let safety = &context.config.safety;
+    let needs = if safety.read_only {
+        ", if the context were not read-only"
+    } else if safety.protects(&review.operations) {
+        ", after a typed confirmation"
+    } else if review.risk == Risk::Lossy {
+        ", after a confirmation or with --yes"
+    } else {
+        ""
+    };
     let place =
         confirm::place(context, &review.operations).map(|place| format!(" {place}")).unwrap_or_default();
     context.status(format!("would {}{place}{needs}:", review.action));

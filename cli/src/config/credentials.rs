@@ -7,7 +7,7 @@ use kr_client::options::properties;
 use kr_client::options::service::Service;
 
 use super::precedence::{BROKER_VARIABLES, CONTEXT_VARIABLE};
-use super::servers::overlap;
+use super::servers::{is_on_remote_host_of, overlap};
 use super::{Config, Property, ValueSource, dev_login, split};
 use crate::args::GlobalArgs;
 use crate::process::environment::Environment;
@@ -24,7 +24,7 @@ impl Config {
 
         if global.is_second_cluster
             && !matches!(self.bootstrap.source, ValueSource::Context { .. })
-            && !self.has_address_of_context()
+            && !self.has_context_with(&self.bootstrap.value)
         {
             self.withhold(is_of_context);
         }
@@ -43,9 +43,10 @@ impl Config {
         }
     }
 
-    fn has_address_of_context(&self) -> bool {
+    /// Returns true if the context that applies has one of these brokers.
+    fn has_context_with(&self, servers: &[String]) -> bool {
         let entry = self.context_name().and_then(|name| self.store.contexts.get(name));
-        entry.is_some_and(|entry| overlap(&entry.bootstrap_servers, &self.bootstrap.value))
+        entry.is_some_and(|entry| overlap(&entry.bootstrap_servers, servers))
     }
 
     /// Returns true if the credentials in variables are meant for the selected brokers.
@@ -57,13 +58,19 @@ impl Config {
         let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
         let of_context = context.filter(|entry| !entry.is_dev()).map(|entry| entry.bootstrap_servers.clone());
 
+        // The context of the variable also applies to an address that replaces its own.
+        let has_context_of_variable =
+            of_brokers.is_none() && global.context.is_none() && of_context.is_some();
         let named: Vec<Vec<String>> = of_brokers.into_iter().chain(of_context).collect();
-        if named.iter().any(|servers| overlap(servers, &self.bootstrap.value)) {
-            return true;
-        }
-        let overrules_variables =
-            global.context.is_some() && global.bootstrap.is_empty() && !named.is_empty();
-        !global.is_second_cluster && !overrules_variables
+        let is_named = |servers: &Vec<String>| match self.controllers.is_empty() {
+            true => overlap(servers, &self.bootstrap.value),
+            false => self.controllers.iter().all(|controller| is_on_remote_host_of(controller, servers)),
+        };
+        let is_of_named_context =
+            global.context.is_some() && named.iter().any(|servers| self.has_context_with(servers));
+        named.iter().any(is_named)
+            || !global.is_second_cluster
+                && (named.is_empty() || has_context_of_variable || is_of_named_context)
     }
 
     /// Removes the credentials among the selected properties.
@@ -74,7 +81,7 @@ impl Config {
             withheld.filter(|property| properties::is_secret(&property.key)).collect();
         if let Some(Property { key, value }) = secrets.first() {
             self.withheld_credentials = Some(format!(
-                "{key} of {} is not sent, because it may belong to another cluster; use a context with its own credentials",
+                "{key} of {} is not sent, because it may belong to another cluster; use a context with its own credentials, or -X {key}=env:NAME",
                 value.source
             ));
         }

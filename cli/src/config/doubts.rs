@@ -6,19 +6,21 @@ use kr_client::options::properties;
 use kr_client::options::service::Service;
 use kr_client::safety::Operation;
 use kr_ops::error::Kind;
+use kr_text::spelling::distance;
 
 use super::place::changed_servers;
-use super::precedence::FALLBACK_VARIABLES;
+use super::precedence::{BROKER_VARIABLES, CONTEXT_VARIABLE, FALLBACK_VARIABLES};
 use super::project::{IgnoredBecause, IgnoredProject};
 use super::servers::overlap;
+use super::services::is_same_url;
 use super::store::PROJECT_FILE;
-use super::{Config, Property, Safety, Store, ValueSource, split, variable_of_property};
+use super::{Config, Property, Safety, Store, ValueSource, property_file, split, variable_of_property};
 use crate::args::GlobalArgs;
 use crate::error::CliError;
 use crate::process::environment::Environment;
 
 /// Names for the brokers that are no client properties, in lower case and without separators.
-const WRONG_NAMES_OF_BROKERS: [&str; 4] = ["bootstrap", "broker", "brokers", "brokerlist"];
+const WRONG_NAMES_OF_BROKERS: [&str; 4] = ["broker", "brokers", "brokerlist", "servers"];
 
 /// Maximum number of typing errors in a name that is still taken for that of a server.
 const TYPOS_MAX: usize = 2;
@@ -64,17 +66,29 @@ pub(super) fn find(
     };
     let mut doubts: Vec<Doubt> = global.contradictions.iter().cloned().map(of_line).collect();
 
-    let is_contradicted = |property: &Property| {
-        matches!(property.value.source, ValueSource::Flag(_))
-            && !overlap(&split(&property.value.value), config.addresses())
-    };
-    if overruled.iter().any(is_contradicted) {
-        doubts.push(of_line("-X bootstrap.servers names other brokers".to_owned()));
+    for Property { key, value } in overruled.iter().chain(&config.properties) {
+        let server = all_servers().find(|server| property_of(*server) == key);
+        let is_of_option = value.source == ValueSource::Flag("-X");
+        if is_of_option && server.is_some_and(|server| !is_selected(config, server, &value.value)) {
+            doubts.push(of_line(format!("-X {key} names another server")));
+        }
+    }
+    if let source @ ValueSource::File(_) = &config.bootstrap.source {
+        let mut pairs = property_file::parse(config.command_config.expose()).into_iter();
+        let names_other = |(key, value): (String, String)| {
+            key == property_of(None) && !value.contains("${") && !is_selected(config, None, &value)
+        };
+        if config.controllers.is_empty() && pairs.any(names_other) {
+            doubts.push(of_line(format!("{source} has bootstrap.servers twice, with different values")));
+        }
     }
 
     doubts.extend(config.properties.iter().filter_map(|property| of_unknown_property(config, property)));
-    doubts
-        .extend(environment.variables().filter_map(|(name, value)| of_unknown_variable(config, name, value)));
+    doubts.extend(
+        environment
+            .variables()
+            .filter_map(|(name, value)| of_unknown_variable(config, name, value, environment)),
+    );
     doubts.extend(
         Service::ALL.into_iter().filter_map(|service| of_empty_variable(config, service, environment)),
     );
@@ -90,20 +104,29 @@ fn property_of(server: Option<Service>) -> &'static str {
     server.map_or("bootstrap.servers", Service::url_property)
 }
 
+fn letters(name: &str) -> String {
+    name.replace(['_', '-', '.'], "").to_ascii_lowercase()
+}
+
+/// Returns true if a value names the selected server of this kind.
+fn is_selected(config: &Config, server: Option<Service>, value: &str) -> bool {
+    match server {
+        Some(service) => config.service_url(service).is_some_and(|url| is_same_url(&url.value, value)),
+        None => overlap(&split(value), config.addresses()),
+    }
+}
+
 /// Returns the kind of server that an unknown name seems to select, unless the value is the selected one.
 fn misspelled_server(config: &Config, name: &str, value: &str) -> Option<Option<Service>> {
-    let letters = |name: &str| name.replace(['_', '-', '.'], "").to_ascii_lowercase();
     let name = letters(name);
     let server = all_servers().find(|server| {
-        let is_other_name = server.is_none() && WRONG_NAMES_OF_BROKERS.contains(&name.as_str());
-        is_other_name || kr_text::spelling::distance(&name, &letters(property_of(*server))) <= TYPOS_MAX
+        let known = letters(property_of(*server));
+        let is_of_brokers = WRONG_NAMES_OF_BROKERS.contains(&name.as_str()) || name.contains("bootstrap");
+        // This includes `schema.registry`, and prefixes such as `spring.kafka`.
+        let is_part = name.ends_with(&known) || known.strip_suffix("url") == Some(&name);
+        server.is_none() && is_of_brokers || is_part || distance(&name, &known) <= TYPOS_MAX
     })?;
-
-    let is_selected = match server {
-        Some(service) => config.service_url(service).is_some_and(|url| url.value == value),
-        None => overlap(&split(value), config.addresses()),
-    };
-    (!is_selected).then_some(server)
+    (!is_selected(config, server, value)).then_some(server)
 }
 
 fn of_unknown_property(config: &Config, Property { key, value }: &Property) -> Option<Doubt> {
@@ -111,8 +134,9 @@ fn of_unknown_property(config: &Config, Property { key, value }: &Property) -> O
         return None;
     }
     let server = misspelled_server(config, key, &value.value)?;
-    // An option would also overrule a file with the right spelling.
-    if matches!(value.source, ValueSource::File(_)) && is_named_by_option(config, server) {
+    // A file for another program may have further addresses. An option would overrule it anyway.
+    let is_overruled = is_named_by_option(config, server) || source_of(config, server) == Some(&value.source);
+    if matches!(value.source, ValueSource::File(_)) && is_overruled {
         return None;
     }
 
@@ -123,16 +147,29 @@ fn of_unknown_property(config: &Config, Property { key, value }: &Property) -> O
     })
 }
 
-fn of_unknown_variable(config: &Config, name: &str, value: &str) -> Option<Doubt> {
-    let key = name.strip_prefix("KR_").filter(|key| *key != "BOOTSTRAP")?;
-    let server = misspelled_server(config, key, value)?;
-    let variable = variable_of_property(property_of(server));
-    let is_overruled = is_named_by_option(config, server)
-        || source_of(config, server) == Some(&ValueSource::Variable(variable.clone()));
-    (name != variable && !is_overruled).then(|| Doubt {
+fn of_unknown_variable(config: &Config, name: &str, value: &str, environment: &Environment) -> Option<Doubt> {
+    let key = name.strip_prefix("KR_").filter(|_| !BROKER_VARIABLES.contains(&name))?;
+    let word = letters(key);
+    let (server, meant) = if word.starts_with("context") || distance(&word, "context") <= TYPOS_MAX {
+        (config.context_name() != Some(value)).then(|| (None, CONTEXT_VARIABLE.to_owned()))?
+    } else if ["configfile", "configpath"].contains(&word.as_str()) || distance(&word, "config") <= 1 {
+        (None, "KR_CONFIG".to_owned())
+    } else if word.starts_with("advertised") {
+        // `kr dev env` sets these for containers.
+        return None;
+    } else {
+        let server = misspelled_server(config, key, value)?;
+        (server, variable_of_property(property_of(server)))
+    };
+
+    let is_of_variable =
+        matches!(source_of(config, server), Some(ValueSource::Variable(own)) if own.starts_with("KR_"));
+    let is_overruled =
+        is_named_by_option(config, server) || is_of_variable || environment.var(&meant).is_some();
+    (!is_overruled && name != meant).then(|| Doubt {
         servers: affected_by(server),
-        reason: format!("the unknown variable ${name} may name another server"),
-        hint: format!("did you mean {variable}?"),
+        reason: format!("the unknown variable ${name} may select another cluster"),
+        hint: format!("did you mean {meant}?"),
     })
 }
 

@@ -76,8 +76,8 @@ pub use dev_context::{forget_dev_context, register_dev_context};
 pub(crate) use precedence::{CONTEXT_VARIABLE, is_brokers_of_rpk, selecting_variables};
 pub use safety::Safety;
 pub use secrets::SecretResolver;
-pub(crate) use servers::are_among;
 pub use servers::split;
+pub(crate) use servers::{are_among, is_local};
 pub(crate) use sources::reads_pipe;
 pub use store::{Color, ContextEntry, Store};
 

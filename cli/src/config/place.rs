@@ -8,8 +8,8 @@ use kr_client::options::Address;
 use kr_client::options::secret::redact;
 use kr_client::options::service::Service;
 use kr_client::safety::Operation;
-use kr_devcluster::is_localhost;
 
+use super::servers::{is_local, is_on_remote_host_of};
 use super::{Config, ValueSource, are_among, dev_login};
 
 /// Server that is not that of a context.
@@ -118,18 +118,17 @@ impl Config {
     pub fn assumed_context(&self) -> Option<&str> {
         let name = &self.context.as_ref().filter(|context| context.source.is_default())?.value.name;
         let entry = self.store.contexts.get(name).filter(|_| !self.controllers.is_empty())?;
-        let brokers: Vec<Address> =
-            self.bootstrap.value.iter().filter_map(|server| server.parse().ok()).collect();
         let dev_state = entry.dev.directory().and_then(|directory| directory.state().ok()?);
 
-        let is_own = |controller: Address| {
-            // A local port may belong to any cluster.
-            if controller.host == "localhost" || controller.host.parse().is_ok_and(is_localhost) {
-                dev_state.as_ref().is_some_and(|state| state.ports().any(|port| port == controller.port))
-            } else {
-                brokers.iter().any(|broker| broker.host == controller.host)
-            }
+        let is_of_dev_cluster = |controller: Address| {
+            let has_port =
+                dev_state.as_ref().is_some_and(|state| state.ports().any(|port| port == controller.port));
+            is_local(&controller.host) && has_port
         };
-        (!self.controllers.iter().all(|server| server.parse().is_ok_and(is_own))).then_some(name)
+        let is_own = |controller: &String| {
+            is_on_remote_host_of(controller, &self.bootstrap.value)
+                || controller.parse().is_ok_and(is_of_dev_cluster)
+        };
+        (!self.controllers.iter().all(is_own)).then_some(name)
     }
 }

@@ -1,6 +1,7 @@
 //! Lists of bootstrap servers.
 
 use kr_client::options::Address;
+use kr_devcluster::is_localhost;
 
 /// Splits a comma-separated list of servers.
 pub fn split(servers: &str) -> Vec<String> {
@@ -21,4 +22,16 @@ pub(crate) fn are_among(addresses: &[String], known: &[String]) -> bool {
 /// Returns true if two lists share an address, so that they lead to one cluster.
 pub(super) fn overlap(one: &[String], other: &[String]) -> bool {
     one.chunks(1).any(|server| other.contains(&server[0]) || are_among(server, other))
+}
+
+/// Returns true if an address has the host of one of these servers. A local port may belong to any cluster.
+pub(super) fn is_on_remote_host_of(address: &str, servers: &[String]) -> bool {
+    let host = |server: &str| server.parse::<Address>().ok().map(|address| address.host);
+    let own = host(address).filter(|host| !is_local(host));
+    own.is_some() && servers.iter().any(|server| host(server) == own)
+}
+
+/// Returns true if a host is this machine.
+pub(crate) fn is_local(host: &str) -> bool {
+    host == "localhost" || host.parse().is_ok_and(is_localhost)
 }

@@ -37,7 +37,7 @@ fn is_of_context(source: &ValueSource) -> bool {
     matches!(source, ValueSource::Context { .. })
 }
 
-fn is_same_url(one: &str, other: &str) -> bool {
+pub(super) fn is_same_url(one: &str, other: &str) -> bool {
     one.trim_end_matches('/') == other.trim_end_matches('/')
 }
 

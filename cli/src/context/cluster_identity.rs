@@ -2,15 +2,15 @@
 //! original, but its changes must never be undone or continued there.
 
 use kr_client::Client;
-use kr_devcluster::{ClusterDir, is_localhost};
+use kr_devcluster::ClusterDir;
 
+use crate::config::is_local;
 use crate::process::environment::Environment;
 
 /// Returns the id of a client's cluster, with the suffix `-copy` for a local copy of another cluster.
 pub(crate) fn cluster_identity(client: &Client, environment: &Environment) -> Option<String> {
     let view = client.view();
     let id = view.cluster_id.clone()?;
-    let is_local = |host: &str| host == "localhost" || host.parse().is_ok_and(is_localhost);
     let is_copy = |directory: &ClusterDir| {
         let Ok(Some(state)) = directory.state() else { return false };
         let is_own = |port: u16| state.ports().any(|own| own == port);

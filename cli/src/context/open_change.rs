@@ -55,6 +55,20 @@ struct OpenEntry {
 }
 
 impl OpenEntry {
+    /// Says how to go on after a change that has not finished, or how to undo a risky one at a terminal.
+    fn hint(&self, outcome: Outcome, undo: &UndoData, is_at_terminal: bool) -> Option<String> {
+        let advice = format!("{} with `kr undo {}`", undo.restores(), self.id);
+        match (outcome, &self.undoes) {
+            (Outcome::Done, _) => (self.risk.deserves_undo_hint() && is_at_terminal).then_some(advice),
+            (Outcome::Unknown, Some(undone)) => {
+                Some(format!("to finish the undo, run `kr undo {undone}` again"))
+            }
+            (_, Some(_)) => None,
+            (Outcome::Unknown, None) => Some(format!("if the change was made, {advice}")),
+            (_, None) => Some(advice),
+        }
+    }
+
     /// Writes an end, which replaces an earlier one.
     fn write_end(
         &self,
@@ -141,13 +155,9 @@ impl Context {
             Outcome::Unchanged | Outcome::Failed => None,
         };
 
-        let needs_hint = outcome != Outcome::Done || entry.risk.deserves_undo_hint() && self.io.can_ask();
-        let restores = undo.as_ref().filter(|_| needs_hint).map(UndoData::restores);
+        let hint = undo.as_ref().and_then(|undo| entry.hint(outcome, undo, self.io.can_ask()));
         match entry.write_end(outcome, failures, undo) {
-            Ok(()) => self
-                .change
-                .undo_hints
-                .extend(restores.map(|restores| format!("{restores} with `kr undo {}`", entry.id))),
+            Ok(()) => self.change.undo_hints.extend(hint),
             Err(reason) => self.warn_of_journal(&reason),
         }
     }

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{ArgMatches, Args as _, Command, FromArgMatches as _};
+use kr_os::path::canonical;
 
 use super::tree::OTHER_NAMES;
 use crate::args::{self, GlobalArgs};
@@ -37,7 +38,9 @@ pub(crate) fn merge(
         }
 
         for ((option, first), (_, last)) in target_options(&earlier).into_iter().zip(target_options(global)) {
-            if first.iter().any(|value| !last.contains(value)) && !repeated.contains(&option) {
+            let is_same = first.iter().all(|value| last.contains(value))
+                || option.starts_with("-b") && are_among(&first, &last);
+            if !is_same && !repeated.contains(&option) {
                 repeated.push(option);
             }
         }
@@ -91,7 +94,12 @@ fn leading_options(args: &[OsString], depth: usize) -> Vec<GlobalArgs> {
 /// Returns the options other than `-c` that cannot be merged and that select a cluster or say how to reach it, each with its values.
 fn target_options(global: &GlobalArgs) -> [(&'static str, Vec<String>); 8] {
     let text = |value: &Option<String>| Vec::from_iter(value.clone());
-    let path = |value: &Option<PathBuf>| value.iter().map(|path| path.display().to_string()).collect();
+    let path = |value: &Option<PathBuf>| {
+        value
+            .iter()
+            .map(|path| canonical(path).unwrap_or_else(|_| path.clone()).display().to_string())
+            .collect()
+    };
     [
         ("-b", global.bootstrap.clone()),
         ("--bootstrap-controller", global.bootstrap_controllers.clone()),

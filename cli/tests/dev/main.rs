@@ -2,6 +2,7 @@
 
 mod acls;
 mod cluster_file;
+mod confirmed_transactions;
 mod container;
 mod contents;
 mod copy;
@@ -20,6 +21,7 @@ mod fixture;
 mod guesses;
 mod hints;
 mod interchange;
+mod interrupted_changes;
 mod kafka_scripts;
 mod lab;
 mod nodes;

@@ -199,6 +199,40 @@ fn changed_project_file_stops_only_the_changes_that_it_would_redirect() {
 }
 
 #[test]
+fn misspelled_or_contradicted_name_of_a_server_refuses_only_changes() {
+    let shell = Shell::new();
+    shell.done("context add own -b CLOSED --schema-registry-url http://CLOSED --use");
+    shell.write("twice", &format!("bootstrap.servers=other:1\nbootstrap.servers={CLOSED_ADDRESS}"));
+    shell.write("worker", &format!("bootstrap.servers={CLOSED_ADDRESS}\nproducer.bootstrap.servers=other:1"));
+    let exit_codes =
+        |line: &str| ["produce t", "topic list"].map(|command| shell.run(&line.replace("RUN", command)).0);
+
+    for line in [
+        "KR_CONTEX=other RUN",
+        "KR_CONTEXT_NAME=other RUN",
+        "KR_CONFIG_FILE=other.toml RUN",
+        "KR_BOOTSTRAP_SERVER=other:1 RUN",
+        "KR_SERVERS=other:1 RUN",
+        "RUN -X spring.kafka.bootstrap-servers=other:1",
+        "RUN -X schema.registry.url=http://other:1 --schema-registry-url http://CLOSED",
+        "RUN --command-config twice",
+    ] {
+        assert_eq!(exit_codes(line), [6, 4], "{line}");
+    }
+    for line in [
+        "KR_CONTEX=other RUN -c own",
+        "KR_CONTEXT=own KR_CONTEXT_FILE=other RUN",
+        "KR_BOOTSTRAP_SERVER=CLOSED RUN",
+        "KR_ADVERTISED_SERVERS=other:1 KR_CLIENT_ID=me RUN",
+        "RUN --command-config worker",
+        "--command-config worker RUN --command-config ./worker",
+        "-b CLOSED RUN -b CLOSED",
+    ] {
+        assert_eq!(exit_codes(line), [4, 4], "{line}");
+    }
+}
+
+#[test]
 fn credentials_of_the_current_context_go_only_to_controllers_on_its_hosts() {
     let shell = Shell::new();
     let login = "-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=PLAIN -X sasl.username=ops";

@@ -294,6 +294,7 @@ mod tests {
         let undo = UndoData::DeleteTopics {
             topics: BTreeMap::from([("orders".to_owned(), None)]),
             written: BTreeMap::new(),
+            unconfirmed: BTreeMap::new(),
         };
         ChangeEnd {
             at: "2026-11-21T05:49:17Z".to_owned(),

@@ -21,9 +21,12 @@ pub enum UndoData {
     DeleteTopics {
         /// Names of the topics, with their ids if known.
         topics: BTreeMap<String, Option<String>>,
-        /// Number of records that the change itself has written to each topic.
+        /// Upper bound of the records that the change itself has written to each topic.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         written: BTreeMap<String, i64>,
+        /// Requests for the topics whose creation got no answer, and which may therefore be someone else's.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        unconfirmed: BTreeMap<String, RequestedTopic>,
     },
     /// Create deleted topics again. Their records and committed offsets stay lost.
     CreateTopics {
@@ -231,6 +234,15 @@ pub struct ConfigsBefore {
     pub before: BTreeMap<String, Option<String>>,
     /// Values set on this resource after the change.
     pub after: BTreeMap<String, Option<String>>,
+}
+
+/// Settings with which a topic was to be created.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestedTopic {
+    /// Number of partitions; null for the default of the cluster.
+    pub partitions: Option<usize>,
+    /// Configs of the topic.
+    pub configs: BTreeMap<String, String>,
 }
 
 /// Definition of a deleted topic.

@@ -41,6 +41,8 @@ pub enum UndoEvent {
     Started(UndoData),
     /// The cluster has answered, and has made these of the announced parts.
     Completed(Vec<UndoData>),
+    /// The change is about to send this number of further records to a topic.
+    Sending(String, usize),
     /// The change has written this number of records to each of the topics that it has created.
     Written(BTreeMap<String, i64>),
 }

@@ -13,6 +13,7 @@ use kr_ops::undo::planned::PlannedUndo;
 use kr_ops::undo::value::RestoredValue;
 use kr_ops::undo::{connectors, parts, replaced};
 use kr_registry::Registry;
+use kr_text::shell::option;
 use kr_text::size::parse_bytes;
 
 use super::secrets;
@@ -130,8 +131,8 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
 /// Without `--unsafe`, it refuses if these values have changed since.
 pub async fn apply(args: ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entry = select_change(args.id.as_deref(), &entries(context)?)?.clone();
-    let mut undo = undo_data_of(&entry)?;
     require_id_or_question(&args, &entry, context)?;
+    let mut undo = undo_data_of(&entry)?;
     if args.chooses_rate() && !undo.set_throttle(args.throttle) {
         let option = if args.no_throttle { "--no-throttle" } else { "--throttle" };
         return Err(
@@ -250,10 +251,13 @@ fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Cont
         "did not undo \"{}\": without a confirmation, an undo needs the id of the change",
         entry.begun.action
     );
-    let unsafe_option =
-        context.change.overrides.option().map(|option| format!(" {option}")).unwrap_or_default();
+    let other_context =
+        entry.begun.context.as_deref().filter(|name| context.config.context_name() != Some(name));
+    let options =
+        other_context.map(|name| option("-c", name)).into_iter().chain(context.change.overrides.option());
+    let options: String = options.map(|option| format!(" {option}")).collect();
     Err(CliError::new(Kind::Refused, message)
-        .hint(format!("if you mean this change, run `kr undo {}{unsafe_option} --yes`", entry.id))
+        .hint(format!("if you mean this change, run `kr undo {}{options} --yes`", entry.id))
         .hint("a script gets the id from `journal_id` in the JSON output of its change"))
 }
 
@@ -267,7 +271,7 @@ fn select_registry(
         Some(registry) if registry.urls().iter().any(|url| urls.contains(url)) => Ok(registry),
         _ => {
             let urls = urls.join(",");
-            let option = kr_text::shell::option("--schema-registry-url", &urls);
+            let option = option("--schema-registry-url", &urls);
             let message =
                 format!("{} was made on the schema registry {urls}, which is not selected", entry.id);
             Err(CliError::new(Kind::Refused, message).hint(format!("select its context, or use {option}")))
@@ -283,7 +287,7 @@ fn select_workers(entry: &JournalEntry, urls: &[String], context: &mut Context) 
         return Ok(connect);
     }
     let urls = urls.join(",");
-    let option = kr_text::shell::option("--connect-url", &urls);
+    let option = option("--connect-url", &urls);
     let message = format!("{} was made on the workers {urls}, which are not selected", entry.id);
     Err(CliError::new(Kind::Refused, message).hint(format!("select their context, or use {option}")))
 }

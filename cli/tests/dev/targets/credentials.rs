@@ -109,7 +109,12 @@ impl Case {
 
     /// Returns the password that the user has named for the selected cluster.
     fn password_of_selection(self) -> Option<&'static str> {
-        let is_variable_overruled = matches!(self.option, Some(Name::Context(_))) && self.variable.is_some();
+        let is_replaced = self.option.is_some() || matches!(self.command, Command::AskController);
+        let is_variable_overruled = match self.variable {
+            Some(Name::Address(_)) => is_replaced,
+            Some(Name::Context(_)) => matches!(self.option, Some(Name::Context(_))),
+            None => false,
+        };
         if self.has_password_variable && !is_variable_overruled {
             return Some(OF_VARIABLES);
         }

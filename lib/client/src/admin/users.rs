@@ -98,7 +98,8 @@ impl Client {
     }
 
     /// Changes credentials. A request may contain only one change per user, so further changes need several requests.
-    /// After an error, the remaining changes of the user are skipped. The result contains each user once.
+    /// After an error, the remaining changes of the user are skipped. The result contains each user once. An
+    /// error after the first request has an unknown outcome, because the user is then changed partly.
     pub async fn alter_users(
         &self,
         changes: &[(String, CredentialChange)],
@@ -106,8 +107,16 @@ impl Client {
         let mut results: BTreeMap<String, Result<(), Error>> = BTreeMap::new();
         for mut round in rounds(changes) {
             round.retain(|(name, _)| results.get(name).is_none_or(Result::is_ok));
-            if !round.is_empty() {
-                results.extend(self.alter_each_user(&round).await?);
+            if round.is_empty() {
+                continue;
+            }
+
+            let is_first = results.is_empty();
+            let after_earlier =
+                |error| if is_first { error } else { Error::Unconfirmed(std::sync::Arc::new(error)) };
+            let answers = self.alter_each_user(&round).await;
+            for (name, result) in answers.map_err(after_earlier)? {
+                results.insert(name, result.map_err(after_earlier));
             }
         }
         Ok(results.into_iter().collect())

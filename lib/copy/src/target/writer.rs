@@ -12,7 +12,7 @@ use kr_client::produce::{BatchResult, EncodedBatch, Sequence};
 use kr_client::{ErrorCode, Producer, ProducerOptions};
 use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
-use kr_ops::observer::Observer;
+use kr_ops::observer::{Observer, UndoEvent};
 use kr_ops::report::Failure;
 use tokio::sync::mpsc;
 
@@ -141,6 +141,7 @@ impl Round {
         topics: &mut BTreeMap<String, TargetTopic>,
         producer: &Producer,
         results: &mpsc::UnboundedSender<BatchResult>,
+        observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
         let Some(writer) = self.writers.get_mut(&piece.partition) else { return Ok(()) };
         let Some(topic) = topics.get_mut(&*piece.partition.topic) else { return Ok(()) };
@@ -151,6 +152,8 @@ impl Round {
         // The records are noted before they are sent, in case this run is killed.
         writer.queue(&piece, &mut topic.progress);
         topic.with_progress(ProgressFile::flush)?;
+        let count = piece.batches.iter().map(|batch| batch.count()).sum();
+        observer.record(UndoEvent::Sending(topic.name.clone(), count));
         for batch in piece.batches {
             self.buffered_bytes += batch.bytes.len();
             let encoded = EncodedBatch {
@@ -335,7 +338,7 @@ impl ClusterCopy {
             };
             reading = Some(Box::pin(read_next(reader, std::mem::take(&mut round.stopped))));
             if let Some(piece) = self.tally.note(step, observer) {
-                round.send(piece, &mut self.topics, &producer, &result_sender).await?;
+                round.send(piece, &mut self.topics, &producer, &result_sender, observer).await?;
             }
         }
 

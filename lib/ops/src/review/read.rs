@@ -102,13 +102,7 @@ async fn read_for_step(client: &Client, change: &Change, state: &mut State) -> R
             state.old_topics.definitions.extend(definitions(client, &topics).await);
         }
         Change::AddPartitions(_) => {
-            let topics = Vec::from_iter(change.topics());
-            let both = async {
-                tokio::join!(known_readers(client, &topics), empty_topics(client, &topics, &state.facts))
-            };
-            let ((readers, _), empty) = optional(client, both).await;
-            state.readers = readers;
-            state.empty_topics.extend(empty);
+            read_for_new_partitions(client, &Vec::from_iter(change.topics()), state).await
         }
         Change::SetFeatures(_, levels) if enables_eligible_leaders(levels) => {
             state.cluster_min_isr = cluster_min_isr(client).await;
@@ -159,6 +153,14 @@ async fn read_for_step(client: &Client, change: &Change, state: &mut State) -> R
         | record_steps!() => {}
     }
     Ok(())
+}
+
+async fn read_for_new_partitions(client: &Client, topics: &[&str], state: &mut State) {
+    let both =
+        async { tokio::join!(known_readers(client, topics), empty_topics(client, topics, &state.facts)) };
+    let ((readers, _), empty) = optional(client, both).await;
+    state.readers = readers;
+    state.empty_topics.extend(empty);
 }
 
 async fn cluster_min_isr(client: &Client) -> Option<String> {

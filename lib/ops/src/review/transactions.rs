@@ -7,6 +7,7 @@ use kr_client::safety::Operation;
 use kr_text::count::counted;
 use kr_text::duration::show_duration;
 use kr_text::list::comma_separated;
+use kr_text::shell::operand;
 
 use super::state::State;
 use super::verdict::{Review, Risk, Step};
@@ -30,7 +31,7 @@ pub fn abort(transactions: &[OpenTransaction], review: &mut Review) -> Step {
             TransactionVerdict::Alive => {
                 let id = transactional_id.as_deref().unwrap_or("unknown");
                 Finding::mistake(Mistake::LiveTransaction, format!("its coordinator (transactional id \"{id}\") will end it"))
-                    .hint("stop its producer and let the transaction time out; aborted here, it may still commit in other partitions")
+                    .hint(format!("end it with `kr txn terminate {}`; aborted here, it may still commit in other partitions", operand(id)))
             }
             TransactionVerdict::Unknown(why) => {
                 Finding::mistake(Mistake::LiveTransaction, format!("it may be alive: {why}"))
@@ -52,7 +53,7 @@ pub fn fence(transactional_id: &str, transaction: &TransactionDescription, state
     } else if transaction.can_be_aborted() {
         let age_ms =
             transaction.started_ms.and_then(|ms| u64::try_from(state.now.as_millisecond() - ms).ok());
-        let age = age_ms.map(|ms| show_duration(Duration::from_secs(ms / 1000)));
+        let age = age_ms.map(|ms| show_duration(Duration::from_secs(ms.div_ceil(1000))));
         effects.extend(age.map(|age| format!("its transaction has been open for {age}")));
         if !transaction.partitions.is_empty() {
             let partitions = comma_separated(&transaction.partitions);

@@ -58,6 +58,8 @@ impl PlanExecution<'_> {
             if self.step.how.pauses_on_urp {
                 self.wait_for_health(observer).await?;
             }
+            // The undo of the moves also removes their throttles.
+            observer.record(UndoEvent::Started(undo::of_moves(self.step, wave.iter())));
             let lock = Box::pin(throttler.throttle(wave, observer)).await?;
             let is_first_wave = report.items.is_empty() && report.failures.is_empty();
             if !is_first_wave || self.step.how.pauses_on_urp || self.step.how.is_throttled() {
@@ -65,7 +67,6 @@ impl PlanExecution<'_> {
                 Box::pin(self.identities.check_step(self.client, &names, wave)).await?;
             }
 
-            observer.record(UndoEvent::Started(undo::of_moves(self.step, wave.iter())));
             let started = self.start(wave, report).await?;
             drop(lock);
             observer.record(UndoEvent::Completed(vec![self.undo_of_wave(wave, &started, report)]));

@@ -86,9 +86,7 @@ impl Sent {
     }
 
     pub(super) fn add_failure(&mut self, target: Target, failure: Failure) {
-        // A user has a request for each mechanism, so it may have changed despite an error.
-        let is_unchanged = !failure.is_unknown_outcome() && !matches!(target, Target::User(_));
-        self.failed.insert(target.clone(), is_unchanged);
+        self.failed.insert(target.clone(), !failure.is_unknown_outcome());
         self.failures.push((target, failure));
     }
 

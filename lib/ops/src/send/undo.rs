@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use kr_client::admin::{
     Acl, CommittedOffset, ConfigTarget, GroupType, NewTopic, QuotaEntity, TopicPartition,
 };
-use kr_client::undo::{AclEntry, ConfigsBefore, Irreversible, OffsetBefore, ReplicasBefore, UndoData};
+use kr_client::undo::{
+    AclEntry, ConfigsBefore, Irreversible, OffsetBefore, ReplicasBefore, RequestedTopic, UndoData,
+};
 use kr_kafka::scram::ScramMechanism;
 use kr_kafka::secrets::HIDDEN;
 use kr_maps::CollectMap;
@@ -91,14 +93,20 @@ pub fn of(change: &Change, old_topics: &OldTopics, sent: &Sent) -> Vec<UndoData>
 }
 
 /// Deletes the topics that the step has created. Without its answer, that is only safe for names that were free before.
-fn of_new_topics(topics: &[NewTopic], old_topics: &OldTopics, sent: &Sent) -> UndoData {
-    let is_own = |name: &&String| {
-        sent.topics.contains_key(*name)
-            || old_topics.free_names.contains(*name) && sent.may_be_made(&Target::Topic((*name).clone()))
-    };
-    let id = |name: &String| Some(sent.topics.get(name)?.id?.to_string());
-    let topics = topics.iter().map(|topic| &topic.name).filter(is_own).map(|name| (name.clone(), id(name)));
-    UndoData::DeleteTopics { topics: topics.collect_map(), written: BTreeMap::new() }
+fn of_new_topics(new_topics: &[NewTopic], old_topics: &OldTopics, sent: &Sent) -> UndoData {
+    let mut topics = BTreeMap::new();
+    let mut unconfirmed = BTreeMap::new();
+    for NewTopic { name, partitions, assignments, configs, .. } in new_topics {
+        if let Some(created) = sent.topics.get(name) {
+            topics.insert(name.clone(), created.id.map(|id| id.to_string()));
+        } else if old_topics.free_names.contains(name) && sent.may_be_made(&Target::Topic(name.clone())) {
+            let requested = partitions.and_then(|count| usize::try_from(count).ok());
+            let partitions = if assignments.is_empty() { requested } else { Some(assignments.len()) };
+            topics.insert(name.clone(), None);
+            unconfirmed.insert(name.clone(), RequestedTopic { partitions, configs: configs.clone() });
+        }
+    }
+    UndoData::DeleteTopics { topics, written: BTreeMap::new(), unconfirmed }
 }
 
 fn of_deleted_topics<'a>(

@@ -44,8 +44,16 @@ impl UndoLog {
                 append(&mut self.completed, parts);
                 return None;
             }
+            UndoEvent::Sending(name, count) => {
+                if let Some(UndoData::DeleteTopics { topics, written, .. }) = self.completed.first_mut()
+                    && topics.contains_key(&name)
+                {
+                    *written.entry(name).or_default() += count as i64;
+                }
+                return None;
+            }
             UndoEvent::Written(counts) => {
-                if let Some(UndoData::DeleteTopics { topics, written }) = self.completed.first_mut() {
+                if let Some(UndoData::DeleteTopics { topics, written, .. }) = self.completed.first_mut() {
                     written.extend(counts.into_iter().filter(|(name, _)| topics.contains_key(name)));
                 }
             }

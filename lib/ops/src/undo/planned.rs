@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::journal::{JournalEntry, Outcome};
+use kr_client::safety::Operation;
 use kr_client::undo::{ConnectorChange, RegistryChange, UndoData};
 use kr_connect::Connect;
 use kr_registry::Registry;
@@ -18,6 +19,7 @@ use super::value::RestoredValue;
 use super::{connectors, leftovers, parts, registry, registry_checks, replaced};
 use crate::change::{Change, Intent};
 use crate::error::OpsError;
+use crate::finding::{Finding, Loss};
 use crate::observer::Observer;
 use crate::report::{Failure, Report};
 use crate::send::{Sent, Target};
@@ -46,13 +48,22 @@ impl PlannedUndo {
         observer: &mut dyn Observer,
     ) -> Result<(Self, Intent), OpsError> {
         let mut parts = parts::read(client, undo).await?;
-        let reasons = replaced::mark(client, entry, journal, &mut parts).await?;
+        let mut reasons = replaced::mark(client, entry, journal, &mut parts).await?;
+        if is_unknown(entry) && entry.begun.operations.iter().any(|name| name == Operation::PRODUCE.name()) {
+            reasons.insert("the copy did not finish, so new records may also be its own".to_owned());
+        }
         let values = parts::values(&parts);
         let Leftovers { permanent, replaced_topics, findings } = leftovers::read(client, entry, undo).await?;
 
         let mut intent = of_parts(client, workers, entry, &parts, observer).await?;
         intent.findings.extend(changed_since(entry, &values, &reasons));
         intent.findings.extend(findings);
+        if is_unknown(entry) {
+            let unproven = parts.iter().filter(|(part, _)| has_unconfirmed_creation(part));
+            intent.findings.extend(
+                unproven.flat_map(|(_, plan)| &plan.steps).map(|value| unknown_creator(&value.target)),
+            );
+        }
         Ok((Self { values, postponed: replaced_topics, permanent, parts }, intent))
     }
 
@@ -62,8 +73,9 @@ impl PlannedUndo {
         entry: &JournalEntry,
         changes: &[RegistryChange],
     ) -> Result<(Self, Intent), OpsError> {
-        let is_unknown = entry.ended.as_ref().is_some_and(|ended| ended.outcome == Outcome::Unknown);
-        let changes = if is_unknown { &registry::made_changes(registry, changes).await? } else { changes };
+        let journaled = changes;
+        let changes =
+            if is_unknown(entry) { &registry::made_changes(registry, changes).await? } else { changes };
         let values = registry::values(registry, changes).await?;
         let permanent = registry::leftovers(registry, entry, changes).await?;
         registry_checks::require_restorable(registry, &entry.id, changes).await?;
@@ -71,6 +83,11 @@ impl PlannedUndo {
         let mut intent = intent(entry, registry::steps(registry, changes).await?);
         intent.findings.extend(changed_since(entry, &values, &BTreeSet::new()));
         intent.findings.extend(registry_checks::side_effects(registry, changes).await?);
+        for change in changes.iter().filter(|change| !journaled.contains(change)) {
+            if let RegistryChange::Registered { subject, version, .. } = change {
+                intent.findings.push(unknown_creator(&format!("{subject}@{version}")));
+            }
+        }
         Ok((Self { values, permanent, ..Self::default() }, intent))
     }
 
@@ -109,4 +126,19 @@ impl PlannedUndo {
     pub fn report_unsent(&self, id: &str, sent: &Sent, observer: &mut dyn Observer) {
         parts::report_unsent(id, &self.parts, sent, observer);
     }
+}
+
+fn is_unknown(entry: &JournalEntry) -> bool {
+    entry.ended.as_ref().is_some_and(|ended| ended.outcome == Outcome::Unknown)
+}
+
+/// Returns true if a part deletes objects that have no id to prove that the change has created them.
+fn has_unconfirmed_creation(part: &UndoData) -> bool {
+    matches!(part, UndoData::DeleteCredentials { .. })
+        || matches!(part, UndoData::DeleteTopics { unconfirmed, .. } if !unconfirmed.is_empty())
+}
+
+fn unknown_creator(object: &str) -> Finding {
+    let text = format!("the outcome of the change is unknown, so someone else may have created {object}");
+    Finding::consequence(Loss::Unchecked, text)
 }

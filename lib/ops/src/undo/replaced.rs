@@ -9,7 +9,8 @@ use kr_client::Client;
 use kr_client::admin::ConfigTarget;
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
-use kr_client::undo::UndoData;
+use kr_client::undo::{RequestedTopic, TopicBefore, UndoData};
+use kr_kafka::configs::is_same_value;
 use kr_kafka::scram::ScramMechanism;
 
 use super::entry::has_no_effect;
@@ -19,6 +20,7 @@ use crate::config::key_change::target;
 use crate::error::OpsError;
 use crate::send::Target;
 use crate::send::undo::password;
+use crate::topic::deletion::definitions;
 use crate::topic::lookup::existing_topics;
 
 /// Marks the values of replaced objects as changed since `entry`, and returns the reasons.
@@ -31,6 +33,8 @@ pub async fn mark(
     let later = later_changes(entry, journal);
     let same_ids = compare_ids(client, entry, parts).await?;
 
+    let foreign = foreign_topics(client, parts).await?;
+
     let mut reasons = BTreeSet::new();
     for (part, plan) in parts {
         for value in &mut plan.steps {
@@ -38,7 +42,15 @@ pub async fn mark(
                 let is_same = same_ids.get(topic).copied();
                 let is_same =
                     is_same.unwrap_or_else(|| !later.iter().any(|other| replaces_topic(other, topic)));
-                (!is_same).then(|| format!("topic \"{topic}\" was deleted after the change"))
+                if matches!(part, UndoData::DeleteTopics { .. }) && foreign.contains(topic) {
+                    Some(format!(
+                        "topic \"{topic}\" has other partitions or configs than the change asked for"
+                    ))
+                } else {
+                    let is_creation = matches!(part, UndoData::DeleteTopics { .. });
+                    let event = if is_creation { "created again" } else { "deleted" };
+                    (!is_same).then(|| format!("topic \"{topic}\" was {event} after the change"))
+                }
             } else if let Target::User(user) = &value.object {
                 let is_same = !later.iter().any(|other| replaces_credential(other, user, part));
                 (!is_same)
@@ -52,6 +64,38 @@ pub async fn mark(
         }
     }
     Ok(reasons)
+}
+
+/// Returns the topics whose creation got no answer, and that differ from the request.
+async fn foreign_topics(
+    client: &Client,
+    parts: &[(UndoData, UndoPlan)],
+) -> Result<BTreeSet<String>, OpsError> {
+    let mut foreign = BTreeSet::new();
+    for (part, _) in parts {
+        let UndoData::DeleteTopics { unconfirmed, .. } = part else { continue };
+        if unconfirmed.is_empty() {
+            continue;
+        }
+
+        let existing =
+            existing_topics(client, &Vec::from_iter(unconfirmed.keys().map(String::as_str))).await?;
+        for (name, now) in definitions(client, &Vec::from_iter(existing.into_values())).await {
+            if !now.is_ok_and(|now| is_as_requested(&now, &unconfirmed[&name])) {
+                foreign.insert(name);
+            }
+        }
+    }
+    Ok(foreign)
+}
+
+fn is_as_requested(topic: &TopicBefore, requested: &RequestedTopic) -> bool {
+    let has_config = |(key, wanted): (&String, &String)| {
+        topic.configs.get(key).is_some_and(|value| is_same_value(value, wanted))
+    };
+    requested.partitions.is_none_or(|count| count == topic.replicas.len())
+        && topic.configs.len() == requested.configs.len()
+        && requested.configs.iter().all(has_config)
 }
 
 /// Returns the topic that an object belongs to, unless the plan of its part has already compared the identity.

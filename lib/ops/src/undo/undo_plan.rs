@@ -60,7 +60,7 @@ impl UndoPlan {
         let mut missing = BTreeSet::new();
         let steps = match undo {
             UndoData::Configs { resources } => configs(client, resources, &mut changes, &mut missing).await?,
-            UndoData::DeleteTopics { topics, written } => created(client, topics, written).await?,
+            UndoData::DeleteTopics { topics, written, .. } => created(client, topics, written).await?,
             UndoData::CreateTopics { topics } => deleted(client, topics).await?,
             UndoData::Assignment { partitions, .. } => replicas(client, partitions, &mut missing).await?,
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
@@ -165,7 +165,8 @@ async fn created(
             object: Target::Topic(name.clone()),
             now: format!("{}, {records}", counted(topic.partitions.len(), "partition")),
             then: "deleted with all its records".to_owned(),
-            is_as_left: is_same && written == Some(written_by_change.get(name).copied().unwrap_or(0)),
+            is_as_left: is_same
+                && written.is_some_and(|all| all <= written_by_change.get(name).copied().unwrap_or(0)),
         });
     }
     Ok(steps)
