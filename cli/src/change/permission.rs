@@ -42,7 +42,7 @@ pub(super) async fn check_and_confirm(
 ) -> Result<Permission, CliError> {
     let operations = &reviewed.review().operations;
     match context.config.check_target(operations) {
-        Err(refusal) if change.dry_run => {
+        Err(refusal) if change.dry_run && context.change.dialog.is_none() => {
             context.statement(format!("a real run would be refused: {}", refusal.message))
         }
         checked => checked?,

@@ -5,7 +5,9 @@
 
 use kr_client::options::properties;
 use kr_client::options::service::Service;
+use kr_text::shell::word;
 
+use super::expected_cluster::dev_cluster_at;
 use super::precedence::{BROKER_VARIABLES, CONTEXT_VARIABLE};
 use super::servers::{is_on_remote_host_of, overlap};
 use super::{Config, Property, ValueSource, dev_login, split};
@@ -54,7 +56,7 @@ impl Config {
         // A dev cluster takes no password from variables, so they do not belong to it.
         let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name));
         let of_brokers =
-            of_brokers.filter(|_| environment.var(dev_login::NAME_VARIABLE).is_none()).map(split);
+            of_brokers.map(split).filter(|servers| dev_cluster_at(servers, environment).is_none());
         let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
         let of_context = context.filter(|entry| !entry.is_dev()).map(|entry| entry.bootstrap_servers.clone());
 
@@ -80,8 +82,15 @@ impl Config {
         let secrets: Vec<Property> =
             withheld.filter(|property| properties::is_secret(&property.key)).collect();
         if let Some(Property { key, value }) = secrets.first() {
+            let (receiver, advice) = match self.context_name().filter(|_| self.has_brokers_of_context()) {
+                Some(name) => (
+                    format!("context \"{name}\""),
+                    format!("`kr context edit {} -X {key}=env:NAME`", word(name)),
+                ),
+                None => (self.addresses().join(","), "`kr context add`".to_owned()),
+            };
             self.withheld_credentials = Some(format!(
-                "{key} of {} is not sent, because it may belong to another cluster; use a context with its own credentials, or -X {key}=env:NAME",
+                "{key} of {} is not sent to {receiver}, because it may belong to another cluster; store credentials with {advice}",
                 value.source
             ));
         }

@@ -20,7 +20,9 @@ use crate::error::CliError;
 use crate::process::environment::Environment;
 
 /// Names for the brokers that are no client properties, in lower case and without separators.
-const WRONG_NAMES_OF_BROKERS: [&str; 4] = ["broker", "brokers", "brokerlist", "servers"];
+const WRONG_NAMES_OF_BROKERS: [&str; 5] = ["broker", "brokers", "brokerlist", "server", "servers"];
+
+const CONFIG_VARIABLE: &str = "KR_CONFIG";
 
 /// Maximum number of typing errors in a name that is still taken for that of a server.
 const TYPOS_MAX: usize = 2;
@@ -121,7 +123,9 @@ fn misspelled_server(config: &Config, name: &str, value: &str) -> Option<Option<
     let name = letters(name);
     let server = all_servers().find(|server| {
         let known = letters(property_of(*server));
-        let is_of_brokers = WRONG_NAMES_OF_BROKERS.contains(&name.as_str()) || name.contains("bootstrap");
+        let is_of_brokers = WRONG_NAMES_OF_BROKERS.contains(&name.as_str())
+            || name.starts_with("bootstrap")
+            || name.contains("bootstrapserver");
         // This includes `schema.registry`, and prefixes such as `spring.kafka`.
         let is_part = name.ends_with(&known) || known.strip_suffix("url") == Some(&name);
         server.is_none() && is_of_brokers || is_part || distance(&name, &known) <= TYPOS_MAX
@@ -150,12 +154,12 @@ fn of_unknown_property(config: &Config, Property { key, value }: &Property) -> O
 fn of_unknown_variable(config: &Config, name: &str, value: &str, environment: &Environment) -> Option<Doubt> {
     let key = name.strip_prefix("KR_").filter(|_| !BROKER_VARIABLES.contains(&name))?;
     let word = letters(key);
-    let (server, meant) = if word.starts_with("context") || distance(&word, "context") <= TYPOS_MAX {
+    let (server, meant) = if word.starts_with("context") || distance(&word, "context") <= 1 || word == "ctx" {
         (config.context_name() != Some(value)).then(|| (None, CONTEXT_VARIABLE.to_owned()))?
     } else if ["configfile", "configpath"].contains(&word.as_str()) || distance(&word, "config") <= 1 {
-        (None, "KR_CONFIG".to_owned())
-    } else if word.starts_with("advertised") {
-        // `kr dev env` sets these for containers.
+        (None, CONFIG_VARIABLE.to_owned())
+    } else if key.starts_with("ADVERTISED_") || key.starts_with("PASSWORD_") {
+        // `kr dev env` sets the first for containers, and the second ends with the name of a user.
         return None;
     } else {
         let server = misspelled_server(config, key, value)?;
@@ -164,8 +168,14 @@ fn of_unknown_variable(config: &Config, name: &str, value: &str, environment: &E
 
     let is_of_variable =
         matches!(source_of(config, server), Some(ValueSource::Variable(own)) if own.starts_with("KR_"));
-    let is_overruled =
-        is_named_by_option(config, server) || is_of_variable || environment.var(&meant).is_some();
+    let is_overruled = match meant.as_str() {
+        // Another file may define the same context.
+        CONFIG_VARIABLE => {
+            config.sources.option.is_some() || config.context.is_none() && config.names_cluster()
+        }
+        _ => is_named_by_option(config, server) || is_of_variable,
+    };
+    let is_overruled = is_overruled || environment.var(&meant).is_some();
     (!is_overruled && name != meant).then(|| Doubt {
         servers: affected_by(server),
         reason: format!("the unknown variable ${name} may select another cluster"),

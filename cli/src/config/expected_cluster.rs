@@ -26,17 +26,21 @@ impl Config {
 
     /// Returns the dev cluster whose variables have set the bootstrap servers.
     pub(super) fn dev_cluster_of_variables(&self, environment: &Environment) -> Option<ClusterDir> {
-        let name = environment.var(dev_login::NAME_VARIABLE).filter(|name| is_valid_name(name))?;
         if !matches!(self.bootstrap.source, ValueSource::Variable(_)) || !self.controllers.is_empty() {
             return None;
         }
-
-        // A cluster with the same name but other addresses is not meant: there may be several data directories.
-        let directory = ClusterDir::of(&std::path::absolute(environment.clusters_dir()?).ok()?, name);
-        let state = directory.state().ok()??;
-        let is_selected = |server: &String| self.bootstrap.value.contains(server);
-        split(&state.bootstrap()).iter().any(is_selected).then_some(directory)
+        dev_cluster_at(&self.bootstrap.value, environment)
     }
+}
+
+/// Returns the dev cluster that the variables name, if it has one of these brokers.
+pub(super) fn dev_cluster_at(servers: &[String], environment: &Environment) -> Option<ClusterDir> {
+    let name = environment.var(dev_login::NAME_VARIABLE).filter(|name| is_valid_name(name))?;
+
+    // A cluster with the same name but other addresses is not meant: there may be several data directories.
+    let directory = ClusterDir::of(&std::path::absolute(environment.clusters_dir()?).ok()?, name);
+    let state = directory.state().ok()??;
+    split(&state.bootstrap()).iter().any(|server| servers.contains(server)).then_some(directory)
 }
 
 fn current_ids(root: &Path) -> BTreeMap<String, String> {

@@ -11,6 +11,7 @@ use kr_ops::change::Change;
 use kr_ops::finding::Overrides;
 use kr_ops::observer::UndoEvent;
 use kr_ops::review::{Reviewed, Risk};
+use kr_ops::schema_deletion::BY_HAND;
 use kr_ops::undo::log::UndoLog;
 use kr_text::causes::with_causes;
 use kr_text::message::Level;
@@ -60,6 +61,10 @@ impl OpenEntry {
         let advice = format!("{} with `kr undo {}`", undo.restores(), self.id);
         match (outcome, &self.undoes) {
             (Outcome::Done, _) => (self.risk.deserves_undo_hint() && is_at_terminal).then_some(advice),
+            // A registration replaces the soft-deleted version, so the undo cannot be repeated.
+            (Outcome::Unknown, Some(_)) if matches!(undo, UndoData::Registry { .. }) => Some(format!(
+                "the undo may have stopped halfway, with an outdated schema as the latest; {BY_HAND}"
+            )),
             (Outcome::Unknown, Some(undone)) => {
                 Some(format!("to finish the undo, run `kr undo {undone}` again"))
             }
@@ -149,6 +154,12 @@ impl Context {
     /// Writes the end of the change. If it was risky or did not finish, a hint after the result says how to undo it.
     pub(crate) fn close_journal_entry(&mut self, outcome: Outcome, failures: Vec<String>) {
         let Some(entry) = self.change.entry.take() else { return };
+        // A copy that writes no record may still have created its topics.
+        let outcome = if outcome == Outcome::Failed && entry.undo.certain().is_some() {
+            Outcome::Partly
+        } else {
+            outcome
+        };
         let undo = match outcome {
             Outcome::Done | Outcome::Partly => entry.undo.certain(),
             Outcome::Unknown => entry.undo.possible(),
@@ -164,12 +175,7 @@ impl Context {
 
     /// Writes that the change has ended with an error. `is_unknown` is true if its last request may have had an effect.
     pub(crate) fn break_off_journal_entry(&mut self, error: &CliError, is_unknown: bool) {
-        let Some(entry) = &self.change.entry else { return };
-        let outcome = match entry.undo.certain() {
-            _ if is_unknown => Outcome::Unknown,
-            Some(_) => Outcome::Partly,
-            None => Outcome::Failed,
-        };
+        let outcome = if is_unknown { Outcome::Unknown } else { Outcome::Failed };
         self.close_journal_entry(outcome, vec![with_causes(error)]);
     }
 

@@ -29,6 +29,8 @@ pub(crate) fn merge(
         }
     }
 
+    global.bootstrap.dedup();
+
     for earlier in leading_options(args, path.split(' ').count()).into_iter().rev() {
         if let (Some(first), Some(last)) = (&earlier.context, &global.context)
             && first != last

@@ -41,7 +41,7 @@ fn undo_of_an_unanswered_creation_spares_older_topics_and_those_of_others() {
 }
 
 #[test]
-fn undo_of_an_interrupted_copy_accepts_only_the_records_that_it_has_sent() {
+fn undo_of_an_interrupted_copy_accepts_only_its_own_records() {
     let user = cluster();
     let lines = user.file("lines.txt", "a\nb\n");
     user.done(&words("topic create source -p 1"));
@@ -50,9 +50,14 @@ fn undo_of_an_interrupted_copy_accepts_only_the_records_that_it_has_sent() {
     let undo = interrupt(&user, "--api Produce --delay 10m", "copy source --as own --yes");
     user.done(&words(&undo));
 
-    let undo = interrupt(&user, "--api Produce --delay 10m", "copy source --as shared --yes");
+    let undo = interrupt(&user, "--api Produce --silence", "copy source --as shared --yes");
     user.done(&["produce", "shared", &lines]);
     assert_eq!(user.fails(&words(&undo)).0, 6);
+    assert_eq!(user.done(&words("topic list -o name")), "shared\nsource\n");
+
+    user.done(&words("dev fault add --from kr --api Produce --error TOPIC_AUTHORIZATION_FAILED"));
+    user.fails(&words("copy source --as denied --yes"));
+    user.done(&words("undo LAST_ID --yes"));
     assert_eq!(user.done(&words("topic list -o name")), "shared\nsource\n");
 }
 

@@ -210,7 +210,7 @@ fn misspelled_or_contradicted_name_of_a_server_refuses_only_changes() {
     for line in [
         "KR_CONTEX=other RUN",
         "KR_CONTEXT_NAME=other RUN",
-        "KR_CONFIG_FILE=other.toml RUN",
+        "KR_CONFIG_FILE=other.toml RUN -c own",
         "KR_BOOTSTRAP_SERVER=other:1 RUN",
         "KR_SERVERS=other:1 RUN",
         "RUN -X spring.kafka.bootstrap-servers=other:1",
@@ -224,6 +224,7 @@ fn misspelled_or_contradicted_name_of_a_server_refuses_only_changes() {
         "KR_CONTEXT=own KR_CONTEXT_FILE=other RUN",
         "KR_BOOTSTRAP_SERVER=CLOSED RUN",
         "KR_ADVERTISED_SERVERS=other:1 KR_CLIENT_ID=me RUN",
+        "KR_PASSWORD_BOOTSTRAP_SERVERS=x KR_METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS=1000 KR_CONNECT=x RUN",
         "RUN --command-config worker",
         "--command-config worker RUN --command-config ./worker",
         "-b CLOSED RUN -b CLOSED",
@@ -387,8 +388,9 @@ fn password_of_other_brokers_is_not_sent() {
         "context add p -b CLOSED -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN -X sasl.username=u",
     );
     for (brokers, is_withheld) in [("q:1", true), ("CLOSED", false), ("", false)] {
-        let (_, said) = shell
-            .run(&format!("KR_BOOTSTRAP_SERVERS={brokers} KR_SASL_PASSWORD=x topic list -c p --timeout 1s"));
+        let (_, said) = shell.run(&format!(
+            "KR_DEV_NAME=old KR_BOOTSTRAP_SERVERS={brokers} KR_SASL_PASSWORD=x topic list -c p --timeout 1s"
+        ));
         assert_eq!(said.contains("is not sent"), is_withheld, "{said}");
     }
 

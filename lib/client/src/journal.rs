@@ -294,6 +294,7 @@ mod tests {
         let undo = UndoData::DeleteTopics {
             topics: BTreeMap::from([("orders".to_owned(), None)]),
             written: BTreeMap::new(),
+            writers: Vec::new(),
             unconfirmed: BTreeMap::new(),
         };
         ChangeEnd {

@@ -21,9 +21,12 @@ pub enum UndoData {
     DeleteTopics {
         /// Names of the topics, with their ids if known.
         topics: BTreeMap<String, Option<String>>,
-        /// Upper bound of the records that the change itself has written to each topic.
+        /// Number of records that the change itself has written to each topic.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         written: BTreeMap<String, i64>,
+        /// Producers of the change, as long as `written` may miss some of their records.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        writers: Vec<WriterStart>,
         /// Requests for the topics whose creation got no answer, and which may therefore be someone else's.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         unconfirmed: BTreeMap<String, RequestedTopic>,
@@ -234,6 +237,19 @@ pub struct ConfigsBefore {
     pub before: BTreeMap<String, Option<String>>,
     /// Values set on this resource after the change.
     pub after: BTreeMap<String, Option<String>>,
+}
+
+/// First record of a producer in a partition. With its last sequence number, that gives the number of its records.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WriterStart {
+    /// Name of the topic.
+    pub topic: String,
+    /// Index of the partition.
+    pub partition: i32,
+    /// Id of the producer.
+    pub producer_id: i64,
+    /// Sequence number of the record.
+    pub sequence: i32,
 }
 
 /// Settings with which a topic was to be created.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::undo::UndoData;
+use kr_client::undo::{UndoData, WriterStart};
 use kr_text::list::remainder;
 
 use crate::finding::Finding;
@@ -41,10 +41,10 @@ pub enum UndoEvent {
     Started(UndoData),
     /// The cluster has answered, and has made these of the announced parts.
     Completed(Vec<UndoData>),
-    /// The change is about to send this number of further records to a topic.
-    Sending(String, usize),
-    /// The change has written this number of records to each of the topics that it has created.
-    Written(BTreeMap<String, i64>),
+    /// These producers are about to write to topics that the change has created.
+    Writing(Vec<WriterStart>),
+    /// The change has written this number of records to each of these topics. `is_exact` is false if more may have arrived.
+    Written { counts: BTreeMap<String, i64>, is_exact: bool },
 }
 
 /// Progress of a step that copies data.

@@ -11,7 +11,7 @@ use kr_text::shell::operand;
 use crate::report::Failure;
 
 /// Advice for versions that an undo cannot register.
-pub(crate) const BY_HAND: &str = "register the missing versions with `kr schema register`; `kr schema list --deleted --versions` shows their ids, and `kr schema show ID --text` their schemas";
+pub const BY_HAND: &str = "register the missing versions with `kr schema register`; `kr schema list --deleted --versions` shows their ids, and `kr schema show ID --text` their schemas";
 
 /// Versions of a subject to delete.
 #[derive(Clone, Debug)]

@@ -330,6 +330,7 @@ async fn to_cluster(
     let mut copy = ClusterCopy::plan(source, (&client, registry), options, context).await?;
     let mut report = copy.report();
     if !report.items.is_empty() {
+        context.change.interruption_hints = vec!["run the same command again to resume the copy".to_owned()];
         let reviewed = ChangeRun::review(context, copy.intent(), args.change).await?;
         reviewed
             .write_records(context, &mut report, async |context, report| {

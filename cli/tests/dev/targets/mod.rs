@@ -114,7 +114,7 @@ fn check_command(invocation: &Invocation<'_>, before: &BTreeSet<Resource>) {
 
     let wording = Wording::new(invocation, &prediction);
     wording.assert_in_question(&dry_run.shown);
-    if prediction.target.is_fallback {
+    if prediction.refusals.contains(&Refusal::IgnoredProject) {
         assert!(dry_run.shown.contains(".kr.toml"), "the dry run does not warn:\n{}", dry_run.shown);
     }
     if prediction.refusals.is_empty() {

@@ -26,6 +26,8 @@ pub struct Target {
     pub context: Option<(&'static str, Context)>,
     /// True if a `.kr.toml` that is not used would select another cluster.
     pub is_fallback: bool,
+    /// True if such a file would select another context than the one that has the registry.
+    pub is_registry_fallback: bool,
 }
 
 impl Target {
@@ -93,12 +95,24 @@ pub fn predict(case: &Case) -> Prediction {
         (Refusal::ConflictingOptions, has_conflicting_options(case)),
         (Refusal::NoRegistry, case.command.changes_only_schemas() && target.registry.is_none()),
         (Refusal::IgnoredOption, has_ignored_option(&case.options, &selected)),
-        (Refusal::IgnoredProject, target.is_fallback || copied_from.is_some_and(|source| source.is_fallback)),
+        (Refusal::IgnoredProject, reaches_fallback(case, &target, copied_from)),
         (Refusal::ReadOnly, context.is_some_and(|context| context.is_read_only)),
         (Refusal::NoTuiDeletes, case.command == Command::Tui && !may_delete_in_tui),
     ];
     let refusals = rules.into_iter().filter_map(|(refusal, applies)| applies.then_some(refusal)).collect();
     Prediction { target, copied_from, refusals }
+}
+
+/// Returns true if the command changes or copies from a server that an ignored `.kr.toml` would replace.
+fn reaches_fallback(case: &Case, target: &Target, source: Option<Target>) -> bool {
+    if case.command.changes_only_schemas() {
+        return target.is_registry_fallback;
+    }
+    let copies_schema =
+        Prediction { target: *target, copied_from: source, refusals: Vec::new() }.schema_copy().is_some();
+    target.is_fallback
+        || source.is_some_and(|source| source.is_fallback)
+        || copies_schema && target.is_registry_fallback
 }
 
 fn has_conflicting_options(case: &Case) -> bool {
@@ -150,19 +164,21 @@ fn resolve(case: &Case, options: &Options) -> Target {
         .or(endpoint(variables.kr_schema_registry_url, Source::Variable("KR_SCHEMA_REGISTRY_URL")))
         .or(endpoint(own_registry, Source::Context));
 
-    let is_fallback = ignored_project_file(case).is_some_and(|(project, trust)| {
+    let meant = ignored_project_file(case).and_then(|(project, trust)| {
         let current = project.current.filter(|_| named.is_none() && given_brokers.is_none());
-        let Some(meant) = current.or(name).and_then(|name| project.contexts.get(name)) else { return false };
-        if case.command.changes_only_schemas() {
-            return own_registry.is_some() && own_registry == registry.map(|registry| registry.cluster);
-        }
-        *trust == Trust::ChangedSinceAccepted || meant.is_read_only || meant.brokers != brokers.cluster
+        Some((project.contexts.get(current.or(name)?)?, *trust))
     });
+    let is_fallback = meant.is_some_and(|(meant, trust)| {
+        trust == Trust::ChangedSinceAccepted || meant.is_read_only || meant.brokers != brokers.cluster
+    });
+    let has_own_registry =
+        own_registry.is_some() && own_registry == registry.map(|registry| registry.cluster);
     Target {
         brokers: unless_own(brokers, own_brokers),
         registry: registry.map(|registry| unless_own(registry, own_registry)),
         context: name.zip(context),
         is_fallback,
+        is_registry_fallback: meant.is_some() && has_own_registry,
     }
 }
 

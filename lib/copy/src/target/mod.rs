@@ -305,7 +305,7 @@ impl ClusterCopy {
         self.report_schemas(observer);
         let written = self.write_records(observer).await;
         observer.notify(Event::ProgressEnded);
-        self.note_written_records(observer);
+        self.note_written_records(written.is_ok() && self.tally.failed.is_empty(), observer);
         self.report_schemas(observer);
         written?;
         self.record_complete_partitions(&ranges);
@@ -323,12 +323,12 @@ impl ClusterCopy {
     }
 
     /// Tells the journal how many records the new topics have got, so that an undo can see if others have written since.
-    fn note_written_records(&self, observer: &mut dyn Observer) {
+    fn note_written_records(&self, is_exact: bool, observer: &mut dyn Observer) {
         let written = self.topics.values().filter(|topic| topic.new.is_some()).map(|topic| {
             let ends = topic.progress.state.partitions.values().map(|partition| partition.target_end);
             (topic.name.clone(), ends.sum())
         });
-        observer.record(UndoEvent::Written(written.collect()));
+        observer.record(UndoEvent::Written { counts: written.collect(), is_exact });
     }
 
     fn report_schemas(&mut self, observer: &mut dyn Observer) {

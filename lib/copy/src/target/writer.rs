@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::produce::{BatchResult, EncodedBatch, Sequence};
+use kr_client::undo::WriterStart;
 use kr_client::{ErrorCode, Producer, ProducerOptions};
 use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
@@ -49,6 +50,15 @@ struct PartitionWriter {
 }
 
 impl PartitionWriter {
+    fn start_for_journal(&self) -> WriterStart {
+        WriterStart {
+            topic: self.target.topic.to_string(),
+            partition: self.target.partition.0,
+            producer_id: self.start.producer.0,
+            sequence: self.start.number,
+        }
+    }
+
     /// Notes records that are about to be sent.
     fn queue(&mut self, piece: &Piece, progress: &mut ProgressFile) {
         let runs: Vec<Run> = piece.batches.iter().flat_map(|batch| batch.runs.iter().copied()).collect();
@@ -141,7 +151,6 @@ impl Round {
         topics: &mut BTreeMap<String, TargetTopic>,
         producer: &Producer,
         results: &mpsc::UnboundedSender<BatchResult>,
-        observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
         let Some(writer) = self.writers.get_mut(&piece.partition) else { return Ok(()) };
         let Some(topic) = topics.get_mut(&*piece.partition.topic) else { return Ok(()) };
@@ -152,8 +161,6 @@ impl Round {
         // The records are noted before they are sent, in case this run is killed.
         writer.queue(&piece, &mut topic.progress);
         topic.with_progress(ProgressFile::flush)?;
-        let count = piece.batches.iter().map(|batch| batch.count()).sum();
-        observer.record(UndoEvent::Sending(topic.name.clone(), count));
         for batch in piece.batches {
             self.buffered_bytes += batch.bytes.len();
             let encoded = EncodedBatch {
@@ -308,6 +315,11 @@ impl ClusterCopy {
     ) -> Result<Vec<(TopicPartition, Failure)>, OpsError> {
         let ranges = self.ranges();
         let mut round = Round::new(self.start_writers(&ranges)?);
+        let of_new_topics =
+            round.writers.iter().filter(|(source, _)| self.topics[&*source.topic].new.is_some());
+        observer.record(UndoEvent::Writing(
+            of_new_topics.map(|(_, writer)| writer.start_for_journal()).collect(),
+        ));
         self.tally.begin_progress("copying", &ranges);
 
         let options =
@@ -338,7 +350,7 @@ impl ClusterCopy {
             };
             reading = Some(Box::pin(read_next(reader, std::mem::take(&mut round.stopped))));
             if let Some(piece) = self.tally.note(step, observer) {
-                round.send(piece, &mut self.topics, &producer, &result_sender, observer).await?;
+                round.send(piece, &mut self.topics, &producer, &result_sender).await?;
             }
         }
 

@@ -1,12 +1,10 @@
 //! Steps that abort transactions.
 
-use std::time::Duration;
-
 use kr_client::admin::{OpenTransaction, TransactionDescription, TransactionVerdict};
 use kr_client::safety::Operation;
 use kr_text::count::counted;
-use kr_text::duration::show_duration;
 use kr_text::list::comma_separated;
+use kr_text::local_time::show_age;
 use kr_text::shell::operand;
 
 use super::state::State;
@@ -51,10 +49,9 @@ pub fn fence(transactional_id: &str, transaction: &TransactionDescription, state
     if transaction.is_committing() {
         effects.push("its transaction is already committing, so consumers will see its records".to_owned());
     } else if transaction.can_be_aborted() {
-        let age_ms =
-            transaction.started_ms.and_then(|ms| u64::try_from(state.now.as_millisecond() - ms).ok());
-        let age = age_ms.map(|ms| show_duration(Duration::from_secs(ms.div_ceil(1000))));
-        effects.extend(age.map(|age| format!("its transaction has been open for {age}")));
+        effects.extend(
+            transaction.started_ms.map(|ms| format!("its transaction began {}", show_age(ms, state.now))),
+        );
         if !transaction.partitions.is_empty() {
             let partitions = comma_separated(&transaction.partitions);
             effects.push(format!(

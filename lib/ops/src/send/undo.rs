@@ -106,7 +106,7 @@ fn of_new_topics(new_topics: &[NewTopic], old_topics: &OldTopics, sent: &Sent) -
             unconfirmed.insert(name.clone(), RequestedTopic { partitions, configs: configs.clone() });
         }
     }
-    UndoData::DeleteTopics { topics, written: BTreeMap::new(), unconfirmed }
+    UndoData::DeleteTopics { topics, written: BTreeMap::new(), writers: Vec::new(), unconfirmed }
 }
 
 fn of_deleted_topics<'a>(

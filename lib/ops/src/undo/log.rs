@@ -44,17 +44,17 @@ impl UndoLog {
                 append(&mut self.completed, parts);
                 return None;
             }
-            UndoEvent::Sending(name, count) => {
-                if let Some(UndoData::DeleteTopics { topics, written, .. }) = self.completed.first_mut()
-                    && topics.contains_key(&name)
-                {
-                    *written.entry(name).or_default() += count as i64;
-                }
-                return None;
+            UndoEvent::Writing(starts) => {
+                let UndoData::DeleteTopics { writers, .. } = self.completed.first_mut()? else { return None };
+                writers.extend(starts);
             }
-            UndoEvent::Written(counts) => {
-                if let Some(UndoData::DeleteTopics { topics, written, .. }) = self.completed.first_mut() {
-                    written.extend(counts.into_iter().filter(|(name, _)| topics.contains_key(name)));
+            UndoEvent::Written { counts, is_exact } => {
+                let UndoData::DeleteTopics { written, writers, .. } = self.completed.first_mut()? else {
+                    return None;
+                };
+                *written = counts;
+                if is_exact {
+                    writers.clear();
                 }
             }
         }

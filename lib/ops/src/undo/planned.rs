@@ -50,7 +50,7 @@ impl PlannedUndo {
         let mut parts = parts::read(client, undo).await?;
         let mut reasons = replaced::mark(client, entry, journal, &mut parts).await?;
         if is_unknown(entry) && entry.begun.operations.iter().any(|name| name == Operation::PRODUCE.name()) {
-            reasons.insert("the copy did not finish, so new records may also be its own".to_owned());
+            reasons.insert("the copy did not finish, so the new records may include its own".to_owned());
         }
         let values = parts::values(&parts);
         let Leftovers { permanent, replaced_topics, findings } = leftovers::read(client, entry, undo).await?;

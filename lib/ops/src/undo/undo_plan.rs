@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
-use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, ReplicationFactor};
-use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, ReplicationFactor, TopicPartition};
+use kr_client::undo::{ConfigsBefore, ReplicasBefore, TopicBefore, UndoData, WriterStart};
 use kr_kafka::configs::is_same_value;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, PartitionId};
 
 use super::offsets::{self, OffsetEdits, OffsetsByGroup};
 use super::value::RestoredValue;
@@ -60,7 +60,9 @@ impl UndoPlan {
         let mut missing = BTreeSet::new();
         let steps = match undo {
             UndoData::Configs { resources } => configs(client, resources, &mut changes, &mut missing).await?,
-            UndoData::DeleteTopics { topics, written, .. } => created(client, topics, written).await?,
+            UndoData::DeleteTopics { topics, written, writers, .. } => {
+                created(client, topics, &own_records(client, written, writers).await).await?
+            }
             UndoData::CreateTopics { topics } => deleted(client, topics).await?,
             UndoData::Assignment { partitions, .. } => replicas(client, partitions, &mut missing).await?,
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
@@ -121,6 +123,39 @@ async fn configs(
     Ok(steps)
 }
 
+/// Returns the number of records that a change has written to each topic. The sequence numbers of its producers also count
+/// the records whose answer it has not got. If these cannot be read, only the `acknowledged` records count.
+async fn own_records(
+    client: &Client,
+    acknowledged: &BTreeMap<String, i64>,
+    writers: &[WriterStart],
+) -> BTreeMap<String, i64> {
+    let partition =
+        |writer: &WriterStart| TopicPartition::new(writer.topic.as_str(), PartitionId(writer.partition));
+    // A producer that has resumed is listed again, with a later start.
+    let first_sequences =
+        writers.iter().rev().map(|writer| ((partition(writer), writer.producer_id), writer.sequence));
+    let first_sequences = first_sequences.collect_map();
+
+    let mut counts = BTreeMap::<String, i64>::new();
+    for (name, producers) in client.describe_producers(&writers.iter().map(partition).collect(), None).await {
+        for producer in producers.unwrap_or_default() {
+            let first = first_sequences.get(&(name.clone(), producer.id));
+            if let Some((first, last)) = first.zip(producer.last_sequence) {
+                // Sequence numbers start again at 0 after `i32::MAX`.
+                *counts.entry(name.topic.to_string()).or_default() +=
+                    i64::from(last.wrapping_sub(*first) & i32::MAX) + 1;
+            }
+        }
+    }
+
+    for (topic, count) in acknowledged {
+        let own = counts.entry(topic.clone()).or_default();
+        *own = (*own).max(*count);
+    }
+    counts
+}
+
 /// Describes the topics that a change has created and that the undo deletes. A topic is as the change left it if it has
 /// the same id, and only the records that the change wrote. Fails if a topic is already deleted.
 async fn created(
@@ -165,8 +200,7 @@ async fn created(
             object: Target::Topic(name.clone()),
             now: format!("{}, {records}", counted(topic.partitions.len(), "partition")),
             then: "deleted with all its records".to_owned(),
-            is_as_left: is_same
-                && written.is_some_and(|all| all <= written_by_change.get(name).copied().unwrap_or(0)),
+            is_as_left: is_same && written == Some(written_by_change.get(name).copied().unwrap_or(0)),
         });
     }
     Ok(steps)
