@@ -51,28 +51,36 @@ impl Config {
         entry.is_some_and(|entry| overlap(&entry.bootstrap_servers, servers))
     }
 
-    /// Returns true if the credentials in variables are meant for the selected brokers.
+    /// Returns true if the credentials in variables are meant for the selected brokers or controllers.
     fn may_use_variables(&self, global: &GlobalArgs, environment: &Environment) -> bool {
         // A dev cluster takes no password from variables, so they do not belong to it.
-        let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name));
-        let of_brokers =
-            of_brokers.map(split).filter(|servers| dev_cluster_at(servers, environment).is_none());
+        let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name)).map(split);
+        let of_brokers = of_brokers.filter(|servers| dev_cluster_at(servers, environment).is_none());
         let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
-        let of_context = context.filter(|entry| !entry.is_dev()).map(|entry| entry.bootstrap_servers.clone());
+        let of_context = context.filter(|entry| !entry.is_dev()).map(|entry| &entry.bootstrap_servers);
+        let owners: Vec<&Vec<String>> = of_brokers.iter().chain(of_context).collect();
 
-        // The context of the variable also applies to an address that replaces its own.
-        let has_context_of_variable =
-            of_brokers.is_none() && global.context.is_none() && of_context.is_some();
-        let named: Vec<Vec<String>> = of_brokers.into_iter().chain(of_context).collect();
-        let is_named = |servers: &Vec<String>| match self.controllers.is_empty() {
-            true => overlap(servers, &self.bootstrap.value),
-            false => self.controllers.iter().all(|controller| is_on_remote_host_of(controller, servers)),
+        if owners.iter().any(|servers| self.connects_to(servers)) {
+            return true;
+        }
+        if global.is_second_cluster {
+            return false;
+        }
+
+        // An address that replaces those of a named context stands for the cluster of that context.
+        let replaces_owner = match global.context {
+            Some(_) => owners.iter().any(|servers| self.has_context_with(servers)),
+            None => of_brokers.is_none(),
         };
-        let is_of_named_context =
-            global.context.is_some() && named.iter().any(|servers| self.has_context_with(servers));
-        named.iter().any(is_named)
-            || !global.is_second_cluster
-                && (named.is_empty() || has_context_of_variable || is_of_named_context)
+        owners.is_empty() || replaces_owner
+    }
+
+    /// Returns true if the command connects to the cluster of these brokers.
+    fn connects_to(&self, servers: &[String]) -> bool {
+        if self.controllers.is_empty() {
+            return overlap(servers, &self.bootstrap.value);
+        }
+        self.controllers.iter().all(|controller| is_on_remote_host_of(controller, servers))
     }
 
     /// Removes the credentials among the selected properties.

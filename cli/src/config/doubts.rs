@@ -24,6 +24,9 @@ const WRONG_NAMES_OF_BROKERS: [&str; 5] = ["broker", "brokers", "brokerlist", "s
 
 const CONFIG_VARIABLE: &str = "KR_CONFIG";
 
+/// Start of a variable of a config provider. A value with one cannot be compared with the selected addresses.
+const PROVIDER_VARIABLE: &str = "${";
+
 /// Maximum number of typing errors in a name that is still taken for that of a server.
 const TYPOS_MAX: usize = 2;
 
@@ -54,48 +57,55 @@ impl Config {
     }
 }
 
-/// Returns all doubts about a target. `overruled` has the values of `bootstrap.servers` among the client properties.
+/// Returns all doubts about a target. `bootstrap` has the client properties that name brokers, whether they apply or not.
 pub(super) fn find(
     config: &Config,
     global: &GlobalArgs,
-    overruled: &[Property],
+    bootstrap: &[Property],
     environment: &Environment,
 ) -> Vec<Doubt> {
-    let of_line = |reason: String| Doubt {
-        servers: all_servers().collect(),
-        reason,
-        hint: "name the cluster once; separate the addresses of one cluster with commas".to_owned(),
-    };
-    let mut doubts: Vec<Doubt> = global.contradictions.iter().cloned().map(of_line).collect();
-
-    for Property { key, value } in overruled.iter().chain(&config.properties) {
-        let server = all_servers().find(|server| property_of(*server) == key);
-        let is_of_option = value.source == ValueSource::Flag("-X");
-        if is_of_option && server.is_some_and(|server| !is_selected(config, server, &value.value)) {
-            doubts.push(of_line(format!("-X {key} names another server")));
-        }
-    }
-    if let source @ ValueSource::File(_) = &config.bootstrap.source {
-        let mut pairs = property_file::parse(config.command_config.expose()).into_iter();
-        let names_other = |(key, value): (String, String)| {
-            key == property_of(None) && !value.contains("${") && !is_selected(config, None, &value)
-        };
-        if config.controllers.is_empty() && pairs.any(names_other) {
-            doubts.push(of_line(format!("{source} has bootstrap.servers twice, with different values")));
-        }
+    let mut doubts: Vec<Doubt> = global.contradictions.iter().cloned().map(contradiction).collect();
+    doubts.extend(of_repeated_key(config));
+    for property in bootstrap.iter().chain(&config.properties) {
+        doubts.extend(of_overruled_property(config, property));
+        doubts.extend(of_unknown_property(config, property));
     }
 
-    doubts.extend(config.properties.iter().filter_map(|property| of_unknown_property(config, property)));
-    doubts.extend(
-        environment
-            .variables()
-            .filter_map(|(name, value)| of_unknown_variable(config, name, value, environment)),
-    );
-    doubts.extend(
-        Service::ALL.into_iter().filter_map(|service| of_empty_variable(config, service, environment)),
-    );
+    for (name, value) in environment.variables() {
+        doubts.extend(of_unknown_variable(config, name, value, environment));
+    }
+    for service in Service::ALL {
+        doubts.extend(of_empty_variable(config, service, environment));
+    }
     doubts.extend(config.sources.ignored_projects.iter().filter_map(|project| of_project(config, project)));
     doubts
+}
+
+fn contradiction(reason: String) -> Doubt {
+    let hint = "name the cluster once; separate the addresses of one cluster with commas".to_owned();
+    Doubt { servers: all_servers().collect(), reason, hint }
+}
+
+fn of_overruled_property(config: &Config, Property { key, value }: &Property) -> Option<Doubt> {
+    let server = all_servers().find(|server| property_of(*server) == key)?;
+    let is_comparable = value.source == ValueSource::Flag("-X") && !value.value.contains(PROVIDER_VARIABLE);
+    let is_overruled = is_comparable && !is_selected(config, server, &value.value);
+    is_overruled.then(|| contradiction(format!("-X {key} names another server")))
+}
+
+/// Returns a doubt if the file that selects the brokers also names others.
+fn of_repeated_key(config: &Config) -> Option<Doubt> {
+    let source = &config.bootstrap.source;
+    if !matches!(source, ValueSource::File(_)) || !config.controllers.is_empty() {
+        return None;
+    }
+
+    let pairs = property_file::parse(config.command_config.expose());
+    let mut values =
+        pairs.iter().filter(|(key, value)| key == property_of(None) && !value.contains(PROVIDER_VARIABLE));
+    let names_others = values.any(|(_, value)| !is_selected(config, None, value));
+    names_others
+        .then(|| contradiction(format!("{source} has bootstrap.servers twice, with different values")))
 }
 
 fn all_servers() -> impl Iterator<Item = Option<Service>> {

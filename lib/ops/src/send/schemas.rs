@@ -1,4 +1,4 @@
-//! Sends the steps that change a schema registry. Each request is one part of the undo.
+//! Sends the steps that change a schema registry.
 
 use std::collections::BTreeMap;
 
@@ -131,17 +131,19 @@ impl RegistrySender<'_> {
     /// Deletes versions. A rejection does not affect the others.
     pub async fn delete(&mut self, deletions: &[DeletedSchemas]) -> Result<(), OpsError> {
         // The undo of one deletion depends on the others in its subject, so it is derived for all of them together.
+        self.observer.record(UndoEvent::Planned(self.undo(undo_of(deletions))));
+
         let mut made = Vec::new();
         let mut result = Ok(());
         for deletion in deletions {
-            made.push(deletion.clone());
-            self.observer.record(UndoEvent::Planned(self.undo(undo_of(&made))));
-
-            let Err(error) = self.delete_one(deletion).await else { continue };
+            let Err(error) = self.delete_one(deletion).await else {
+                made.push(deletion.clone());
+                continue;
+            };
             if error.may_have_been_done() {
                 return Err(error.into());
             }
-            made.pop();
+
             if self.sent.changed.contains(&Target::Named(deletion.target.clone())) {
                 let mut soft = deletion.clone();
                 soft.is_permanent = false;

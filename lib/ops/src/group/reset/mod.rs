@@ -1,8 +1,8 @@
 //! Resets of committed offsets.
 //!
-//! [`request`] plans a whole reset with the other files. [`positions`] resolves what the user asked for, [`changes`] plans the new offsets with the rule in [`plan`], and [`commit`]
-//! commits and verifies them. [`readers`] limits a reset of groups that were not named, and [`whole`] omits
-//! the groups that would be changed partly. [`findings`] judges the plan.
+//! [`request`] plans a whole reset with the other files. [`positions`] resolves what the user asked for, and [`changes`] plans
+//! the new offsets with the rule in [`plan`]. [`readers`] limits a reset of groups that were not named, and [`whole`] omits the
+//! groups that would be changed partly. [`findings`] judges the plan, and [`commit`] turns it into an intent.
 
 pub mod changes;
 pub mod commit;
