@@ -3,8 +3,8 @@
 import subprocess
 import time
 
-
 from journal import with_last_id
+
 POLL = 0.02
 
 
