@@ -34,9 +34,6 @@ pub struct Contents {
     /// True if the run ends before the source does, by its options.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_stop: bool,
-    /// Topic, partition and offsets of records that were deleted before they were copied.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub gaps: Vec<(String, i32, Range<i64>)>,
     /// Topics of earlier runs that the source no longer has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deleted_topics: Vec<String>,

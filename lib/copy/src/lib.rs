@@ -9,7 +9,6 @@
 //! are, each with the offsets that its records have in the source. These offsets let a copy continue and translate committed
 //! offsets. `compare` finds them again from the records of both sides, for `--verify` and for a copy without its file.
 
-mod affected;
 pub mod archive;
 pub mod backup;
 mod batch;
@@ -19,6 +18,7 @@ mod convert;
 mod known_ends;
 mod losses;
 mod mapping;
+mod problems;
 mod read_progress;
 mod reader;
 mod schemas;

@@ -17,7 +17,8 @@ use crate::archive::RecordFrames;
 use crate::batch::{CopyBatch, Piece, SourceBatch, end_of, repack};
 use crate::contents::Ranges;
 use crate::convert::Converter;
-use crate::losses::truncated;
+use crate::losses::{Gap, Loss};
+use crate::problems::Problem;
 
 /// Maximum size of a response to a fetch. The consumer has one pending per broker.
 const FETCH_BYTES: i32 = 4 * 1024 * 1024;
@@ -32,9 +33,9 @@ pub(crate) enum ReadStep {
     /// A partition is unavailable and is retried.
     Delayed(String),
     /// Records were deleted before they were read. Reading continues after them.
-    Gap(TopicPartition, Range<i64>),
+    Gap(Gap),
     /// A partition is no longer read.
-    Failed(TopicPartition, Failure),
+    Failed(TopicPartition, Problem),
 }
 
 /// Origin of the batches.
@@ -104,7 +105,7 @@ impl<'a> Reader<'a> {
                 let failure = Failure::of_command(&error);
                 for partition in std::mem::take(&mut self.ranges).into_keys() {
                     let failure = Failure { target: partition.to_string(), ..failure.clone() };
-                    self.report(ReadStep::Failed(partition, failure));
+                    self.report(ReadStep::Failed(partition, failure.into()));
                 }
             }
         }
@@ -140,21 +141,23 @@ impl<'a> Reader<'a> {
                 self.fail(Failure::of(topic_partition.to_string(), &error), topic_partition);
             }
             ReadEvent::Notice { topic_partition, notice: ReadNotice::Deleted(deleted) } => {
-                self.report(ReadStep::Gap(topic_partition.clone(), deleted.start.0..deleted.end.0));
+                let offsets = deleted.start.0..deleted.end.0;
+                self.report(ReadStep::Gap(Gap { partition: topic_partition.clone(), offsets }));
                 // An empty piece moves the partition past the deleted offsets.
                 self.convert(topic_partition, Vec::new(), deleted.end.0).await;
             }
             ReadEvent::Notice { topic_partition, notice: ReadNotice::Truncated(lost) } => {
-                self.fail(truncated(&topic_partition, lost.start.0), topic_partition);
+                let loss = Loss::SourceTruncated { partition: topic_partition.clone(), offset: lost.start.0 };
+                self.fail(loss, topic_partition);
             }
             ReadEvent::Notice { .. } | ReadEvent::Grown { .. } => {}
         }
         Ok(())
     }
 
-    fn fail(&mut self, failure: Failure, partition: TopicPartition) {
+    fn fail(&mut self, problem: impl Into<Problem>, partition: TopicPartition) {
         self.stop(&partition);
-        self.report(ReadStep::Failed(partition, failure));
+        self.report(ReadStep::Failed(partition, problem.into()));
     }
 
     /// Advances a partition to the offset `next`, converts the batches up to there, and queues them as pieces with the time

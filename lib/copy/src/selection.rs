@@ -11,8 +11,8 @@ use kr_records::rate::Rate;
 use kr_wire::compression::Codec;
 use kr_wire::ids::PartitionId;
 
-use crate::affected::Affected;
 use crate::contents::partition_of;
+use crate::problems::Affected;
 
 /// Part of the topics to copy.
 #[derive(Debug)]

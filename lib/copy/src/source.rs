@@ -28,11 +28,11 @@ use kr_registry::Registry;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
-use crate::affected::{Affected, AffectedParts};
 use crate::archive::Archive;
 use crate::contents::{Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, partition_of};
 use crate::convert::{Converter, Purpose};
-use crate::losses::{Difference, is_purged, open_transaction, truncated, unchecked_truncation};
+use crate::losses::{Difference, Gap, Loss, is_purged, unchecked_truncation};
+use crate::problems::{Affected, Problem, Problems};
 use crate::reader::{Input, ReadStep, Reader, consumer_of};
 use crate::schemas::{SourceSchemas, StrayIds};
 use crate::selection::{GroupChoice, Selection};
@@ -48,8 +48,7 @@ pub struct Source {
     /// Topics and groups to copy.
     pub contents: Contents,
     /// Parts that were asked for but cannot be copied.
-    pub failures: Vec<Failure>,
-    affected: AffectedParts,
+    problems: Problems,
     /// Schemas, if the source has any, until a target takes them.
     pub(crate) schemas: Option<SourceSchemas>,
     pub(crate) converter: Converter,
@@ -92,8 +91,7 @@ impl Source {
         let schemas = if selection.has_schemas { schemas } else { None };
         Self {
             contents,
-            failures: Vec::new(),
-            affected: AffectedParts::default(),
+            problems: Problems::default(),
             schemas,
             converter,
             incomplete: BTreeSet::new(),
@@ -106,16 +104,16 @@ impl Source {
         }
     }
 
+    /// Adds failures that may concern any part of the source.
+    pub fn add_failures(&mut self, failures: impl IntoIterator<Item = Failure>) {
+        self.problems.extend(failures);
+    }
+
     /// Adds failures whose targets are names of topics.
     pub fn fail_topics(&mut self, failures: Vec<Failure>) {
         for failure in failures {
-            self.fail(Affected::Topic(failure.target.clone()), failure);
+            self.problems.push_for(Affected::Topic(failure.target.clone()), failure);
         }
-    }
-
-    fn fail(&mut self, part: Affected, failure: Failure) {
-        self.affected.add(&failure, part);
-        self.failures.push(failure);
     }
 
     /// Looks up the offsets, configs and groups of topics in a cluster. Topics that may not be read become failures.
@@ -145,16 +143,15 @@ impl Source {
         let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
         source
             .fail_topics(failures(kr_ops::denied::topics(client, &names, AclOperation::Read, "read").await));
-        topics.retain(|topic| source.failures.iter().all(|failure| failure.target != topic.name));
+        topics.retain(|topic| source.problems.parts().all(|part| part.topic() != Some(&topic.name)));
         if topics.is_empty() {
             return Ok(source);
         }
 
         source.read_topics(client, &topics).await?;
         // Groups are read before the ends of the partitions, so that the records cover their offsets.
-        let earlier_failures = source.failures.len();
         source.active_groups = source.read_groups(client).await?;
-        source.contents.has_unread_groups = source.failures.len() > earlier_failures;
+        source.contents.has_unread_groups = source.problems.parts().any(|part| part.topic().is_none());
         source.read_offsets(client, observer).await?;
         source.read_leader_epochs(client).await;
         source.check_groups();
@@ -170,8 +167,7 @@ impl Source {
         self.contents.groups.clear();
         self.contents.has_all_groups = false;
         self.contents.has_unread_groups = false;
-        self.failures
-            .retain(|failure| self.affected.may_concern(&failure.message, |part| part.topic().is_some()));
+        self.problems.retain_parts(|part| part.topic().is_some());
         had_groups
     }
 
@@ -222,7 +218,7 @@ impl Source {
             let broker_failures =
                 broker_errors.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error));
             for failure in broker_failures {
-                self.fail(Affected::Groups, failure);
+                self.problems.push_for(Affected::Groups, failure);
             }
         } else {
             listed.retain(|group| types.contains_key(&group.id));
@@ -241,14 +237,15 @@ impl Source {
         Ok(listed.into_iter().map(|group| group.id).collect())
     }
 
-    /// Notes a failure if groups may be hidden. A user with rights only on its own topics copies the groups that it sees.
+    /// Notes a failure if groups may be hidden. A user with rights only on its own topics copies the groups that it sees,
+    /// but cannot verify that they are all.
     async fn note_hidden_groups(&mut self, client: &Client) {
         let Some(hidden) = client.hidden(Listing::Groups).await else { return };
-        if hidden.is_cluster_wide && client.sees_only_own_topics().await {
+        if hidden.is_cluster_wide && !self.selection.verifies && client.sees_only_own_topics().await {
             self.contents.has_all_groups = false;
         } else {
             let hint = "name the groups with --group, or leave them out with --no-groups";
-            self.fail(Affected::Groups, hidden_failure(&hidden).hint(hint));
+            self.problems.push_for(Affected::Groups, hidden_failure(&hidden).hint(hint));
         }
     }
 
@@ -258,7 +255,7 @@ impl Source {
             let offsets = match offsets {
                 Ok(offsets) => offsets,
                 Err(error) => {
-                    self.fail(Affected::Group(id.clone()), Failure::of(id, &error));
+                    self.problems.push_for(Affected::Group(id.clone()), Failure::of(id, &error));
                     continue;
                 }
             };
@@ -278,7 +275,7 @@ impl Source {
     fn read_plans(&mut self) -> Vec<ReadPlan> {
         let mut plans = Vec::new();
         for (name, topic) in &self.contents.topics {
-            self.failures.extend(self.selection.missing_partition(name, topic.partitions));
+            self.problems.extend(self.selection.missing_partition(name, topic.partitions));
             let indexes = (0..topic.partitions).filter(|index| self.selection.has_partition(*index));
             plans.extend(indexes.map(|index| ReadPlan {
                 topic_partition: partition_of(name, index),
@@ -296,7 +293,9 @@ impl Source {
         for (partition, span) in client.spans_of(&plans, IsolationLevel::ReadCommitted).await {
             match span {
                 Ok(span) => drop(located.insert(partition, span)),
-                Err(error) => self.fail((&partition).into(), Failure::of(partition.to_string(), &error)),
+                Err(error) => {
+                    self.problems.push_for((&partition).into(), Failure::of(partition.to_string(), &error))
+                }
             }
         }
         self.wait_for_transactions(client, &plans, &mut located, observer).await;
@@ -331,7 +330,7 @@ impl Source {
                 Ok(found) => topic.leader_epochs.extend(found.leader_epoch.map(|epoch| (index, epoch.0))),
                 Err(error) => {
                     topic.offsets.remove(&index);
-                    self.fail((&partition).into(), Failure::of(partition.to_string(), &error));
+                    self.problems.push_for((&partition).into(), Failure::of(partition.to_string(), &error));
                 }
             }
         }
@@ -344,9 +343,9 @@ impl Source {
         partition: &TopicPartition,
         next: i64,
         epoch: Option<i32>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), Problem> {
         match self.first_lost_offset(partition, next, epoch).await? {
-            Some(offset) => Err(truncated(partition, offset)),
+            Some(offset) => Err(Loss::SourceTruncated { partition: partition.clone(), offset }.into()),
             None => Ok(()),
         }
     }
@@ -360,7 +359,7 @@ impl Source {
         epoch: Option<i32>,
     ) -> Result<Option<i64>, Failure> {
         if let Some(archive) = self.archive() {
-            let first_lost = epoch.and_then(|epoch| archive.history.truncated_since(partition, epoch));
+            let first_lost = epoch.and_then(|epoch| archive.runs.history.truncated_since(partition, epoch));
             return Ok(first_lost.filter(|offset| *offset < next));
         }
 
@@ -440,9 +439,10 @@ impl Source {
         let mut missing = ids.clone();
         missing.retain(|id| !self.contents.groups.contains_key(id));
         for id in missing {
-            if self.failures.iter().all(|failure| failure.target != id) {
+            let group = Affected::Group(id.clone());
+            if self.problems.parts().all(|part| *part != group) {
                 let message = format!("group \"{id}\" has no committed offsets in the selected partitions");
-                self.fail(Affected::Group(id.clone()), Failure::new("NOTHING_COMMITTED", id, message));
+                self.problems.push_for(group, Failure::new("NOTHING_COMMITTED", id, message));
             }
         }
     }
@@ -456,15 +456,19 @@ impl Source {
         self.warn_of_dropped_tombstones(observer);
 
         let mut tally = Tally::default();
-        tally.failures = std::mem::take(&mut self.failures);
-        tally.affected = std::mem::take(&mut self.affected);
+        tally.problems = std::mem::take(&mut self.problems);
         tally.verifies = self.selection.verifies;
         tally.is_strict = self.selection.is_strict;
 
         for (name, topic) in &self.contents.topics {
             for (index, count) in &topic.hidden_offsets {
-                self.shortcomings
-                    .push(Difference::Loss(open_transaction(&partition_of(name, *index), *count)));
+                let loss = Loss::OpenTransaction { partition: partition_of(name, *index), offsets: *count };
+                match self.origin {
+                    Origin::Cluster(_) => tally.problems.push(loss),
+                    Origin::Archive(_) => {
+                        self.shortcomings.push(Difference::LossIfVerifying(loss.describe()))
+                    }
+                }
             }
         }
         tally.differ(self.shortcomings.drain(..), observer);
@@ -544,10 +548,11 @@ impl Source {
                 (Input::Cluster(Box::new(consumer)), Vec::new())
             }
             Origin::Archive(archive) => {
-                let stored = archive.contents.ranges();
+                let stored = archive.runs.contents.ranges();
                 let gaps = ranges.iter().filter_map(|(partition, range)| {
-                    let missing = range.start..stored.get(partition)?.start;
-                    (!missing.is_empty()).then(|| ReadStep::Gap(partition.clone(), missing))
+                    let offsets = range.start..stored.get(partition)?.start;
+                    (!offsets.is_empty())
+                        .then(|| ReadStep::Gap(Gap { partition: partition.clone(), offsets }))
                 });
                 (Input::Archive(archive.records()?), gaps.collect())
             }

@@ -9,10 +9,10 @@ use kr_ops::report::{Failure, Report};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::affected::AffectedParts;
 use crate::batch::Piece;
 use crate::contents::{Contents, Ranges, TopicState};
-use crate::losses::{Difference, LOSSES, gap, is_purged};
+use crate::losses::{Difference, Gap, Loss, is_purged};
+use crate::problems::{Problem, Problems};
 use crate::read_progress::ReadProgress;
 use crate::reader::ReadStep;
 
@@ -63,13 +63,12 @@ pub struct TranslatedOffset {
 pub(crate) struct Tally {
     /// Topics by their names in the source.
     pub topics: BTreeMap<String, TopicCopy>,
-    pub failures: Vec<Failure>,
-    pub affected: AffectedParts,
+    pub problems: Problems,
     /// Source partitions that were not copied to their end.
     pub failed: BTreeSet<TopicPartition>,
-    /// True if the sides are compared, so that every loss is a failure.
+    /// True if the sides are compared afterwards.
     pub verifies: bool,
-    /// True if the other differences are failures too.
+    /// True if harmless differences are failures too.
     pub is_strict: bool,
     reading: ReadProgress,
 }
@@ -86,11 +85,12 @@ impl Tally {
         let mut harmless = Vec::new();
         for difference in differences {
             let (failure, fails, warnings) = match difference {
-                Difference::Loss(failure) => (failure, self.verifies, &mut losses),
+                Difference::Loss(failure) => (failure, true, &mut losses),
+                Difference::LossIfVerifying(failure) => (failure, self.verifies, &mut losses),
                 Difference::Harmless(failure) => (failure, self.is_strict, &mut harmless),
             };
             if fails {
-                self.failures.push(Failure { kind: Kind::Condition, ..failure });
+                self.problems.push(Failure { kind: Kind::Condition, ..failure });
             } else if let Some(hint) = failure.hint {
                 warnings.push(format!("{}; {hint}", failure.message));
             } else {
@@ -102,11 +102,10 @@ impl Tally {
         warn_each(observer, harmless);
     }
 
-    /// Adds a failure, unless one with the same message is known.
-    pub fn add_once(&mut self, failure: Failure) {
-        if self.failures.iter().all(|known| known.message != failure.message) {
-            self.failures.push(failure);
-        }
+    /// Adds the problems that another tally has met.
+    pub fn add_problems_of(&mut self, other: Self) {
+        self.problems.extend(other.problems.iter().cloned());
+        self.failed.extend(other.failed);
     }
 
     /// Counts records that are equal on both sides.
@@ -173,14 +172,18 @@ impl Tally {
                 return Some(piece);
             }
             ReadStep::Delayed(reason) => observer.warn(format!("{reason}; trying again")),
-            ReadStep::Gap(partition, offsets) if is_purged(&partition) => {
-                observer
-                    .warn(format!("{}, which is usual for Kafka Streams", gap(&partition, &offsets).message));
-            }
-            ReadStep::Gap(partition, offsets) => self.add_once(gap(&partition, &offsets)),
-            ReadStep::Failed(partition, failure) => self.fail(partition, failure),
+            ReadStep::Gap(gap) => self.note_gap(gap, observer),
+            ReadStep::Failed(partition, problem) => self.fail(partition, problem),
         }
         None
+    }
+
+    fn note_gap(&mut self, gap: Gap, observer: &mut dyn Observer) {
+        if is_purged(&gap.partition) {
+            observer.warn(format!("{}, which is usual for Kafka Streams", Loss::Gap(gap).describe().message));
+        } else {
+            self.problems.push(Loss::Gap(gap));
+        }
     }
 
     /// Counts records that the target has.
@@ -191,11 +194,10 @@ impl Tally {
         }
     }
 
-    /// Gives up a source partition. A cause that many partitions share is reported once.
-    pub fn fail(&mut self, partition: TopicPartition, failure: Failure) {
+    /// Gives up a source partition.
+    pub fn fail(&mut self, partition: TopicPartition, problem: impl Into<Problem>) {
         if self.failed.insert(partition.clone()) {
-            self.affected.add(&failure, (&partition).into());
-            self.add_once(failure);
+            self.problems.push_for((&partition).into(), problem);
         }
     }
 
@@ -208,11 +210,6 @@ impl Tally {
                 || failed.get(topic.source.as_str()).is_none_or(|count| *count < topic.partitions)
         };
         let items = self.topics.values().filter(has_result).cloned().collect();
-        let mut failures = self.failures.clone();
-        for failure in failures.iter_mut().filter(|failure| self.verifies && LOSSES.contains(&&*failure.name))
-        {
-            failure.kind = Kind::Condition;
-        }
-        Report { failures, ..Report::of(items) }
+        Report { failures: self.problems.to_failures(), ..Report::of(items) }
     }
 }

@@ -14,10 +14,45 @@ use kr_ops::error::OpsError;
 use crate::batch::Packer;
 use crate::contents::Ranges;
 use crate::convert::Converter;
+use crate::mapping::Mapping;
 use crate::reader::{Input, ReadStep, Reader};
 
 /// Target offsets of the values whose tombstones were missed, ascending.
 pub(crate) type UndeletedValues = BTreeMap<TopicPartition, Vec<i64>>;
+
+/// Keys that have a value in a target partition, and no record in its source.
+#[derive(Debug)]
+pub(crate) struct StaleKeys {
+    pub count: usize,
+    /// Target offsets of their values, ascending. Keys that a purge of the source may have removed are left out.
+    pub values: Vec<i64>,
+    /// Number of the offsets left to copy at which the source has no record.
+    pub free_offsets: usize,
+}
+
+/// Decision about the stale keys of a partition.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct TombstonePlan {
+    /// Target offsets of the values that get a tombstone, ascending.
+    pub deleted_values: Vec<i64>,
+    /// Number of keys that stay, because the source may have lost them or never had them.
+    pub unexplained: usize,
+    /// Number of deleted keys that stay, because no offset is free for their tombstones.
+    pub without_offset: usize,
+}
+
+impl TombstonePlan {
+    /// Deletes a key only if the `progress` shows that the source had its value.
+    pub fn new(stale: &StaleKeys, progress: &Mapping) -> Self {
+        let mut deleted_values = stale.values.clone();
+        deleted_values.retain(|offset| progress.has_target(*offset));
+
+        let unexplained = stale.count - deleted_values.len();
+        let without_offset = deleted_values.len().saturating_sub(stale.free_offsets);
+        deleted_values.truncate(stale.free_offsets);
+        Self { deleted_values, unexplained, without_offset }
+    }
+}
 
 /// Tombstone that is still to be written.
 #[derive(Debug)]
@@ -79,4 +114,34 @@ pub(crate) async fn read_missed(
         }
     }
     Ok(missed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::Run;
+
+    /// Plans for values at these target offsets, of which the progress has 0 to 4.
+    fn plan(count: usize, values: &[i64], free_offsets: usize) -> (Vec<i64>, usize, usize) {
+        let stale = StaleKeys { count, values: values.to_vec(), free_offsets };
+        let plan = TombstonePlan::new(&stale, &Mapping(vec![(Run(100, 5), 0)]));
+        (plan.deleted_values, plan.unexplained, plan.without_offset)
+    }
+
+    #[test]
+    fn key_is_deleted_only_if_the_progress_has_its_value() {
+        assert_eq!(plan(0, &[], 0), (vec![], 0, 0));
+        assert_eq!(plan(2, &[1, 4], 2), (vec![1, 4], 0, 0));
+        assert_eq!(plan(2, &[1, 5], 2), (vec![1], 1, 0));
+    }
+
+    #[test]
+    fn key_that_may_have_been_purged_stays() {
+        assert_eq!(plan(2, &[1], 2), (vec![1], 1, 0));
+    }
+
+    #[test]
+    fn each_tombstone_needs_a_free_offset() {
+        assert_eq!(plan(3, &[1, 2, 9], 1), (vec![1], 1, 1));
+    }
 }

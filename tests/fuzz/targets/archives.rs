@@ -24,7 +24,7 @@ fn check(input: &[u8]) {
     runtime.block_on(async {
         let complete = Archive::open(reopen(), "a.kra", &mut Vec::new()).await;
         let salvaged = Archive::salvage(reopen(), "a.kra", &mut Vec::new()).await;
-        let has_topics = complete.as_ref().is_ok_and(|archive| !archive.contents.topics.is_empty());
+        let has_topics = complete.as_ref().is_ok_and(|archive| !archive.contents().topics.is_empty());
         assert!(salvaged.is_ok() || !has_topics, "{salvaged:?}");
 
         for (archive, start) in [(complete, StartAt::Timestamp(1)), (salvaged, StartAt::Earliest)] {

@@ -387,7 +387,7 @@ async fn to_archive(
     show(args, report, context)
 }
 
-/// Prints the report. Losses that `--verify` or `--list` has found give exit code 3, and groups that are held back give 6.
+/// Prints the report. Losses give exit code 3, and groups that are held back give 6.
 fn show(args: &CopyArgs, report: Report<TopicCopy>, context: &mut Context) -> Result<Exit, CliError> {
     let report = Report { applied: (!args.list).then_some(!args.change.dry_run), ..report };
     let exit = context.show(&report)?;

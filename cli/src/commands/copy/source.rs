@@ -151,20 +151,22 @@ async fn of_cluster(
         warn_of_replaced_registry(context);
     }
     let mut source = Source::of_cluster((&client, registry), topics, selection, context).await?;
+    // With --verify, the source has reported this itself.
     if args.all_groups
+        && !args.verify
         && let Some(hidden) = client.hidden(Listing::Groups).await
         && client.sees_only_own_topics().await
     {
-        source.failures.push(hidden_failure(&hidden).hint("name the groups with --group"));
+        source.add_failures([hidden_failure(&hidden).hint("name the groups with --group")]);
     }
     if hidden.is_none() && !client.are_acls_hidden() {
         source.contents.matched =
             args.topics.typed_patterns().map(|patterns| MatchedTopics { patterns, names });
     }
     source.fail_topics(failures);
-    source
-        .failures
-        .extend(hidden.map(|hidden| hidden_failure(&hidden).hint("name the topics instead of a pattern")));
+    source.add_failures(
+        hidden.map(|hidden| hidden_failure(&hidden).hint("name the topics instead of a pattern")),
+    );
     Ok(source)
 }
 
@@ -203,11 +205,11 @@ async fn of_archive(
         if path.as_os_str() == "-" { "standard input".to_owned() } else { path.display().to_string() };
     let archive = open_archive(args, path, &archive_name, context).await?;
 
-    let excluded = excluded(args, &archive.contents.topics.keys().collect::<Vec<_>>(), context);
+    let excluded = excluded(args, &archive.contents().topics.keys().collect::<Vec<_>>(), context);
     let patterns = args.topics.patterns(context)?;
     let mut failures = Vec::new();
     for (topic, pattern) in &patterns {
-        if pattern.is_literal() && !archive.contents.topics.contains_key(topic) {
+        if pattern.is_literal() && !archive.contents().topics.contains_key(topic) {
             let failure =
                 Failure::new("UNKNOWN_TOPIC", topic, format!("{archive_name} has no topic \"{topic}\""));
             failures.push(failure.hint("--list without a topic shows the topics in the archive"));
@@ -227,7 +229,7 @@ async fn of_archive(
                 && !excluded.contains(name)
                 && name.rsplit_once('.').is_some_and(|(original, _)| is_named(original))
         };
-        let unnamed = archive.contents.topics.iter().filter(|(name, topic)| {
+        let unnamed = archive.contents().topics.iter().filter(|(name, topic)| {
             (is_selected(name) || is_part_of_named(name, topic.state)) && !is_named(name)
         });
         replaced = report_deleted(unnamed.map(|(name, topic)| (name, topic.state)), context);
@@ -240,7 +242,7 @@ async fn of_archive(
     if source.contents.topics.is_empty() && failures.is_empty() && !is_empty_list {
         return Err(no_matches());
     }
-    source.failures.splice(0..0, failures);
+    source.add_failures(failures);
     Ok(source)
 }
 

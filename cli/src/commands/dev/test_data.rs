@@ -169,11 +169,11 @@ async fn group_options(
         .map_err(|error| CliError::usage(format!("cannot read {name}")).caused_by(error))?;
 
     let (mut kept, mut options) = (Vec::new(), Vec::new());
-    for (id, group) in Archive::open(file, &name, context).await?.contents.groups {
+    for (id, group) in &Archive::open(file, &name, context).await?.contents().groups {
         let is_archived = |known: &TopicPartition| {
             group.offsets.iter().any(|at| *known.topic == *at.topic && known.partition.0 == at.partition)
         };
-        let has_offsets = match existing.get(&id) {
+        let has_offsets = match existing.get(id) {
             None => false,
             Some(Some(partitions)) if !group.is_share_group => partitions.iter().any(is_archived),
             Some(_) => true,

@@ -71,9 +71,10 @@ fn earlier_runs_and_the_intact_part_of_a_damaged_archive_are_restored() {
     assert_eq!(clusters.item("copy --from-archive a.kra --list")["records"], 10);
 
     clusters.write("cut.kra", &second[..second.len() - 1]);
-    clusters.says("copy --from-archive cut.kra -c new", 1, &["only the earlier runs", "--salvage"]);
+    clusters.says("copy --from-archive cut.kra -c new", 3, &["only the earlier runs", "--salvage"]);
     assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
-    assert_eq!(clusters.item("copy --from-archive cut.kra -c new --salvage")["records"], 2);
+    clusters.says("copy --from-archive cut.kra -c new --salvage", 3, &["is incomplete"]);
+    assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9 10 11");
 
     clusters.write("short.kra", &first[..first.len() - 40]);
     clusters.says("copy --from-archive short.kra --list", 3, &["no intact record of orders-0"]);
@@ -128,7 +129,7 @@ fn older_archive_after_a_newer_one_fails() {
     clusters.done("copy orders -c old --to-archive newer.kra");
     clusters.done("copy --from-archive newer.kra -c new");
     for _ in 0..2 {
-        clusters.says("copy --from-archive older.kra -c new --append", 1, &["already has later records"]);
+        clusters.says("copy --from-archive older.kra -c new --append", 3, &["already has later records"]);
         clusters.forget();
     }
 }

@@ -215,7 +215,7 @@ fn records_that_the_source_has_lost_are_kept_under_another_name() {
     clusters.done(&format!("{} --strict", night(9)));
 
     // This target has the lost records, so continuing at its offset would skip the new ones.
-    clusters.says(early_restore, 1, &[TRUNCATION]);
+    clusters.says(early_restore, 3, &[TRUNCATION]);
 }
 
 #[test]
@@ -262,7 +262,8 @@ fn run_that_cannot_read_a_group_keeps_its_earlier_offsets() {
     clusters.done("dev heal --name old");
     clusters.done("group delete audit -c old --yes");
 
-    clusters.done("copy orders --from-archive week-1.kra --as restored --group audit -c old --yes");
+    let restore = "copy orders --from-archive week-1.kra --as restored --group audit -c old --yes";
+    clusters.says(restore, 3, &["the archive is incomplete"]);
 
     assert!(text(&clusters.kr("group export audit -c old").stdout).contains("restored,0,0"));
 }

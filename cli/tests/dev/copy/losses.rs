@@ -24,7 +24,7 @@ fn loss_in_the_source_is_found_also_after_it_has_grown_again() {
     clusters.restart("old", "power-off");
     for values in [20..21, 21..30, 30..31] {
         clusters.produce("orders -c old -p 0", values);
-        clusters.says(COPY, 1, &["lost records of orders-0 after they were copied, starting at offset 12"]);
+        clusters.says(COPY, 3, &["lost records of orders-0 after they were copied, starting at offset 12"]);
     }
     assert_eq!(clusters.values("orders -c new -o 8"), "10 11 12 13 14");
 }
@@ -36,5 +36,5 @@ fn loss_in_the_target_is_found() {
     clusters.restart("new", "stop");
     clusters.done(COPY);
     clusters.restart("new", "power-off");
-    clusters.says(COPY, 1, &["orders-0 has lost records that were copied to it"]);
+    clusters.says(COPY, 3, &["orders-0 has lost records that were copied to it"]);
 }

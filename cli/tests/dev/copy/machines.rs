@@ -86,12 +86,12 @@ fn group_is_rewound_in_a_quiet_partition_after_a_run_on_another_machine() {
 }
 
 #[test]
-fn moving_start_without_progress_warns_of_partitions_that_have_no_copy() {
+fn moving_start_without_progress_fails_for_partitions_that_have_no_copy() {
     let clusters = Clusters::with_orders("");
     let copy = "copy orders --from old --to new --offset=-2 --no-groups";
     clusters.done(copy);
     clusters.produce("orders -c old -p 1", 0..5);
     assert!(!super::text(&clusters.kr(&format!("{copy} --dry-run")).stderr).contains("gap"));
     clusters.forget();
-    clusters.says(copy, 0, &["orders-1 starts at offset 3, and may have a gap"]);
+    clusters.says(copy, 3, &["orders-1 starts at offset 3, and may have a gap"]);
 }

@@ -159,7 +159,7 @@ fn target_with_other_records_needs_append() {
     clusters.done("topic create small -c new -p 1");
     clusters.says(
         "copy orders --from old --to new --as small --append --yes",
-        1,
+        3,
         &["has 1 partition, and its source 2"],
     );
 }
@@ -204,7 +204,11 @@ fn deleted_and_changed_records_are_reported() {
         &["orders-0: 6 records not copied, first at offset 4"],
     );
     clusters.done("topic trim orders -c old -p 0 --to 7 --yes");
-    clusters.says(copy, 1, &["offsets 4 to 6 of orders-0 were deleted before they were copied"]);
+    clusters.says(
+        &format!("{copy} --yes"),
+        3,
+        &["offsets 4 to 6 of orders-0 were deleted before they were copied"],
+    );
     assert_eq!(clusters.values("orders -c new"), "2 3 7 8 9");
     clusters.done("topic trim orders -c new -p 0 --to 3 --yes");
     clusters.says(&format!("{copy} --verify"), 3, &["1 record missing in the target, first at offset 7"]);
@@ -287,11 +291,11 @@ fn open_transaction_ends_a_copy_and_the_next_run_adds_its_records() {
     clusters.says(&format!("{copy} --verify"), 0, &["orders-0 ends with an open transaction"]);
 
     clusters.produce("orders -c old -p 0", 11..12);
-    clusters.says(copy, 0, &["orders-0 is copied only up to its open transaction"]);
+    clusters.says(copy, 3, &["orders-0 is copied only up to its open transaction"]);
     clusters.says(&format!("{copy} --verify"), 3, &["hides up to 2 records"]);
     assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9");
     clusters.done("dev heal --name old");
     clusters.done("txn terminate shop -c old --yes");
-    assert!(within(Duration::from_secs(60), || clusters.item(copy)["records"] == 1));
+    assert!(within(Duration::from_secs(60), || clusters.kr(copy).status.success()));
     assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9 11");
 }

@@ -62,3 +62,19 @@ fn user_who_may_not_read_the_target_continues_after_a_lost_acknowledgement() {
     assert_eq!(clusters.item(copy)["records"], 1);
     assert_eq!(clusters.values("orders -c new"), "2 3 4 5 6 7 8 9 10");
 }
+
+#[test]
+fn user_who_sees_only_some_groups_must_name_them_to_verify() {
+    let clusters = Clusters::with_orders("--secure plain");
+    clusters.done("dev add-user mover --name old");
+    clusters.done("acl add -c old --allow mover --op read,describe-configs -t orders --yes");
+    clusters.done("acl add -c old --allow mover --op read -g billing --yes");
+    clusters.import_mover("old");
+
+    let copy = "copy orders --from old-mover --to new";
+    clusters.done(copy);
+    for option in ["--verify", "--all-groups"] {
+        clusters.says(&format!("{copy} {option}"), 1, &["name the groups with --group"]);
+    }
+    clusters.done(&format!("{copy} --verify --strict -g billing"));
+}

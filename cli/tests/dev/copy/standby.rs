@@ -160,7 +160,7 @@ fn first_copy_that_cannot_fit_writes_nothing_unless_it_may_add_partitions() {
     let clusters = Clusters::with_orders("");
     clusters.produce("orders -c old -p 1", 10..11);
     clusters.done("topic create small -c old -p 1");
-    clusters.says("copy orders -c old --as small", 1, &["nothing was copied", "--ignore partition"]);
+    clusters.says("copy orders -c old --as small", 3, &["nothing was copied", "--ignore partition"]);
     assert_eq!(clusters.values("small -c old"), "");
     assert_eq!(clusters.item("copy orders -c old --as small -p 0")["records"], 8);
 

@@ -100,7 +100,7 @@ fn missed_tombstone_is_found_and_written() {
     clusters.erase("gone");
     // A run with --until looks for no tombstones, and passes their offsets.
     clusters.done(&format!("{late} --until 1000000"));
-    clusters.says(&format!("{forgetful} --progress-dir b"), 0, &["keeps 1 key that the source lacks"]);
+    clusters.says(&format!("{forgetful} --progress-dir b"), 3, &["keeps 1 key that the source lacks"]);
     for topic in ["late", "forgetful"] {
         assert_eq!(clusters.values(&format!("{topic} -c new --latest-per-key -f %k\\n")), "gone kept filler");
     }
@@ -163,7 +163,7 @@ fn partial_copy_that_is_copied_back_deletes_no_key_of_the_original() {
     clusters.done("copy users --from old --to new --tail 1");
     // The marker of the transaction leaves an offset for a tombstone.
     clusters.send("users -c new -K : --transactional-id shop", "c:1");
-    clusters.says("copy users --from new --to old --yes", 0, &["keeps 1 key that the source lacks"]);
+    clusters.says("copy users --from new --to old --yes", 3, &["keeps 1 key that the source lacks"]);
     assert_eq!(clusters.values("users -c old -f %k\\n"), "a b c");
 }
 

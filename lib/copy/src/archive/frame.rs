@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read, Seek, SeekFrom, Write};
 
 use bytes::{Buf, BufMut, Bytes};
+use kr_client::admin::TopicPartition;
 use kr_wire::batch::Batch;
-use serde::{Deserialize, Serialize};
 
-use crate::affected::AffectedParts;
+use super::stored::{decode_contents, decode_end, encode_deleted_topics, encode_end, encode_gaps};
 use crate::batch::{CopyBatch, Piece, Run, can_be_produced, count_of, end_of};
 use crate::contents::{Contents, partition_of};
+use crate::losses::Gap;
+use crate::problems::Affected;
 use crate::schemas::StoredSchema;
 
 /// Start of an archive. It is changed by every transfer that treats the file as text.
@@ -30,23 +32,41 @@ const PAYLOAD_MAX_BYTES: usize = 300 * 1024 * 1024;
 /// Content of a frame.
 #[derive(Debug)]
 pub(crate) enum Frame {
-    Contents(Contents),
+    /// Start of a run. It has at least one topic.
+    Run(Contents),
     Schema(StoredSchema),
     Records(Piece),
+    /// Offsets that the current run has found deleted.
+    Gaps(Vec<Gap>),
+    /// Topics that the source has deleted during the current run.
+    DeletedTopics(Vec<String>),
     End(EndMark),
 }
 
 /// End of a run.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default)]
 pub(crate) struct EndMark {
-    /// Descriptions of what the run could not copy.
-    pub failures: Vec<String>,
-    /// Parts of the source that these failures concern.
-    #[serde(default, skip_serializing_if = "AffectedParts::is_empty")]
-    pub affected: AffectedParts,
-    /// Differences that `--verify` has found in the records, by partition. They replace the earlier ones.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub differences: BTreeMap<String, Vec<String>>,
+    pub failures: Vec<RunFailure>,
+    /// Descriptions of the differences that a comparison has found in the records. They replace the earlier ones.
+    pub differences: BTreeMap<TopicPartition, Vec<String>>,
+    /// Gaps that an earlier release has stored here. They are only read.
+    pub legacy_gaps: Vec<Gap>,
+}
+
+/// Error because of which a run has not copied everything.
+#[derive(Clone, Debug)]
+pub(crate) struct RunFailure {
+    /// Text for the user.
+    pub description: String,
+    /// Absent if the error may concern everything.
+    pub parts: Option<Vec<Affected>>,
+}
+
+impl RunFailure {
+    /// Returns true if the error may concern a part that passes a test.
+    pub fn may_concern(&self, test: impl Fn(&Affected) -> bool) -> bool {
+        self.parts.as_ref().is_none_or(|parts| parts.iter().any(test))
+    }
 }
 
 /// Reason why a frame cannot be read.
@@ -84,10 +104,12 @@ impl<W: Write> FrameWriter<W> {
             self.position = START_BYTES as u64;
         }
         let (kind, payload) = match frame {
-            Frame::Contents(contents) => (b'C', serde_json::to_vec(contents)?),
+            Frame::Run(contents) => (b'C', serde_json::to_vec(contents)?),
             Frame::Schema(schema) => (b'S', serde_json::to_vec(schema)?),
             Frame::Records(piece) => (b'R', encode_records(piece)),
-            Frame::End(end) => (b'E', serde_json::to_vec(end)?),
+            Frame::Gaps(gaps) => (b'C', encode_gaps(gaps)?),
+            Frame::DeletedTopics(names) => (b'C', encode_deleted_topics(names)?),
+            Frame::End(end) => (b'E', encode_end(end)?),
         };
         if payload.len() > PAYLOAD_MAX_BYTES {
             return Err(io::Error::other("a frame is too large"));
@@ -251,12 +273,12 @@ impl<R: BufRead + Seek> FrameReader<R> {
 
         let invalid = |error: serde_json::Error| FrameError::Damaged(error.to_string());
         let frame = match kind {
-            b'C' => Frame::Contents(serde_json::from_slice(&payload).map_err(invalid)?),
+            b'C' => decode_contents(&payload).map_err(invalid)?,
             b'S' => Frame::Schema(serde_json::from_slice(&payload).map_err(invalid)?),
             b'R' => {
                 Frame::Records(decode_records(payload.into()).ok_or_else(|| damaged("a batch is invalid"))?)
             }
-            b'E' => Frame::End(serde_json::from_slice(&payload).map_err(invalid)?),
+            b'E' => Frame::End(decode_end(&payload).map_err(invalid)?),
             _ => return Err(damaged("a frame has an unknown type")),
         };
         self.position += (HEADER_BYTES + length) as u64;

@@ -7,11 +7,14 @@ mod frame;
 mod read;
 mod replaced;
 mod runs;
+mod shortfalls;
+mod stored;
 #[cfg(test)]
 mod tests;
 
 pub use frame::starts_like_archive;
-pub(crate) use frame::{EndMark, Frame, FrameWriter};
+pub(crate) use frame::{EndMark, Frame, FrameWriter, RunFailure};
 pub use read::{Archive, is_archive};
 pub(crate) use read::{RecordFrames, first_run};
 pub(crate) use replaced::{RenamedPart, Renaming};
+pub(crate) use shortfalls::describe_stored_gap;

@@ -9,33 +9,30 @@ use kr_client::admin::TopicPartition;
 use kr_client::{StartAt, StopBefore};
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Event, Observer, StepProgress};
+use kr_text::count::counted;
+use kr_text::local_time::show_time;
 use kr_wire::batch::Batch;
 
 use super::frame::{Frame, FrameError, FrameReader, START_BYTES, starts_like_archive};
 use super::replaced::{RenamedPart, Renaming, with_current_names};
-use super::runs::History;
+use super::runs::Runs;
 use crate::batch::Piece;
 use crate::contents::Contents;
-use crate::schemas::StoredSchema;
 
 /// Archive whose frames have been checked.
 #[derive(Debug)]
 pub struct Archive {
-    /// Contents of all runs together, with the offsets that the archive covers.
-    pub contents: Contents,
-    pub(crate) schemas: Vec<StoredSchema>,
+    pub(crate) runs: Runs,
     /// Partitions whose records end before the offset that their last run has planned.
     pub(crate) incomplete: BTreeSet<TopicPartition>,
     /// True if all intact frames count, although others are damaged or their run has no end.
     pub(crate) is_salvaged: bool,
-    pub(crate) history: History,
     /// Position after the last frame that counts.
     pub(crate) length: u64,
     /// Size of the file.
     pub(crate) size: u64,
     /// Start and end of each damaged part.
     pub(super) holes: BTreeMap<u64, u64>,
-    pub(super) renamings: Vec<Renaming>,
     pub(super) file: File,
     /// Name of the file in messages.
     pub(crate) name: String,
@@ -67,7 +64,7 @@ pub fn is_archive(path: &Path) -> bool {
 /// Reads only the description of the first run of an archive. Returns `None` if that is not possible.
 pub(crate) fn first_run(path: &Path) -> Option<Contents> {
     match FrameReader::new(BufReader::new(File::open(path).ok()?)).next() {
-        Ok(Some(Frame::Contents(contents))) => Some(contents),
+        Ok(Some(Frame::Run(contents))) => Some(contents),
         _ => None,
     }
 }
@@ -76,7 +73,7 @@ impl Archive {
     /// Reads the complete runs of a regular file. Fails if it is not an archive, is damaged, or has no such run.
     pub async fn open(file: File, name: &str, observer: &mut dyn Observer) -> Result<Self, OpsError> {
         let archive = Self::new(file, name).scan(u64::MAX, observer).await?;
-        match archive.history.complete_length {
+        match archive.runs.history.complete_length {
             0 => Err(OpsError::failed(format!("{name} is incomplete: the end of the archive is missing"))
                 .hint("if the command that wrote it was interrupted, run it again; otherwise transfer the file again")
                 .hint(SALVAGE_HINT)),
@@ -89,32 +86,43 @@ impl Archive {
     pub async fn salvage(file: File, name: &str, observer: &mut dyn Observer) -> Result<Self, OpsError> {
         let mut archive =
             Self { is_salvaged: true, ..Self::new(file, name) }.scan(u64::MAX, observer).await?;
-        if archive.contents.topics.is_empty() {
+        if archive.runs.contents.topics.is_empty() {
             return Err(OpsError::failed(format!(
                 "{name} is damaged: none of its topic metadata is readable"
             )));
         }
         // A copy from the intact archive must not continue after records that this one lacks.
         if !archive.holes.is_empty() {
-            archive.contents.selection += " --salvage";
+            archive.runs.contents.selection += " --salvage";
         }
         Ok(archive)
     }
 
     pub(crate) fn new(file: File, name: &str) -> Self {
         Self {
-            contents: Contents::default(),
-            schemas: Vec::new(),
+            runs: Runs::default(),
             incomplete: BTreeSet::new(),
             is_salvaged: false,
-            history: History::default(),
             length: 0,
             size: file.metadata().map_or(0, |metadata| metadata.len()),
             holes: BTreeMap::new(),
-            renamings: Vec::new(),
             file,
             name: name.to_owned(),
         }
+    }
+
+    /// Returns the contents of all runs together, with the offsets that the archive covers.
+    pub fn contents(&self) -> &Contents {
+        &self.runs.contents
+    }
+
+    /// Describes the runs and the schemas in one line.
+    pub(crate) fn summary(&self) -> String {
+        let last =
+            self.contents().started_ms.map(|ms| format!("; the last run started at {}", show_time(ms)));
+        let runs = counted(self.runs.history.runs, "run");
+        let schemas = counted(self.runs.schemas.len(), "schema");
+        format!("{} has {runs} and {schemas}{}", self.name, last.unwrap_or_default())
     }
 
     /// Checks the frames before a position, or up to a cut, and adds up their contents. A damaged frame is an error, unless
@@ -126,7 +134,8 @@ impl Archive {
             let frame_start = self.length.max(START_BYTES as u64);
             let added = match frames.next() {
                 Ok(Some(frame)) => {
-                    self.add(frame, frames.position).map_err(|reason| FrameError::Damaged(reason.to_owned()))
+                    let added = self.runs.add(frame, self.length..frames.position);
+                    added.map_err(|reason| FrameError::Damaged(reason.to_owned()))
                 }
                 Ok(None) | Err(FrameError::Cut) => break,
                 Err(error) => Err(error),
@@ -155,13 +164,9 @@ impl Archive {
         }
 
         observer.notify(Event::ProgressEnded);
-        let mut ranges = self.contents.ranges();
-        ranges.retain(|partition, range| {
-            self.history.planned_ends.get(partition).is_some_and(|end| range.end < *end)
-        });
-        self.incomplete = ranges.into_keys().collect();
+        self.incomplete = self.runs.incomplete_partitions();
 
-        if self.renamings.iter().any(|renaming| renaming.part != RenamedPart::Whole) {
+        if self.runs.renamings.iter().any(|renaming| renaming.part != RenamedPart::Whole) {
             self.count_records_again().await?;
         }
         Ok(self)
@@ -169,10 +174,10 @@ impl Archive {
 
     /// Counts the records of all frames again, because later runs have split some frames between two topics.
     async fn count_records_again(&mut self) -> Result<(), OpsError> {
-        self.history.pieces.clear();
+        self.runs.history.pieces.clear();
         let mut frames = self.records()?;
         while let Some(piece) = frames.next().await? {
-            self.history.count(piece);
+            self.runs.history.count(piece);
         }
         Ok(())
     }
@@ -184,6 +189,7 @@ impl Archive {
             _ => start,
         };
         self.holes.insert(start, end);
+        self.runs.may_lack_frames = true;
     }
 
     /// Starts to read the records. Only one such reader can be used at a time.
@@ -194,7 +200,7 @@ impl Archive {
             frames: FrameReader::new(BufReader::new(file)),
             length: self.length,
             holes: self.holes.clone(),
-            renamings: self.renamings.clone(),
+            renamings: self.runs.renamings.clone(),
             ready: VecDeque::new(),
             name: self.name.clone(),
         })

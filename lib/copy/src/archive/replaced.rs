@@ -12,7 +12,7 @@ use kr_client::Error;
 use kr_client::admin::TopicPartition;
 use kr_maps::CollectMap;
 
-use super::read::Archive;
+use super::runs::Runs;
 use crate::batch::{CopyBatch, Piece, end_of, repack};
 use crate::contents::{Contents, SourceTopic, TopicState, partition_of};
 
@@ -111,9 +111,9 @@ fn replaced_part(stored: &SourceTopic, later: &SourceTopic) -> Option<RenamedPar
     (!offsets.is_empty()).then_some(RenamedPart::Ends(offsets))
 }
 
-impl Archive {
-    /// Renames the records that the next run replaces, and returns their new names.
-    pub(crate) fn rename_replaced(&mut self, next_run: &Contents) -> Vec<Renaming> {
+impl Runs {
+    /// Renames the records that the next run replaces, and returns their new names. That run starts at a position.
+    pub(crate) fn rename_replaced(&mut self, next_run: &Contents, position: u64) -> Vec<Renaming> {
         let mut renamings = Vec::new();
         for (name, topic) in &next_run.topics {
             let Some(part) = self.contents.topics.get(name).and_then(|stored| replaced_part(stored, topic))
@@ -129,7 +129,7 @@ impl Archive {
                 .find(is_free)
                 .expect("numbers do not end");
 
-            let renaming = Renaming { until: self.length, from: name.clone(), to, part };
+            let renaming = Renaming { until: position, from: name.clone(), to, part };
             match &renaming.part {
                 RenamedPart::Whole => self.rename_topic(&renaming),
                 RenamedPart::Ends(offsets) => self.rename_ends(&renaming, offsets),
@@ -181,12 +181,7 @@ impl Archive {
         renaming.apply_to_keys(&mut history.pieces);
         renaming.apply_to_keys(&mut history.gaps);
         renaming.apply_to_keys(&mut history.truncations);
-        for index in topic.offsets.keys() {
-            let differences = &mut history.end.differences;
-            if let Some(found) = differences.remove(&partition_of(from, *index).to_string()) {
-                differences.insert(partition_of(to, *index).to_string(), found);
-            }
-        }
+        renaming.apply_to_keys(&mut history.differences);
 
         let committed = self.contents.groups.values_mut().flat_map(|group| &mut group.offsets);
         for committed in committed.filter(|committed| committed.topic == *from) {

@@ -1,21 +1,17 @@
-//! Adds up the runs of an archive, and describes what they have stored and what they lack. Does no I/O.
+//! Adds up the frames of an archive to the topics, groups and schemas that a restore gets. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use kr_client::admin::TopicPartition;
-use kr_ops::report::Failure;
 use kr_records::schemas::RecordField;
-use kr_text::count::counted;
-use kr_text::local_time::show_time;
 use kr_wire::batch::Batch;
 
-use super::frame::{EndMark, Frame};
-use super::read::{Archive, SALVAGE_HINT};
-use crate::affected::Affected;
+use super::frame::{EndMark, Frame, RunFailure};
+use super::replaced::Renaming;
 use crate::batch::{CopyBatch, Piece};
 use crate::contents::{CompleteRun, Contents, Ranges, SourceTopic, TopicState, partition_of};
-use crate::losses::{gap, is_purged, parse_gap, truncated};
+use crate::losses::{Gap, Loss, is_purged};
 use crate::schemas::StoredSchema;
 
 /// Maximum number of partitions of a topic.
@@ -64,7 +60,7 @@ pub(super) struct Truncation {
 /// Facts about the runs so far.
 #[derive(Debug, Default)]
 pub(crate) struct History {
-    runs: usize,
+    pub(super) runs: usize,
     /// Position after the last end mark.
     pub complete_length: u64,
     /// Last run that has stored each compacted partition to its end.
@@ -72,14 +68,16 @@ pub(crate) struct History {
     /// Partitions for which the current run may become such a run, with the offset that it must reach.
     completing: Vec<(TopicPartition, i64, CompleteRun)>,
     pub planned_ends: BTreeMap<TopicPartition, i64>,
-    /// Failures of the last run, and the differences that the last comparison of each partition has found.
-    pub end: EndMark,
+    /// Failures of the last run.
+    pub failures: Vec<RunFailure>,
+    /// Descriptions of the differences that the last comparison of each partition has found.
+    pub differences: BTreeMap<TopicPartition, Vec<String>>,
     /// End of each gap by its partition and its start.
     pub(super) gaps: BTreeMap<TopicPartition, BTreeMap<i64, i64>>,
     /// Truncations of the source that the runs have found.
     pub(super) truncations: BTreeMap<TopicPartition, Vec<Truncation>>,
     /// Gaps and truncations since the last end mark. The run that has met them was killed before it could report them.
-    pub unreported: Vec<Failure>,
+    pub unreported: Vec<Loss>,
     /// Offsets and records of each frame.
     pub(super) pieces: BTreeMap<TopicPartition, Vec<(Range<i64>, StoredRecords)>>,
     /// Subjects of the topics of the current run, and the indexes of the schemas that it has written.
@@ -88,7 +86,7 @@ pub(crate) struct History {
 }
 
 impl History {
-    fn add_gap(&mut self, partition: TopicPartition, offsets: &Range<i64>) {
+    fn add_gap(&mut self, Gap { partition, offsets }: Gap) {
         self.gaps.entry(partition).or_default().insert(offsets.start, offsets.end);
     }
 
@@ -111,9 +109,8 @@ impl History {
         for (name, topic) in &contents.topics {
             for (&index, &first_lost) in &topic.lost_from {
                 let partition = partition_of(name, index);
-                let hint =
-                    "the backup still has the lost records, and continues with the source's current records";
-                self.unreported.push(truncated(&partition, first_lost).hint(hint));
+                self.unreported
+                    .push(Loss::SourceTruncated { partition: partition.clone(), offset: first_lost });
 
                 let found_in_epoch = contents.leader_epoch(&partition);
                 self.truncations
@@ -140,38 +137,47 @@ impl History {
     }
 }
 
-impl Archive {
-    /// Adds a frame that ends at a position, or returns the reason why it is invalid.
-    pub(super) fn add(&mut self, frame: Frame, end: u64) -> Result<(), &'static str> {
+/// Sum of the runs of an archive.
+#[derive(Debug, Default)]
+pub(crate) struct Runs {
+    /// Contents of all runs together, with the offsets that their records cover.
+    pub contents: Contents,
+    pub schemas: Vec<StoredSchema>,
+    pub history: History,
+    pub(super) renamings: Vec<Renaming>,
+    /// True if damaged frames were skipped.
+    pub(super) may_lack_frames: bool,
+}
+
+impl Runs {
+    /// Adds the frame at these positions of the file, or returns the reason why it is invalid.
+    pub(super) fn add(&mut self, frame: Frame, bytes: Range<u64>) -> Result<(), &'static str> {
         match frame {
-            // Only contents with topics start a run.
-            Frame::Contents(contents) if contents.topics.is_empty() => self.add_findings(contents),
-            Frame::Contents(contents) => {
+            Frame::Run(contents) => {
                 if !contents.topics.values().all(has_valid_partitions) {
                     return Err("a topic has invalid or too many partitions");
                 }
-                self.rename_replaced(&contents);
+                self.rename_replaced(&contents, bytes.start);
                 self.history.add_truncations(&contents);
                 self.history.start_run(&contents);
                 self.add_run(contents);
             }
             Frame::Schema(schema) => self.add_schema(schema),
             Frame::Records(piece) => self.add_records(piece)?,
-            Frame::End(mark) => self.end_run(mark, end),
+            Frame::Gaps(gaps) => self.add_gaps(gaps),
+            Frame::DeletedTopics(names) => self.mark_deleted(names),
+            Frame::End(mark) => self.end_run(mark, bytes.end),
         }
         Ok(())
     }
 
-    /// Adds the gaps and the deleted topics that the current run has found while it read.
-    fn add_findings(&mut self, Contents { gaps, deleted_topics, .. }: Contents) {
-        for (topic, index, offsets) in gaps {
-            let partition = partition_of(&topic, index);
-            if !is_purged(&partition) {
-                self.history.unreported.push(gap(&partition, &offsets));
+    fn add_gaps(&mut self, gaps: Vec<Gap>) {
+        for gap in gaps {
+            if !is_purged(&gap.partition) {
+                self.history.unreported.push(Loss::Gap(gap.clone()));
             }
-            self.history.add_gap(partition, &offsets);
+            self.history.add_gap(gap);
         }
-        self.mark_deleted(deleted_topics);
     }
 
     /// Marks topics as deleted in the source. They count as complete, because no run can add to them.
@@ -200,20 +206,13 @@ impl Archive {
     }
 
     /// Adds an end mark that ends at a position.
-    fn end_run(&mut self, EndMark { failures, affected, differences }: EndMark, end: u64) {
+    fn end_run(&mut self, EndMark { failures, differences, legacy_gaps }: EndMark, end: u64) {
         let history = &mut self.history;
         history.complete_length = end;
         history.unreported.clear();
-        history.end.affected = affected;
-        history.end.differences.extend(differences);
-
-        history.end.failures.clear();
-        for failure in failures {
-            match parse_gap(&failure) {
-                Some((partition, offsets)) => history.add_gap(partition, &offsets),
-                None => history.end.failures.push(failure),
-            }
-        }
+        history.failures = failures;
+        history.differences.extend(differences);
+        legacy_gaps.into_iter().for_each(|gap| history.add_gap(gap));
 
         for (partition, planned_end, run) in history.completing.drain(..) {
             if self.contents.range_mut(&partition).is_some_and(|stored| stored.end >= planned_end) {
@@ -235,7 +234,7 @@ impl Archive {
 
     /// Takes versions out of their subjects if the last run has not found them there. Older records still need them.
     fn retire_deleted_schemas(&mut self) {
-        if !self.holes.is_empty() {
+        if self.may_lack_frames {
             return;
         }
 
@@ -320,64 +319,24 @@ impl Archive {
             .fold(StoredRecords::default(), |sum, (_, stored)| sum.and(*stored))
     }
 
-    /// Describes the runs and the schemas in one line.
-    pub(crate) fn summary(&self) -> String {
-        let last = self.contents.started_ms.map(|ms| format!("; the last run started at {}", show_time(ms)));
-        let runs = counted(self.history.runs, "run");
-        let schemas = counted(self.schemas.len(), "schema");
-        format!("{} has {runs} and {schemas}{}", self.name, last.unwrap_or_default())
-    }
-
-    /// Describes the parts of the file that are damaged or have no end.
-    pub(crate) fn damage(&self) -> Vec<Failure> {
-        let name = &self.name;
-        let complete = self.history.complete_length;
-        let failure = |message: String| Failure::new("ARCHIVE_INCOMPLETE", name, message);
-        let hole = |(start, end): (&u64, &u64)| {
-            failure(format!("{name} is damaged from byte {start} to {end}, so any topic may lack records"))
-        };
-        let cut = (complete < self.size).then(|| {
-            let message = format!(
-                "{name} is incomplete: the last backup to it was interrupted, or the file is truncated"
-            );
-            if self.is_salvaged {
-                return failure(message);
-            }
-            failure(format!("{message}, so only the earlier runs in its first {complete} bytes are used"))
-                .hint(SALVAGE_HINT)
+    /// Returns the partitions whose records end before the offset that their last run has planned.
+    pub(super) fn incomplete_partitions(&self) -> BTreeSet<TopicPartition> {
+        let mut ranges = self.contents.ranges();
+        ranges.retain(|partition, range| {
+            self.history.planned_ends.get(partition).is_some_and(|end| range.end < *end)
         });
-        self.holes.iter().map(hole).chain(cut).collect()
+        ranges.into_keys().collect()
     }
 
-    /// Describes the gaps in these offsets.
-    pub(crate) fn gaps(&self, ranges: &Ranges) -> Vec<Failure> {
+    /// Returns the gaps in these offsets.
+    pub(crate) fn gaps(&self, ranges: &Ranges) -> Vec<Gap> {
         let mut found = Vec::new();
         for (partition, gaps) in self.history.gaps.iter().filter(|(partition, _)| !is_purged(partition)) {
             let Some(range) = ranges.get(partition) else { continue };
             let gaps = gaps.iter().map(|(start, end)| *start..*end).filter(|offsets| overlap(range, offsets));
-            let hint =
-                "these records were deleted before they could be backed up; the archive has the later ones";
-            found.extend(gaps.map(|offsets| gap(partition, &offsets).hint(hint)));
+            found.extend(gaps.map(|offsets| Gap { partition: partition.clone(), offsets }));
         }
         found
-    }
-
-    /// Describes what the runs could not copy of the selected contents. `is_selected` tests the subject of a failure.
-    pub(crate) fn losses(
-        &self,
-        selected: &Contents,
-        is_selected: impl Fn(&Affected) -> bool,
-    ) -> Vec<Failure> {
-        let EndMark { failures, affected, differences } = &self.history.end;
-        let ranges = selected.ranges();
-
-        let failures = failures.iter().filter(|message| affected.may_concern(message, &is_selected));
-        let differences =
-            ranges.keys().filter_map(|partition| differences.get(&partition.to_string())).flatten();
-        let incomplete = |text: &String| {
-            Failure::new("ARCHIVE_INCOMPLETE", &self.name, format!("the archive is incomplete: {text}"))
-        };
-        failures.chain(differences).map(incomplete).chain(self.gaps(&ranges)).collect()
     }
 }
 
@@ -407,4 +366,96 @@ fn merge_earlier_runs(topic: &mut SourceTopic, earlier: SourceTopic) {
 
 fn overlap(a: &Range<i64>, b: &Range<i64>) -> bool {
     a.start.max(b.start) < a.end.min(b.end)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::Run;
+    use crate::batch::tests::batch_of;
+
+    /// Returns the start of a run that plans to store these offsets of `t`, which has this id.
+    fn start(id: &str, offsets: Range<i64>) -> Frame {
+        let topic = SourceTopic {
+            id: Some(id.to_owned()),
+            partitions: 1,
+            offsets: [(0, offsets)].into(),
+            ..SourceTopic::default()
+        };
+        Frame::Run(Contents { topics: [("t".to_owned(), topic)].into(), ..Contents::default() })
+    }
+
+    fn records(first: i64, count: u32) -> Frame {
+        let run = Run(first, count);
+        Frame::Records(Piece {
+            partition: partition_of("t", 0),
+            batches: vec![batch_of(&[run])],
+            next: run.end(),
+        })
+    }
+
+    fn gap(offsets: Range<i64>) -> Gap {
+        Gap { partition: partition_of("t", 0), offsets }
+    }
+
+    fn end() -> Frame {
+        Frame::End(EndMark::default())
+    }
+
+    fn add(runs: &mut Runs, frames: impl IntoIterator<Item = Frame>) {
+        frames.into_iter().for_each(|frame| runs.add(frame, 0..1).unwrap());
+    }
+
+    #[test]
+    fn gap_is_unreported_until_its_run_ends_and_outlasts_later_runs() {
+        let mut runs = Runs::default();
+        add(&mut runs, [start("a", 0..6), records(0, 2), Frame::Gaps(vec![gap(2..4)]), records(4, 2)]);
+        assert_eq!(runs.history.unreported, [Loss::Gap(gap(2..4))]);
+
+        let legacy_end = Frame::End(EndMark { legacy_gaps: vec![gap(6..7)], ..EndMark::default() });
+        add(&mut runs, [end(), start("a", 6..8), records(7, 1), legacy_end, start("a", 8..8), end()]);
+
+        assert!(runs.history.unreported.is_empty());
+        assert_eq!(runs.gaps(&runs.contents.ranges()), [gap(2..4), gap(6..7)]);
+        assert!(runs.gaps(&[(partition_of("t", 0), 4..6)].into()).is_empty());
+    }
+
+    #[test]
+    fn partition_is_incomplete_until_its_records_follow_or_its_topic_is_deleted() {
+        for last in [records(2, 2), Frame::DeletedTopics(vec!["t".to_owned()])] {
+            let mut runs = Runs::default();
+            add(&mut runs, [start("a", 0..4), records(0, 2)]);
+            assert_eq!(runs.incomplete_partitions(), [partition_of("t", 0)].into());
+
+            add(&mut runs, [last]);
+            assert!(runs.incomplete_partitions().is_empty());
+        }
+    }
+
+    #[test]
+    fn failures_end_with_the_next_run_and_differences_follow_a_replaced_topic() {
+        let mark = EndMark {
+            failures: vec![RunFailure { description: "timed out".to_owned(), parts: None }],
+            differences: [(partition_of("t", 0), vec!["differs".to_owned()])].into(),
+            ..EndMark::default()
+        };
+        let mut runs = Runs::default();
+        add(&mut runs, [start("a", 0..2), records(0, 2), Frame::End(mark)]);
+        assert_eq!(runs.history.failures.len(), 1);
+
+        add(&mut runs, [start("b", 0..1), records(0, 1), end()]);
+
+        assert!(runs.history.failures.is_empty());
+        assert_eq!(Vec::from_iter(runs.history.differences.keys()), [&partition_of("t.deleted-1", 0)]);
+        assert_eq!(runs.contents.topics["t.deleted-1"].state, TopicState::Replaced);
+    }
+
+    #[test]
+    fn repeated_records_and_records_without_a_run_are_invalid() {
+        let mut runs = Runs::default();
+        assert!(runs.add(records(0, 2), 0..1).is_err());
+
+        add(&mut runs, [start("a", 0..4), records(0, 2)]);
+        assert!(runs.add(records(1, 2), 0..1).is_err());
+    }
 }

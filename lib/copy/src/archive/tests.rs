@@ -16,7 +16,7 @@ fn run(offsets: std::ops::Range<i64>, pieces: &[(&[Run], i64)]) -> Vec<Frame> {
     let records = pieces.iter().map(|(runs, next)| {
         Frame::Records(Piece { partition: partition_of("t", 0), batches: vec![batch_of(runs)], next: *next })
     });
-    [Frame::Contents(contents)].into_iter().chain(records).chain([Frame::End(EndMark::default())]).collect()
+    [Frame::Run(contents)].into_iter().chain(records).chain([Frame::End(EndMark::default())]).collect()
 }
 
 fn encoded(frames: impl IntoIterator<Item = Frame>) -> Vec<u8> {
@@ -34,7 +34,7 @@ async fn open(bytes: &[u8]) -> Result<Archive, String> {
 #[tokio::test]
 async fn every_cut_and_every_changed_byte_is_detected() {
     let bytes = encoded(run(3..20, &[(&[Run(3, 2), Run(9, 1)], 12), (&[Run(12, 4)], 20)]));
-    assert_eq!(open(&bytes).await.unwrap().contents.topics["t"].offsets[&0], 3..20);
+    assert_eq!(open(&bytes).await.unwrap().runs.contents.topics["t"].offsets[&0], 3..20);
     for at in 0..bytes.len() {
         let error = open(&bytes[..at]).await.unwrap_err();
         assert!(error.contains("is incomplete"), "{at}: {error}");
@@ -59,10 +59,10 @@ async fn later_run_extends_the_offsets_and_its_cut_leaves_the_earlier_one() {
     let first = || run(3..6, &[(&[Run(3, 3)], 6)]);
     let bytes = encoded(first().into_iter().chain(run(5..10, &[(&[Run(6, 2)], 8)])));
     let archive = open(&bytes).await.unwrap();
-    assert_eq!(archive.contents.topics["t"].offsets[&0], 3..8);
+    assert_eq!(archive.runs.contents.topics["t"].offsets[&0], 3..8);
     assert_eq!(archive.incomplete, [partition_of("t", 0)].into());
     let earlier = open(&bytes[..bytes.len() - 1]).await.unwrap();
-    assert_eq!(earlier.contents.topics["t"].offsets[&0], 3..6);
+    assert_eq!(earlier.runs.contents.topics["t"].offsets[&0], 3..6);
     let error = &earlier.damage()[0].message;
     assert!(error.contains(&format!("its first {} bytes", encoded(first()).len())), "{error}");
 }
@@ -70,7 +70,7 @@ async fn later_run_extends_the_offsets_and_its_cut_leaves_the_earlier_one() {
 #[tokio::test]
 async fn times_select_the_first_records_that_reach_them() {
     let mut archive = open(&encoded(run(3..20, &[(&[Run(3, 2), Run(9, 4)], 20)]))).await.unwrap();
-    let mut contents = archive.contents.clone();
+    let mut contents = archive.runs.contents.clone();
     archive
         .narrow(&mut contents, StartAt::Timestamp(4500), Some(StopBefore::Timestamp(11_000)))
         .await
@@ -96,19 +96,9 @@ async fn changed_byte_costs_a_salvaged_archive_only_its_frame() {
 }
 
 #[tokio::test]
-async fn gap_in_the_words_of_release_0_4_outlasts_later_runs() {
-    let failures = vec!["offsets 2 to 3 of t-0 were deleted before they were copied".to_owned()];
-    let mut frames = run(0..6, &[(&[Run(0, 2), Run(4, 2)], 6)]);
-    frames.push(Frame::End(EndMark { failures: failures.clone(), ..EndMark::default() }));
-    let archive = open(&encoded(frames.into_iter().chain(run(4..6, &[])))).await.unwrap();
-    assert_eq!(archive.losses(&archive.contents, |_| true)[0].message, failures[0]);
-    assert!(archive.gaps(&[(partition_of("t", 0), 4..6)].into()).is_empty());
-}
-
-#[tokio::test]
 async fn two_billion_partitions_are_refused() {
     let topics = [("t".to_owned(), SourceTopic { partitions: i32::MAX, ..SourceTopic::default() })].into();
-    let bytes = encoded([Frame::Contents(Contents { topics, ..Contents::default() })]);
+    let bytes = encoded([Frame::Run(Contents { topics, ..Contents::default() })]);
     assert!(open(&bytes).await.unwrap_err().contains("too many partitions"));
 }
 
@@ -117,17 +107,17 @@ async fn repeated_truncations_inside_batches_keep_every_record_once() {
     let mut frames = run(0..8, &[(&[Run(0, 4), Run(6, 2)], 8)]);
     for first_lost in [5, 2] {
         let mut later = run(0..first_lost + 3, &[(&[Run(first_lost, 3)], first_lost + 3)]);
-        let Frame::Contents(contents) = &mut later[0] else { panic!("a run starts with its contents") };
+        let Frame::Run(contents) = &mut later[0] else { panic!("a run starts with its contents") };
         contents.topics.get_mut("t").unwrap().lost_from.insert(0, first_lost);
         frames.extend(later);
     }
 
     let archive = open(&encoded(frames)).await.unwrap();
-    let ranges = archive.contents.ranges();
+    let ranges = archive.runs.contents.ranges();
     for (name, offsets, records) in [("t", 0..5, 5), ("t.lost-1", 5..8, 2), ("t.lost-2", 2..8, 5)] {
         let partition = partition_of(name, 0);
         assert_eq!(ranges[&partition], offsets, "{name}");
-        assert_eq!(archive.stored(&partition, &offsets).records, records, "{name}");
+        assert_eq!(archive.runs.stored(&partition, &offsets).records, records, "{name}");
     }
 }
 
@@ -135,7 +125,7 @@ async fn repeated_truncations_inside_batches_keep_every_record_once() {
 async fn later_run_replaces_only_the_groups_and_configs_that_it_has_read() {
     for has_read_all in [false, true] {
         let (mut first, mut later) = (run(0..2, &[(&[Run(0, 2)], 2)]), run(2..2, &[]));
-        let (Frame::Contents(old), Frame::Contents(new)) = (&mut first[0], &mut later[0]) else {
+        let (Frame::Run(old), Frame::Run(new)) = (&mut first[0], &mut later[0]) else {
             panic!("a run starts with its contents")
         };
         let offset = SourceOffset {
@@ -151,7 +141,7 @@ async fn later_run_replaces_only_the_groups_and_configs_that_it_has_read() {
         new.has_all_groups = has_read_all;
         new.topics.get_mut("t").unwrap().configs = has_read_all.then(|| [].into());
 
-        let contents = open(&encoded(first.into_iter().chain(later))).await.unwrap().contents;
+        let contents = open(&encoded(first.into_iter().chain(later))).await.unwrap().runs.contents;
         assert_eq!(contents.groups.is_empty(), has_read_all);
         assert!(contents.groups.values().all(|group| group.offsets[0].is_of_earlier_run));
         assert_eq!(contents.topics["t"].configs.as_ref().unwrap().is_empty(), has_read_all);

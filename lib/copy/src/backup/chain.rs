@@ -8,13 +8,13 @@ use std::path::Path;
 use kr_client::admin::TopicPartition;
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Observer, warn_each};
-use kr_ops::report::Failure;
 
 use super::{ArchiveCopy, previous};
 use crate::archive::{Archive, RenamedPart, Renaming};
 use crate::contents::{Contents, partition_of};
 use crate::known_ends::{KnownEnd, KnownEnds};
-use crate::losses::truncated;
+use crate::losses::Loss;
+use crate::problems::Problem;
 
 /// Location of records that a file before the previous one has.
 const EARLIER_FILE: &str = "an earlier file";
@@ -29,8 +29,12 @@ fn stored_end(stored: &Contents, run: &Contents, partition: &TopicPartition) -> 
 
 /// Returns true if the last run of an archive may have failed to read a topic.
 fn has_failed_on(archive: &Archive, topic: &str) -> bool {
-    let end = &archive.history.end;
-    end.failures.iter().any(|message| end.affected.may_concern(message, |part| part.topic() == Some(topic)))
+    archive
+        .runs
+        .history
+        .failures
+        .iter()
+        .any(|failure| failure.may_concern(|part| part.topic() == Some(topic)))
 }
 
 impl ArchiveCopy {
@@ -41,12 +45,12 @@ impl ArchiveCopy {
         observer: &mut dyn Observer,
     ) -> Vec<TopicPartition> {
         self.report_unreported(earlier);
-        self.source.contents.known_ends = KnownEnds::between(&earlier.contents, &self.source.contents);
+        self.source.contents.known_ends = KnownEnds::between(&earlier.runs.contents, &self.source.contents);
 
         let mut unknown = Vec::new();
         let mut gaps = Vec::new();
         for (partition, selected) in self.ranges.clone() {
-            if let Some(stored) = stored_end(&earlier.contents, &self.source.contents, &partition) {
+            if let Some(stored) = stored_end(&earlier.runs.contents, &self.source.contents, &partition) {
                 let Some(next) = self.next_offset(&partition, stored).await else { continue };
                 gaps.extend(self.source.describe_tail_gap(&partition, &selected, next));
                 self.ranges.insert(partition, self.source.continue_at(&selected, next)..selected.end);
@@ -74,7 +78,7 @@ impl ArchiveCopy {
             self.report_unreported(&previous);
         }
 
-        let known_ends = KnownEnds::between(&previous.contents, &self.source.contents);
+        let known_ends = KnownEnds::between(&previous.runs.contents, &self.source.contents);
         self.source.contents.known_ends.fill_from(known_ends);
 
         let mut warnings = Vec::new();
@@ -82,7 +86,7 @@ impl ArchiveCopy {
             let start = self.ranges[&partition].start;
             if let Some(known) = self.source.contents.known_ends.get(&partition) {
                 let is_in_previous =
-                    stored_end(&previous.contents, &self.source.contents, &partition) == Some(known);
+                    stored_end(&previous.runs.contents, &self.source.contents, &partition) == Some(known);
                 let location = if is_in_previous { previous.name.as_str() } else { EARLIER_FILE };
                 self.follow_known_end(&partition, known, location).await;
             } else if start > 0 && has_failed_on(&previous, &partition.topic) {
@@ -101,13 +105,13 @@ impl ArchiveCopy {
         let Some(next) = self.next_offset(partition, known).await else { return };
         self.expect_records_from(partition, next);
         if next < known.end {
-            self.tally.add_once(kept_in(partition, next, location));
+            self.tally.problems.push(kept_in(partition, next, location));
         }
     }
 
     /// Lets deleted and excluded topics leave the chain. After a failure, a missing topic may only be unreadable, and stays.
     pub(super) fn forget_unselected_topics(&mut self) {
-        if self.tally.failures.is_empty() {
+        if self.tally.problems.is_empty() {
             let Contents { known_ends, topics, .. } = &mut self.source.contents;
             known_ends.retain(|name| topics.contains_key(name));
         }
@@ -115,8 +119,12 @@ impl ArchiveCopy {
 
     /// Reports the breaks that a killed run has found.
     fn report_unreported(&mut self, archive: &Archive) {
-        for failure in &archive.history.unreported {
-            self.tally.add_once(failure.clone());
+        for loss in &archive.runs.history.unreported {
+            let problem = match loss {
+                Loss::SourceTruncated { partition, offset } => kept_in(partition, *offset, "the backup"),
+                _ => loss.clone().into(),
+            };
+            self.tally.problems.push(problem);
         }
     }
 
@@ -164,7 +172,9 @@ impl ArchiveCopy {
     /// Gives new names to the stored records that the source has replaced, and reports them.
     fn keep_replaced_records(&mut self, earlier: &mut Archive, observer: &mut dyn Observer) {
         let mut warnings = Vec::new();
-        for Renaming { from, to, part, .. } in earlier.rename_replaced(&self.source.contents) {
+        for Renaming { from, to, part, .. } in
+            earlier.runs.rename_replaced(&self.source.contents, earlier.length)
+        {
             match part {
                 RenamedPart::Whole => warnings.push(format!(
                     "topic \"{from}\" was deleted and created again; the archive keeps the earlier one as \"{to}\""
@@ -172,7 +182,7 @@ impl ArchiveCopy {
                 RenamedPart::Ends(offsets) => {
                     let location = format!("topic \"{to}\" of the archive");
                     for (index, offset) in offsets {
-                        self.tally.add_once(kept_in(&partition_of(&from, index), offset, &location));
+                        self.tally.problems.push(kept_in(&partition_of(&from, index), offset, &location));
                     }
                 }
             }
@@ -181,9 +191,9 @@ impl ArchiveCopy {
     }
 }
 
-/// Returns the failure for records that the source has lost, and that the backup still has.
-fn kept_in(partition: &TopicPartition, first_lost: i64, location: &str) -> Failure {
-    truncated(partition, first_lost).hint(format!(
+/// Returns the problem for records that the source has lost, and that the backup still has.
+fn kept_in(partition: &TopicPartition, first_lost: i64, location: &str) -> Problem {
+    Problem::from(Loss::SourceTruncated { partition: partition.clone(), offset: first_lost }).hint(format!(
         "the lost records are still in {location}; the backup continues with the source's current records"
     ))
 }

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use kr_ops::error::{Kind, OpsError};
+use kr_ops::finding::Finding;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::review::copies::describe_missed_tombstones;
 use kr_os::lock::LockedFile;
@@ -40,8 +41,10 @@ pub(super) async fn open(
             _ => error,
         })?;
 
-    match other_origin(&archive.contents, &source.contents) {
-        Some(reason) if !archive.contents.topics.is_empty() => Err(refused(&reason).hint("use a new file")),
+    match other_origin(&archive.runs.contents, &source.contents) {
+        Some(reason) if !archive.runs.contents.topics.is_empty() => {
+            Err(refused(&reason).hint("use a new file"))
+        }
         _ => Ok((archive, lock)),
     }
 }
@@ -51,7 +54,7 @@ impl ArchiveCopy {
     pub(super) fn warn_of_excluded_configs(&self, earlier: &Archive, observer: &mut dyn Observer) {
         let readable = self.source.contents.topics.iter().filter(|(_, topic)| topic.configs.is_some());
         let warnings = readable.filter_map(|(name, _)| {
-            let stored = earlier.contents.topics.get(name)?.configs.as_ref()?;
+            let stored = earlier.runs.contents.topics.get(name)?.configs.as_ref()?;
             let keys = comma_separated(stored.keys().filter(|key| self.source.selection.excludes_config(key)));
             (!keys.is_empty()).then(|| {
                 format!(
@@ -64,7 +67,7 @@ impl ArchiveCopy {
     }
 
     /// Finds keys of the archive whose tombstones compaction has removed from the source since the earlier run. Gives
-    /// tombstones for them to the converter, which adds them to the copy, and warns about them.
+    /// tombstones for them to the converter, which adds them to the copy.
     pub(super) async fn find_missed_tombstones(
         &mut self,
         earlier: &Archive,
@@ -74,8 +77,8 @@ impl ArchiveCopy {
         wanted.retain(|partition, _| {
             let name = &*partition.topic;
             let has_new_offsets = !self.ranges[partition].is_empty();
-            let is_stored = earlier.contents.topics.contains_key(name);
-            let run = earlier.history.complete_runs.get(partition).copied();
+            let is_stored = earlier.runs.contents.topics.contains_key(name);
+            let run = earlier.runs.history.complete_runs.get(partition).copied();
             has_new_offsets && is_stored && self.source.may_lack_tombstones(name, run)
         });
         if wanted.is_empty() {
@@ -87,7 +90,7 @@ impl ArchiveCopy {
             compare_records(&mut self.source, earlier, wanted, &mut Tally::default(), observer).await?;
         let mut undeleted = UndeletedValues::new();
         for (partition, comparison) in comparisons {
-            if comparison.has_deleted_keys() {
+            if comparison.deleted_keys() > 0 {
                 self.with_deleted_keys.insert(partition.clone());
                 undeleted.insert(partition, comparison.undeleted);
             }
@@ -98,7 +101,7 @@ impl ArchiveCopy {
         let counts =
             self.source.contents.topics.keys().map(|name| (name, converter.missed_tombstones_in(name)));
         let counts = counts.filter(|(_, count)| *count > 0);
-        warn_each(observer, counts.map(|(name, count)| describe_missed_tombstones(name, count)));
+        observer.report(counts.map(|(name, count)| Finding::note(describe_missed_tombstones(name, count))));
         Ok(())
     }
 }

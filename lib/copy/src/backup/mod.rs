@@ -20,10 +20,10 @@ use kr_os::private_file::{ExistingFile, open_private};
 
 pub use self::previous::find_previous;
 use self::previous::has_content;
-use crate::affected::Affected;
-use crate::archive::{Archive, EndMark, Frame, FrameWriter};
+use crate::archive::{Archive, EndMark, Frame, FrameWriter, RunFailure};
 use crate::contents::{Contents, Ranges};
 use crate::convert::Purpose;
+use crate::problems::Affected;
 use crate::reader::ReadStep;
 use crate::schemas::SchemaCopy;
 use crate::source::Source;
@@ -120,11 +120,10 @@ impl ArchiveCopy {
         let contents = &self.source.contents;
         for (name, topic) in &contents.topics {
             let is_stored =
-                self.earlier.as_ref().is_some_and(|earlier| earlier.contents.topics.contains_key(name));
+                self.earlier.as_ref().is_some_and(|earlier| earlier.runs.contents.topics.contains_key(name));
             self.tally.add_topic(contents, name, name, !is_stored);
             if let Some(failure) = topic.missing_configs(name) {
-                self.tally.affected.add(&failure, Affected::Topic(name.clone()));
-                self.tally.failures.push(failure);
+                self.tally.problems.push_for(Affected::Topic(name.clone()), failure);
             }
         }
         self.tally.estimate(&self.ranges);
@@ -170,9 +169,7 @@ impl ArchiveCopy {
     async fn write(&mut self, output: &mut dyn Write, observer: &mut dyn Observer) -> io::Result<()> {
         let position = self.earlier.as_ref().map_or(0, |earlier| earlier.length);
         let mut frames = FrameWriter { output: BufWriter::new(output), position };
-        frames.write(&Frame::Contents(self.planned_contents()))?;
-        let Contents { cluster_id, selection, .. } = self.source.contents.clone();
-        let origin = Contents { cluster_id, selection, ..Contents::default() };
+        frames.write(&Frame::Run(self.planned_contents()))?;
 
         self.tally.begin_copy();
         self.tally.begin_progress("copying", &self.ranges);
@@ -189,9 +186,8 @@ impl ArchiveCopy {
             let Some(step) = step else { break };
 
             // The gap precedes the records after it, so that a killed run cannot hide it.
-            if let ReadStep::Gap(partition, offsets) = &step {
-                let gaps = vec![(partition.topic.to_string(), partition.partition.0, offsets.clone())];
-                frames.write(&Frame::Contents(Contents { gaps, ..origin.clone() }))?;
+            if let ReadStep::Gap(gap) = &step {
+                frames.write(&Frame::Gaps(vec![gap.clone()]))?;
             }
             if let Some(piece) = self.tally.note(step, observer) {
                 for batch in &piece.batches {
@@ -211,7 +207,7 @@ impl ArchiveCopy {
 
         let deleted_topics = self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
         if !deleted_topics.is_empty() {
-            frames.write(&Frame::Contents(Contents { deleted_topics, ..origin }))?;
+            frames.write(&Frame::DeletedTopics(deleted_topics))?;
         }
         frames.write(&Frame::End(self.end_mark()))?;
         frames.output.flush()
@@ -233,13 +229,13 @@ impl ArchiveCopy {
         let deleted = &self.source.contents.deleted_topics;
         let still_exists = |part: &Affected| !matches!(part, Affected::Topic(name) if deleted.contains(name));
 
-        let affected = self.tally.affected.clone();
-        let failures = self.tally.failures.iter().filter(|failure| failure.kind != Kind::Condition);
-        // The archive does not lack records that only the source has lost.
-        let failures = failures.filter(|failure| failure.name != "SOURCE_TRUNCATED");
-        let messages = failures.map(|failure| failure.message.clone());
-        let failures = messages.filter(|message| affected.may_concern(message, still_exists)).collect();
-        EndMark { failures, affected, ..EndMark::default() }
+        // A loss is stored in the frame that it belongs to, or a restore finds it again.
+        let errors = self.tally.problems.iter().filter(|problem| problem.failure.kind != Kind::Condition);
+        let failures = errors.filter(|problem| problem.may_concern(still_exists)).map(|problem| RunFailure {
+            description: problem.failure.message.clone(),
+            parts: problem.part.clone().map(|part| vec![part]),
+        });
+        EndMark { failures: failures.collect(), ..EndMark::default() }
     }
 }
 

@@ -11,11 +11,11 @@ use kr_ops::observer::Observer;
 use kr_ops::report::Failure;
 
 use super::ArchiveCopy;
-use crate::archive::{Archive, EndMark, Frame, FrameWriter};
+use crate::archive::{Archive, EndMark, Frame, FrameWriter, describe_stored_gap};
 use crate::compare::{Comparison, DigestLists, DigestStore, PartitionDigests, Rules, read_source};
 use crate::contents::{Contents, Ranges, partition_of};
 use crate::convert::Converter;
-use crate::losses::{Difference, difference};
+use crate::losses::{Difference, Loss, difference};
 use crate::reader::{Input, Reader};
 use crate::source::Source;
 use crate::tally::Tally;
@@ -28,7 +28,7 @@ pub(super) async fn compare_records(
     tally: &mut Tally,
     observer: &mut dyn Observer,
 ) -> Result<BTreeMap<TopicPartition, Comparison>, OpsError> {
-    let mut stored = archive.contents.ranges();
+    let mut stored = archive.runs.contents.ranges();
     stored.retain(|partition, _| wanted.contains_key(partition));
 
     let mut store = DigestStore::new(&source.selection.temp_dir);
@@ -55,19 +55,20 @@ impl ArchiveCopy {
         let mut wanted = self.source.contents.ranges();
         wanted.retain(|partition, _| !self.tally.failed.contains(partition));
 
-        // A gap fails the run that meets it, and every restore. Later runs can do nothing about it.
-        let mut stored = archive.contents.ranges();
+        // A gap fails the run that meets it, and every verified restore. Later runs can do nothing about it.
+        let mut stored = archive.runs.contents.ranges();
         stored.retain(|partition, _| wanted.contains_key(partition));
-        let mut earlier_gaps = archive.gaps(&stored);
-        earlier_gaps.retain(|gap| self.tally.failures.iter().all(|known| known.message != gap.message));
-        self.tally.differ(earlier_gaps.into_iter().map(Difference::Harmless), observer);
-        self.tally.failures.extend(archive.damage());
+        let mut earlier_gaps = archive.runs.gaps(&stored);
+        earlier_gaps.retain(|gap| !self.tally.problems.has(&Loss::Gap(gap.clone())));
+        self.tally
+            .differ(earlier_gaps.into_iter().map(describe_stored_gap).map(Difference::Harmless), observer);
+        self.tally.problems.extend(archive.damage());
 
         self.report_records(&archive, wanted.clone(), observer).await?;
         self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
 
-        let mut outdated = self.outdated_topics(&archive.contents);
-        outdated.extend(self.outdated_groups(&archive.contents, &wanted));
+        let mut outdated = self.outdated_topics(&archive.runs.contents);
+        outdated.extend(self.outdated_groups(&archive.runs.contents, &wanted));
         outdated.extend(self.missing_schemas(&archive));
         self.tally.differ(outdated, observer);
         self.source.report_stray_ids(false, &mut self.tally, observer).await;
@@ -83,7 +84,7 @@ impl ArchiveCopy {
 
         let mut wanted = self.source.contents.ranges();
         wanted.retain(|partition, _| {
-            let stored = earlier.history.end.differences.get(&partition.to_string());
+            let stored = earlier.runs.history.differences.get(partition);
             let differs =
                 stored.is_some_and(|found| !found.is_empty()) || self.with_deleted_keys.contains(partition);
             differs && !self.tally.failed.contains(partition)
@@ -110,7 +111,7 @@ impl ArchiveCopy {
 
         // After a dry run, the file still has the replaced records under their old names.
         if self.written.is_none() {
-            archive.rename_replaced(&self.source.contents);
+            archive.runs.rename_replaced(&self.source.contents, archive.length);
         }
         Ok(Some(archive))
     }
@@ -123,7 +124,7 @@ impl ArchiveCopy {
         wanted: Ranges,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
-        let last_mark = &archive.history.end;
+        let history = &archive.runs.history;
         let mut changed = BTreeMap::new();
         for (partition, comparison) in
             compare_records(&mut self.source, archive, wanted, &mut self.tally, observer).await?
@@ -134,9 +135,9 @@ impl ArchiveCopy {
 
             let failures = comparison.failures(&partition);
             let messages: Vec<String> = failures.iter().map(|failure| failure.message.clone()).collect();
-            let stored = last_mark.differences.get(&partition.to_string()).map_or(&[][..], Vec::as_slice);
+            let stored = history.differences.get(&partition).map_or(&[][..], Vec::as_slice);
             if messages != stored {
-                changed.insert(partition.to_string(), messages);
+                changed.insert(partition, messages);
             }
             self.tally.differ(failures.into_iter().map(Difference::Loss), observer);
         }
@@ -145,11 +146,7 @@ impl ArchiveCopy {
         if changed.is_empty() {
             return Ok(());
         }
-        let mark = EndMark {
-            differences: changed,
-            failures: last_mark.failures.clone(),
-            affected: last_mark.affected.clone(),
-        };
+        let mark = EndMark { differences: changed, failures: history.failures.clone(), ..EndMark::default() };
         let written = FrameWriter { output: file, position: archive.size }.write(&Frame::End(mark));
         written
             .and_then(|()| file.sync_all())
@@ -206,6 +203,7 @@ impl ArchiveCopy {
         let needed = self.source.converter.schemas.iter().flat_map(|schemas| &schemas.source.stored);
         let missing = needed.filter(|schema| {
             !archive
+                .runs
                 .schemas
                 .iter()
                 .any(|known| known.id == schema.id && known.schema.text == schema.schema.text)

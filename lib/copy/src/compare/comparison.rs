@@ -64,9 +64,9 @@ impl Comparison {
         self.differences.has(DifferenceKind::Missing)
     }
 
-    /// Returns true if the target has values for keys that the source has deleted.
-    pub fn has_deleted_keys(&self) -> bool {
-        self.differences.has(DifferenceKind::DeletedKey)
+    /// Returns the number of keys that the source lacks, although the target has a copied value for them.
+    pub fn deleted_keys(&self) -> usize {
+        self.differences.0.get(&DifferenceKind::DeletedKey).map_or(0, |records| records.count as usize)
     }
 
     /// Describes the differences.

@@ -43,8 +43,8 @@ pub(crate) async fn read_source(
     tally.begin_progress("comparing", &reader.ranges);
     while let Some(step) = reader.next().await {
         // Records were deleted during the read, so the list starts again after them.
-        if let ReadStep::Gap(partition, deleted) = step {
-            lists.insert(partition, DigestList::starting_at(deleted.end));
+        if let ReadStep::Gap(gap) = step {
+            lists.insert(gap.partition, DigestList::starting_at(gap.offsets.end));
             continue;
         }
         let Some(piece) = tally.note(step, observer) else { continue };

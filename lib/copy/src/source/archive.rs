@@ -1,12 +1,11 @@
 //! An archive as the source of a copy: the selected part of it, and all that this part is known to lack.
 
-use kr_client::admin::TopicPartition;
-use kr_ops::error::{Kind, OpsError};
+use kr_ops::error::OpsError;
 use kr_ops::observer::Observer;
-use kr_ops::report::{Failure, Report};
+use kr_ops::report::Report;
 
 use super::{Origin, Source};
-use crate::archive::Archive;
+use crate::archive::{Archive, describe_stored_gap};
 use crate::contents::Contents;
 use crate::losses::Difference;
 use crate::schemas::SourceSchemas;
@@ -21,34 +20,33 @@ impl Source {
         is_wanted: &dyn Fn(&str) -> bool,
         selection: Selection,
     ) -> Result<Self, OpsError> {
-        let mut contents = select(archive.contents.clone(), is_wanted, &selection);
+        let mut contents = select(archive.runs.contents.clone(), is_wanted, &selection);
         archive.narrow(&mut contents, selection.start, selection.stop).await?;
 
-        // Failures are parts of the selection that cannot be restored. Losses happened before, and are only reported.
+        let ranges = contents.ranges();
+        let mut incomplete = archive.incomplete.clone();
+        incomplete.retain(|partition| ranges.contains_key(partition));
+
         let mut failures = Vec::new();
         for (name, topic) in &contents.topics {
             failures.extend(selection.missing_partition(name, topic.partitions));
         }
-        let mut losses = archive.losses(&contents, |part| selection.includes(part, is_wanted));
+        failures.extend(archive.damage());
+        failures.extend(incomplete.iter().map(|partition| archive.partly_stored(partition)));
+        failures.extend(archive.stored_failures(&ranges, |part| selection.includes(part, is_wanted)));
+        let gaps = archive.runs.gaps(&ranges).into_iter().map(describe_stored_gap);
 
-        let selected_ranges = contents.ranges();
-        let mut incomplete = archive.incomplete.clone();
-        incomplete.retain(|partition| selected_ranges.contains_key(partition));
-        let mut damage = archive.damage();
-        damage.extend(incomplete.iter().map(|partition| partly_stored(partition, &archive, &selection)));
-        // Salvaging accepts the damage: it is reported as a loss, and the partitions count as complete.
+        // Salvaging also restores the groups of the partitions that are only partly stored.
         if archive.is_salvaged {
-            losses.extend(damage);
             incomplete.clear();
-        } else {
-            failures.extend(damage);
         }
 
-        let schemas = (!archive.schemas.is_empty()).then(|| SourceSchemas::of_list(archive.schemas.clone()));
+        let schemas =
+            (!archive.runs.schemas.is_empty()).then(|| SourceSchemas::of_list(archive.runs.schemas.clone()));
         let mut source = Self::new(Origin::Archive(Box::new(archive)), contents, selection, schemas);
-        source.failures = failures;
+        source.add_failures(failures);
         source.incomplete = incomplete;
-        source.shortcomings = losses.into_iter().map(Difference::Loss).collect();
+        source.shortcomings = gaps.map(Difference::LossIfVerifying).collect();
         source.check_groups();
         Ok(source)
     }
@@ -63,26 +61,12 @@ impl Source {
         if let Some(archive) = self.archive() {
             observer.status(archive.summary());
             for (partition, range) in self.contents.ranges() {
-                let stored = archive.stored(&partition, &range);
+                let stored = archive.runs.stored(&partition, &range);
                 tally.count(&partition, (stored.records, stored.bytes));
             }
         }
         tally.report()
     }
-}
-
-/// Returns the failure for a partition whose records end before the offset that the last run had planned.
-fn partly_stored(partition: &TopicPartition, archive: &Archive, selection: &Selection) -> Failure {
-    let consequence = if archive.is_salvaged { "" } else { ", so its groups get no offsets" };
-    let amount = if archive.stored(partition, &(0..i64::MAX)).records == 0 {
-        "no intact record"
-    } else {
-        "only a part"
-    };
-    let message = format!("the archive has {amount} of {partition}{consequence}");
-    // For a verification, missing records are its finding, which has an exit code of its own.
-    let kind = if selection.verifies { Kind::Condition } else { Kind::Failed };
-    Failure { kind, ..Failure::new("INCOMPLETE", partition.to_string(), message) }
 }
 
 /// Returns the selected topics, partitions, configs and groups.

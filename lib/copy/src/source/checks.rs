@@ -1,8 +1,5 @@
 //! The side of the source in a comparison, and the reports about its records that clusters and archives share.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use kr_client::Client;
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_ops::error::OpsError;
@@ -15,7 +12,7 @@ use kr_wire::fetch::IsolationLevel;
 use super::Source;
 use crate::SCHEMAS_TOPIC;
 use crate::compare::{DigestLists, DigestStore, Rules, read_source};
-use crate::contents::{CompleteRun, Ranges, TOMBSTONE_RETENTION, is_compacted};
+use crate::contents::{CompleteRun, Ranges, is_compacted};
 use crate::convert::Purpose;
 use crate::losses::Difference;
 use crate::schemas::StrayIds;
@@ -126,25 +123,5 @@ impl Source {
         } else {
             warn_each(observer, topics.iter().map(|topic| format!("{}; {remedy}", message(topic))));
         }
-    }
-
-    /// Warns of the topics that could not be checked for missed tombstones, if they had fewer records than offsets.
-    pub(crate) fn warn_of_tombstones(
-        unchecked: &BTreeSet<Arc<str>>,
-        copied: &Ranges,
-        tally: &Tally,
-        observer: &mut dyn Observer,
-    ) {
-        let has_holes = |name: &&Arc<str>| {
-            let of_topic = copied.iter().filter(|(partition, _)| partition.topic == **name);
-            let offsets: u64 = of_topic.map(|(_, range)| length(range)).sum();
-            tally.topics.get(&***name).is_some_and(|topic| topic.records < offsets)
-        };
-        let warning = |name| {
-            format!(
-                "{name} may have lost tombstones if the last run is older than its {TOMBSTONE_RETENTION}; kr needs Read on the target to add them"
-            )
-        };
-        warn_each(observer, unchecked.iter().filter(has_holes).map(warning));
     }
 }

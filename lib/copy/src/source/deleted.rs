@@ -1,11 +1,13 @@
 //! Topics that the source deletes during a run. The target keeps their records, and the run does not fail.
 
+use std::collections::BTreeSet;
+
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::topic::lookup::is_unknown;
 
 use super::Source;
-use crate::affected::Affected;
+use crate::problems::Affected;
 use crate::tally::Tally;
 
 impl Source {
@@ -16,13 +18,13 @@ impl Source {
         tally: &mut Tally,
         observer: &mut dyn Observer,
     ) -> Vec<String> {
-        let mut failed = tally.affected.topics_of(&tally.failures);
+        let mut failed: BTreeSet<&str> = tally.problems.parts().filter_map(Affected::topic).collect();
         failed.retain(|name| self.contents.has_matched(name));
         // If the source does not answer, the failures stay.
         let deleted = self.deleted_among(&Vec::from_iter(failed)).await.unwrap_or_default();
 
         let still_exists = |part: &Affected| !deleted.iter().any(|name| part.topic() == Some(name.as_str()));
-        tally.failures.retain(|failure| tally.affected.may_concern(&failure.message, still_exists));
+        tally.problems.retain_parts(still_exists);
         let warning =
             |name| format!("topic \"{name}\" was deleted during the run; its copied records are kept");
         warn_each(observer, deleted.iter().map(warning));

@@ -5,9 +5,11 @@ use kr_client::{Error, ErrorCode};
 use kr_ops::error::Kind;
 use kr_ops::report::Failure;
 use kr_ops::topic::retention::TopicConfigs;
-use kr_text::count::counted;
 use kr_text::list::comma_separated;
 use kr_text::shell::{operand, option, word};
+
+use crate::losses::Loss;
+use crate::problems::Problem;
 
 /// Returns the advice for a target topic whose copy cannot continue. It may have records that the source no longer has.
 pub(super) fn repair_steps(topic: &str) -> String {
@@ -38,19 +40,18 @@ pub(super) fn other_records(topic: &str) -> Failure {
     Failure { kind: Kind::Refused, ..Failure::new("TARGET_NOT_EMPTY", topic, message).hint(hint) }
 }
 
-/// Returns the failure for a target whose source has got more partitions.
-pub(super) fn too_few_partitions(topic: &str, has: i32, needs: i32) -> Failure {
-    let message = format!("topic \"{topic}\" has {}, and its source {needs}", counted(has, "partition"));
+/// Returns the problem of a target whose source has got more partitions.
+pub(super) fn too_few_partitions(topic: &str, has: i32, needs: i32) -> Problem {
     let hint = format!(
         "repeat with --yes to add the partitions, or run `kr topic add-partitions {} {needs}`; both need Alter on the topic",
         operand(topic)
     );
-    Failure::new("TOO_FEW_PARTITIONS", topic, message).hint(hint)
+    Problem::from(Loss::TooFewPartitions { topic: topic.to_owned(), has, needs }).hint(hint)
 }
 
 /// Returns the failure for a target that gets no records, because it has too few partitions for them.
 pub(super) fn cannot_fit(topic: &str, has: i32, needs: i32) -> Failure {
-    let failure = too_few_partitions(topic, has, needs);
+    let failure = too_few_partitions(topic, has, needs).failure;
     let topic = operand(topic);
     let hint = format!(
         "run `kr topic add-partitions {topic} {needs}`; to keep fewer partitions, consume the source with -J, \
@@ -59,52 +60,23 @@ pub(super) fn cannot_fit(topic: &str, has: i32, needs: i32) -> Failure {
     Failure { message: format!("{}, so nothing was copied to it", failure.message), ..failure.hint(hint) }
 }
 
-/// Returns the failure for a target that lacks records that it has acknowledged.
-pub(super) fn lost_records(target: &TopicPartition) -> Failure {
-    Failure::new(
-        "TARGET_TRUNCATED",
-        target.to_string(),
-        format!("{target} has lost records that were copied to it"),
-    )
-    .hint(repair_steps(&target.topic))
-}
-
-/// Returns the failure for records that belong before those in the target.
-pub(super) fn older_records(target: &TopicPartition) -> Failure {
-    let message = format!(
-        "did not copy to {target}: it already has later records of the same source, and lacks earlier ones"
-    );
-    Failure::new("OLDER_RECORDS", target.to_string(), message)
-        .hint("restore the archives into a new topic, the oldest first")
-}
-
-/// Returns the difference for a source that has deleted all records that its target has.
-pub(super) fn unknown_gap(partition: &TopicPartition, start: i64) -> Failure {
-    let message = format!(
-        "records before offset {start} of {partition} may have been deleted before they were copied: the source and the target have no record in common"
-    );
-    Failure::new("RECORDS_DELETED", partition.to_string(), message)
-        .hint("keep the files of --progress-dir, or copy more often")
+/// Returns the problem of a target that lacks records that it has acknowledged.
+pub(super) fn lost_records(target: &TopicPartition) -> Problem {
+    Problem::from(Loss::TargetTruncated { target: target.clone() }).hint(repair_steps(&target.topic))
 }
 
 /// Returns the failure for a topic that the target does not create.
 pub(super) fn not_created(topic: &NewTopic, failure: Failure) -> Failure {
-    let named = topic.configs.keys().filter(|key| failure.message.contains(*key)).max_by_key(|key| key.len());
-    let hint = match (failure.code.map(ErrorCode), named) {
+    let hint = match failure.code.map(ErrorCode) {
         // A response was lost, or another client was faster. The next run examines the topic.
-        (Some(ErrorCode::TOPIC_ALREADY_EXISTS), _) => "run the command again".to_owned(),
-        (Some(ErrorCode::INVALID_CONFIG | ErrorCode::POLICY_VIOLATION), Some(key)) => {
-            format!("leave it out with {}, or replace it with -C", option("--exclude-config", key))
-        }
-        (Some(ErrorCode::INVALID_CONFIG | ErrorCode::POLICY_VIOLATION), None)
-            if !topic.configs.is_empty() =>
-        {
+        Some(ErrorCode::TOPIC_ALREADY_EXISTS) => "run the command again".to_owned(),
+        Some(ErrorCode::INVALID_CONFIG | ErrorCode::POLICY_VIOLATION) if !topic.configs.is_empty() => {
             format!(
-                "choose the replicas with -r, or leave configs out with --exclude-config: {}",
+                "choose the replicas with -r, replace configs with -C, or leave them out with --exclude-config: {}",
                 comma_separated(topic.configs.keys())
             )
         }
-        (Some(ErrorCode::INVALID_REPLICATION_FACTOR | ErrorCode::POLICY_VIOLATION), _) => {
+        Some(ErrorCode::INVALID_REPLICATION_FACTOR | ErrorCode::POLICY_VIOLATION) => {
             "choose the replicas with -r".to_owned()
         }
         _ => return failure,
@@ -112,8 +84,22 @@ pub(super) fn not_created(topic: &NewTopic, failure: Failure) -> Failure {
     failure.hint(hint)
 }
 
+/// Settings that can explain why a record is rejected.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct WriteLimits {
+    /// True if the target topic is compacted.
+    pub needs_keys: bool,
+    /// True if the client property `max.request.size` is set.
+    pub has_request_limit: bool,
+}
+
 /// Returns the failure for the record at a source offset, which the target has not accepted.
-pub(super) fn not_written(target: &TopicPartition, offset: i64, error: &Error) -> Failure {
+pub(super) fn not_written(
+    target: &TopicPartition,
+    offset: i64,
+    error: &Error,
+    limits: WriteLimits,
+) -> Failure {
     let mut failure = Failure::of(target.to_string(), error);
     failure.message = format!("stopped at offset {offset} of the source: {}", failure.message);
 
@@ -128,16 +114,17 @@ pub(super) fn not_written(target: &TopicPartition, offset: i64, error: &Error) -
             set("the target limits timestamps", &configs)
                 + "; before Kafka 3.6, set message.timestamp.difference.max.ms"
         }
-        Some(ErrorCode::MESSAGE_TOO_LARGE) if failure.message.contains("max.request.size") => {
-            "raise the client property max.request.size, or compress the records with -z".to_owned()
-        }
+        Some(ErrorCode::MESSAGE_TOO_LARGE) if limits.has_request_limit => set(
+            "raise max.request.size, or compress the records with -z; if the limit is that of the target",
+            "max.message.bytes=BYTES",
+        ),
         Some(ErrorCode::MESSAGE_TOO_LARGE) => {
             set("the record is larger than the target allows", "max.message.bytes=BYTES")
         }
         Some(ErrorCode::RECORD_LIST_TOO_LARGE) => {
             set("the record is larger than a segment of the target", "segment.bytes=BYTES")
         }
-        Some(ErrorCode::INVALID_RECORD | ErrorCode::CORRUPT_MESSAGE) if failure.message.contains("key") => {
+        Some(ErrorCode::INVALID_RECORD | ErrorCode::CORRUPT_MESSAGE) if limits.needs_keys => {
             set("a compacted topic accepts no record without a key", "cleanup.policy=delete retention.ms=-1")
                 + " and restore both configs"
         }
@@ -157,4 +144,20 @@ pub(super) fn not_written(target: &TopicPartition, offset: i64, error: &Error) -
         _ => "the same command continues there, without a gap or a duplicate".to_owned(),
     };
     failure.hint(hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::contents::partition_of;
+
+    #[test]
+    fn advice_on_keys_depends_on_compaction_and_not_on_the_name_of_the_topic() {
+        let error = Error::broker("write to keycloak-0", ErrorCode::INVALID_RECORD, None);
+        for needs_keys in [false, true] {
+            let limits = WriteLimits { needs_keys, has_request_limit: false };
+            let hint = not_written(&partition_of("keycloak", 0), 0, &error, limits).hint.unwrap();
+            assert_eq!(hint.contains("cleanup.policy=delete"), needs_keys, "{hint}");
+        }
+    }
 }

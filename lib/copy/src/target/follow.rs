@@ -173,14 +173,14 @@ impl ClusterCopy {
         let topic = &self.topics[name];
         let described = self.source.contents.topics.get_mut(name)?;
         let missing = described.offsets.split_off(&topic.partitions);
-        let failure = too_few_partitions(&topic.name, topic.partitions, described.partitions);
+        let problem = too_few_partitions(&topic.name, topic.partitions, described.partitions);
 
         if missing.values().any(|offsets| !offsets.is_empty()) {
-            self.tally.failures.push(failure);
+            self.tally.problems.push(problem);
             return None;
         }
         // A comparison reports the number of partitions itself.
-        (!missing.is_empty() && !self.tally.verifies).then_some(Difference::Harmless(failure))
+        (!missing.is_empty() && !self.tally.verifies).then_some(Difference::Harmless(problem.failure))
     }
 
     /// Returns the planned changes as steps for the review.

@@ -59,7 +59,7 @@ impl ClusterCopy {
         let ids: Vec<String> = changeable.keys().cloned().collect();
         for denied in failures(kr_ops::denied::groups(&self.client, &ids, AclOperation::Read, VERB).await) {
             changeable.remove(&denied.target);
-            self.tally.failures.push(denied);
+            self.tally.problems.push(denied);
         }
 
         let translated = self.translate()?;
@@ -159,7 +159,7 @@ impl ClusterCopy {
             format!("{message}: confirmation required, but there is no terminal"),
         );
         let hint = "check it with --dry-run, then repeat with --yes";
-        self.tally.failures.push(Failure { kind: Kind::Refused, ..failure.hint(hint) });
+        self.tally.problems.push(Failure { kind: Kind::Refused, ..failure.hint(hint) });
         None
     }
 }

@@ -59,7 +59,7 @@ impl ClusterCopy {
         existing.retain(|_, group| group.state.is_some());
         let (mut offsets, unreadable) = offsets_of(&self.client, &existing).await;
         found.retain(|id, _| unreadable.iter().all(|failure| failure.target != *id));
-        self.tally.failures.extend(refused.into_iter().chain(unreadable));
+        self.tally.problems.extend(refused.into_iter().chain(unreadable));
         found
             .into_iter()
             .map(|(id, group)| (id.clone(), (group, offsets.remove(&id).unwrap_or_default())))
@@ -193,7 +193,7 @@ impl ClusterCopy {
                 "did not move group \"{id}\": the target has changed since the review, so the group would skip {unread}"
             );
             let failure = Failure::new(NOT_CONFIRMED, id, message).hint("copy again to review that");
-            self.tally.failures.push(Failure { kind: Kind::Refused, ..failure });
+            self.tally.problems.push(Failure { kind: Kind::Refused, ..failure });
         }
         Ok(())
     }
@@ -256,7 +256,7 @@ impl ClusterCopy {
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
         let sent = commit::send(&self.client, changes, observer).await?;
-        self.tally.failures.extend(sent.failures);
+        self.tally.problems.extend(sent.failures);
         let rows = sent.items.iter().chain(unchanged);
         let set = rows.map(|row| ((&*row.group, &*row.topic, row.partition), row.new)).collect_map();
         for topic in self.tally.topics.values_mut() {

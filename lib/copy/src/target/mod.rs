@@ -44,6 +44,7 @@ use self::progress::{Entry, PartitionProgress};
 use self::topics::TargetTopic;
 use crate::compare::Rules;
 use crate::contents::{Ranges, is_compacted, partition_of};
+use crate::losses::Loss;
 use crate::schemas::SchemaCopy;
 use crate::source::Source;
 use crate::tally::{Tally, TopicCopy, length};
@@ -190,7 +191,7 @@ impl ClusterCopy {
         self.topics.remove(name);
         let schemas = self.source.converter.schemas.as_mut().and_then(|schemas| schemas.target.as_mut());
         schemas.into_iter().for_each(|schemas| schemas.leave_out(name));
-        self.tally.failures.push(Failure { target: name.to_owned(), ..failure });
+        self.tally.problems.push(Failure { target: name.to_owned(), ..failure });
     }
 
     /// Returns the source offsets that are left to copy.
@@ -263,7 +264,8 @@ impl ClusterCopy {
             target_configs: topic.planned_configs(),
         };
         if let Some(archive) = self.source.archive() {
-            let stored: Vec<_> = left.map(|(partition, range)| archive.stored(partition, range)).collect();
+            let stored: Vec<_> =
+                left.map(|(partition, range)| archive.runs.stored(partition, range)).collect();
             copied.oldest_ms = stored.iter().filter_map(|stored| stored.oldest_ms).min();
             copied.newest_ms = stored.iter().filter_map(|stored| stored.newest_ms).max();
             copied.restored_bytes = stored.iter().map(|stored| stored.bytes as i64).max();
@@ -273,16 +275,16 @@ impl ClusterCopy {
 
     /// Returns the planned or copied topics, with all failures so far.
     pub fn report(&self) -> Report<TopicCopy> {
-        let mut report = self.tally.report();
+        let mut problems = self.tally.problems.clone();
         // The source reports its losses without knowing the target, on which the repair depends.
-        for failure in report.failures.iter_mut().filter(|failure| failure.name == "SOURCE_TRUNCATED") {
-            let partition =
-                self.tally.failed.iter().find(|partition| partition.to_string() == failure.target);
-            if let Some(topic) = partition.and_then(|partition| self.topics.get(&*partition.topic)) {
-                failure.hint = Some(repair_steps(&topic.name));
+        for problem in problems.iter_mut() {
+            if let Some(Loss::SourceTruncated { partition, .. }) = problem.loss.as_deref()
+                && let Some(topic) = self.topics.get(&*partition.topic)
+            {
+                problem.failure.hint = Some(repair_steps(&topic.name));
             }
         }
-        report
+        Report { failures: problems.to_failures(), ..self.tally.report() }
     }
 
     /// Makes the copy. A topic, partition or group that fails does not stop the others.
@@ -312,7 +314,7 @@ impl ClusterCopy {
 
         warn_each(observer, self.source.converter.schemas.iter().flat_map(SchemaCopy::warnings));
         if !self.tally.verifies {
-            Source::warn_of_tombstones(&self.unchecked_for_tombstones, &ranges, &self.tally, observer);
+            self.report_unchecked_tombstones(&ranges);
             self.source.report_stray_ids(self.has_registry, &mut self.tally, observer).await;
         }
 

@@ -80,7 +80,7 @@ impl ClusterCopy {
         seen.topics.retain(|name, _| matched.names.contains(name));
         for name in &matched.names {
             // After a failure, a topic that is not in the contents may be unreadable instead. It then stays new.
-            let is_excluded = !contents.topics.contains_key(name) && self.tally.failures.is_empty();
+            let is_excluded = !contents.topics.contains_key(name) && self.tally.problems.is_empty();
             if is_first_run || is_excluded {
                 seen.topics.entry(name.clone()).or_default();
             }

@@ -15,7 +15,7 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::ProducerId;
 
 use super::ClusterCopy;
-use super::failures::{lost_records, older_records, other_records, repair_steps, unknown_gap};
+use super::failures::{lost_records, other_records, repair_steps};
 use super::progress::{Entry, PartitionProgress};
 use crate::batch::{count_of, take_first};
 use crate::compare::{
@@ -24,8 +24,9 @@ use crate::compare::{
 };
 use crate::contents::{Ranges, partition_of};
 use crate::convert::Purpose;
-use crate::losses::{Difference, is_purged, truncated};
-use crate::tally::length;
+use crate::losses::{Difference, Loss, is_purged};
+use crate::problems::Problem;
+use crate::tally::{Tally, length};
 
 /// Origin of the records in a target that the progress does not explain.
 enum UnknownRecords {
@@ -73,12 +74,12 @@ impl ClusterCopy {
         }
         warn_each(observer, warnings);
         self.warn_of_tail_gaps(observer);
-        self.warn_of_unknown_starts(observer);
+        self.check_moved_starts();
         Ok(())
     }
 
-    /// Warns of the partitions in which an earlier run has left no record that shows where a moving `--offset` was then.
-    fn warn_of_unknown_starts(&self, observer: &mut dyn Observer) {
+    /// Reports the partitions in which an earlier run has left no record that shows where a moving `--offset` was then.
+    fn check_moved_starts(&mut self) {
         let selection = &self.source.selection;
         if !selection.has_moving_start() || selection.tail.is_some() {
             return;
@@ -89,14 +90,11 @@ impl ClusterCopy {
                 && self.logs[partition].is_empty()
                 && self.selected(partition).start > 0
         };
-        let warnings = self.ranges().into_keys().filter(is_unknown).map(|partition| {
-            format!(
-                "{partition} starts at offset {}, and may have a gap: --offset has moved since an earlier run, whose \
-                 progress file is missing",
-                self.selected(&partition).start
-            )
-        });
-        warn_each(observer, warnings);
+        let unknown: Vec<_> = self.ranges().into_keys().filter(is_unknown).collect();
+        for partition in unknown {
+            let start = self.selected(&partition).start;
+            self.tally.problems.push(Loss::MovedStart { partition, start });
+        }
     }
 
     fn warn_of_tail_gaps(&self, observer: &mut dyn Observer) {
@@ -120,7 +118,7 @@ impl ClusterCopy {
             extra.extend(indexes.map(|index| partition_of(name, index)));
         }
 
-        for (partition, log) in self.locate(extra, IsolationLevel::ReadUncommitted).await {
+        for (partition, log) in self.locate(extra).await {
             self.topic_mut(&partition).has_other_records |= !log.is_empty();
         }
         self.drop_topics_with_other_records();
@@ -161,7 +159,7 @@ impl ClusterCopy {
         }
         // A target that has deleted nothing has never had the older records, and they cannot go before its first one.
         if wants_older_records && log.start == 0 {
-            self.tally.fail(partition.clone(), older_records(&target));
+            self.tally.fail(partition.clone(), Loss::OlderRecords { target });
             return None;
         }
 
@@ -182,11 +180,20 @@ impl ClusterCopy {
         oldest_ms.is_some_and(|ms| retention.is_overdue(ms, jiff::Timestamp::now().as_millisecond()))
     }
 
-    /// Returns the offsets that the targets of source partitions have now.
-    pub(super) async fn locate(
-        &mut self,
+    /// Returns the offsets that the targets of source partitions have now. Gives up those that do not answer.
+    async fn locate(&mut self, partitions: Vec<TopicPartition>) -> Ranges {
+        let mut tally = Tally::default();
+        let logs = self.read_log_bounds(partitions, IsolationLevel::ReadUncommitted, &mut tally).await;
+        self.tally.add_problems_of(tally);
+        logs
+    }
+
+    /// Like [`Self::locate`], but notes the failures in another tally.
+    pub(super) async fn read_log_bounds(
+        &self,
         partitions: Vec<TopicPartition>,
         isolation: IsolationLevel,
+        tally: &mut Tally,
     ) -> Ranges {
         let specs =
             |spec| partitions.iter().map(|partition| (self.target_of(partition), spec)).collect::<Vec<_>>();
@@ -206,7 +213,7 @@ impl ClusterCopy {
             match results.map(|result| result.map(|found| found.offset.map_or(0, |offset| offset.0))) {
                 [Ok(start), Ok(end)] => drop(logs.insert(partition, start..end.max(start))),
                 [Err(error), _] | [_, Err(error)] => {
-                    self.tally.fail(partition, Failure::of(target.to_string(), &error))
+                    tally.fail(partition, Failure::of(target.to_string(), &error))
                 }
             }
         }
@@ -221,7 +228,7 @@ impl ClusterCopy {
     ) -> Result<(), OpsError> {
         // Offsets of the targets that the progress does not explain, by source partition.
         let mut unknown = Ranges::new();
-        for (partition, log) in self.locate(partitions, IsolationLevel::ReadUncommitted).await {
+        for (partition, log) in self.locate(partitions).await {
             self.logs.insert(partition.clone(), log.clone());
             if let Some(offsets) = self.resume_by_offsets(&partition, log) {
                 unknown.insert(partition, offsets);
@@ -455,7 +462,8 @@ impl ClusterCopy {
         let first = digests.store.first(digests.source)?;
         let was_quiet = first.is_none_or(|record| !half.is_overdue(record.timestamp, now_ms));
 
-        let failure = unknown_gap(partition, digests.source.start);
+        let failure =
+            Loss::UnknownGap { partition: partition.clone(), start: digests.source.start }.describe();
         Ok(if have_copies_expired && was_quiet {
             Difference::Harmless(failure)
         } else {
@@ -470,7 +478,7 @@ impl ClusterCopy {
         partition: &TopicPartition,
         digests: PartitionDigests<'_>,
         comparison: &Comparison,
-    ) -> Result<UnknownRecords, Box<Failure>> {
+    ) -> Result<UnknownRecords, Box<Problem>> {
         let Pairing { equal, source: only_in_source, own: only_in_copy, .. } = &comparison.pairing;
         let lacks_inner_records = only_in_source.between.count > 0;
 
@@ -492,36 +500,37 @@ impl ClusterCopy {
 
         let has_diverged = only_in_copy.after.count > 0 && only_in_source.after.count > 0;
         if has_diverged
-            && let Some(failure) = self.divergence_failure(partition, digests, &comparison.pairing, &rules)
+            && let Some(loss) = self.loss_by_divergence(partition, digests, &comparison.pairing, &rules)
         {
-            return Err(Box::new(failure));
+            return Err(Box::new(loss.into()));
         }
         Ok(UnknownRecords::Copies)
     }
 
-    /// Returns the failure for a source and its copy that have different records after the last common one. There is none
+    /// Returns the loss of a source and its copy that have different records after the last common one. There is none
     /// if the source may have compacted or deleted the originals.
-    fn divergence_failure(
+    fn loss_by_divergence(
         &self,
         partition: &TopicPartition,
         PartitionDigests { source, target, .. }: PartitionDigests<'_>,
         pairing: &Pairing,
         rules: &Rules,
-    ) -> Option<Failure> {
+    ) -> Option<Loss> {
         let source_ends_in_past = self.source.archive().is_some() || rules.has_stop;
         let is_source_older = !target.has_append_time && source.newest_own < target.newest_own;
         if source_ends_in_past && is_source_older {
-            return Some(older_records(&self.target_of(partition)));
+            return Some(Loss::OlderRecords { target: self.target_of(partition) });
         }
         if rules.is_source_compacted {
             return None;
         }
 
-        match pairing.mapping.end() {
-            Some((source_end, _)) => Some(truncated(partition, source_end)),
-            None if self.has_deleted_originals(partition, source) => None,
-            None => Some(truncated(partition, self.progress(partition).map_or(0, |known| known.next))),
-        }
+        let offset = match pairing.mapping.end() {
+            Some((source_end, _)) => source_end,
+            None if self.has_deleted_originals(partition, source) => return None,
+            None => self.progress(partition).map_or(0, |known| known.next),
+        };
+        Some(Loss::SourceTruncated { partition: partition.clone(), offset })
     }
 
     /// Returns true if the compared records of a source start after the offset at which its progress continues.

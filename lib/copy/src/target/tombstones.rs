@@ -2,21 +2,22 @@
 
 use kr_client::admin::TopicPartition;
 use kr_ops::error::OpsError;
-use kr_ops::observer::{Observer, warn_each};
-use kr_text::count::counted;
+use kr_ops::observer::Observer;
 use kr_wire::fetch::IsolationLevel;
 
 use super::ClusterCopy;
 use super::progress::Entry;
 use crate::contents::Ranges;
+use crate::losses::Loss;
+use crate::problems::Affected;
 use crate::reader::{Input, consumer_of};
-use crate::tombstones::{UndeletedValues, ranges_of, read_missed};
+use crate::tally::{Tally, length};
+use crate::tombstones::{TombstonePlan, UndeletedValues, ranges_of, read_missed};
 
 impl ClusterCopy {
     /// Compares the compacted partitions that may have lost tombstones since the last run, and plans to add those.
     ///
-    /// A key is deleted only if the progress shows that the source had its value. Without that, the source may never have
-    /// had the key, or may have lost it in a truncation that nothing records.
+    /// The tombstones need no confirmation: no later run could add them once this one has passed their offsets.
     pub(super) async fn plan_tombstones(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         let partitions = self.may_lack_tombstones();
         if partitions.is_empty() {
@@ -24,44 +25,21 @@ impl ClusterCopy {
         }
 
         // A target that cannot be read is still copied to, so the failures of this comparison are discarded.
-        let tally = std::mem::take(&mut self.tally);
-        let compared = self.compare_records(partitions.clone(), partitions.clone(), observer).await;
-        self.tally = tally;
-        let compared = compared?;
+        let compared = self
+            .compare_records(partitions.clone(), partitions.clone(), &mut Tally::default(), observer)
+            .await?;
 
-        let noted = self.noted_copies()?;
+        let mut noted = self.noted_copies()?;
         let mut undeleted = UndeletedValues::new();
-        let mut warnings = Vec::new();
         for partition in &partitions {
             let Some(found) = compared.get(partition) else {
                 self.unchecked_for_tombstones.insert(partition.topic.clone());
                 continue;
             };
-            let is_noted = |offset: &i64| noted.get(partition).is_some_and(|noted| noted.has_target(*offset));
-            let (mut deleted, unexplained): (Vec<i64>, Vec<i64>) =
-                found.comparison.undeleted.iter().copied().partition(is_noted);
-
-            let target = self.target_of(partition);
-            if !unexplained.is_empty() {
-                warnings.push(format!(
-                    "{target} keeps {} that the source lacks: no progress file tells a deletion from a loss, or from a key \
-                     that the source never had",
-                    counted(unexplained.len(), "key")
-                ));
-            }
-
-            // The tombstones need no confirmation: no later run could add them once this one has passed their offsets.
-            if deleted.len() > found.free_offsets {
-                warnings.push(format!(
-                    "{target} keeps {} that the source has deleted: an earlier run has passed the offsets of the \
-                     tombstones; delete such a key in the source once more, and copy again",
-                    counted(deleted.len() - found.free_offsets, "key")
-                ));
-                deleted.truncate(found.free_offsets);
-            }
-            undeleted.insert(target, deleted);
+            let plan = TombstonePlan::new(&found.stale_keys, &noted.remove(partition).unwrap_or_default());
+            self.report_kept_keys(partition, &plan);
+            undeleted.insert(self.target_of(partition), plan.deleted_values);
         }
-        warn_each(observer, warnings);
 
         // The comparison has only the offsets of these values, so the records are read from the target.
         let consumer = consumer_of(&self.client, &ranges_of(&undeleted), IsolationLevel::ReadCommitted);
@@ -72,6 +50,31 @@ impl ClusterCopy {
             }
         }
         Ok(())
+    }
+
+    fn report_kept_keys(&mut self, partition: &TopicPartition, plan: &TombstonePlan) {
+        let target = self.target_of(partition);
+        if plan.unexplained > 0 {
+            let loss = Loss::UnexplainedKeys { target: target.clone(), count: plan.unexplained };
+            self.tally.problems.push_for(partition.into(), loss);
+        }
+        if plan.without_offset > 0 {
+            self.tally
+                .problems
+                .push_for(partition.into(), Loss::UndeletedKeys { target, count: plan.without_offset });
+        }
+    }
+
+    /// Reports the topics that could not be checked for missed tombstones, if they had fewer records than offsets.
+    pub(super) fn report_unchecked_tombstones(&mut self, copied: &Ranges) {
+        for name in &self.unchecked_for_tombstones {
+            let of_topic = copied.iter().filter(|(partition, _)| partition.topic == *name);
+            let offsets: u64 = of_topic.map(|(_, range)| length(range)).sum();
+            if self.tally.topics.get(&**name).is_some_and(|topic| topic.records < offsets) {
+                let loss = Loss::UncheckedTombstones { topic: name.to_string() };
+                self.tally.problems.push_for(Affected::Topic(name.to_string()), loss);
+            }
+        }
     }
 
     fn may_lack_tombstones(&self) -> Vec<TopicPartition> {
@@ -97,10 +100,15 @@ impl ClusterCopy {
     /// Notes the compacted partitions that this run has copied to their end. The next run need not compare them for a while.
     pub(super) fn record_complete_partitions(&mut self, ranges: &Ranges) {
         for (partition, range) in ranges.iter().filter(|(_, range)| !range.is_empty()) {
+            // The next run must find the keys that stay, too.
+            if self.tally.problems.parts().any(|part| *part == Affected::from(partition)) {
+                continue;
+            }
+
             let index = partition.partition.0;
             let complete_run = match self.source.archive() {
                 _ if self.source.selection.stop.is_some() => None,
-                Some(archive) => archive.history.complete_runs.get(partition).copied(),
+                Some(archive) => archive.runs.history.complete_runs.get(partition).copied(),
                 None => self.source.contents.complete_run(&partition.topic),
             };
             if complete_run.is_some()

@@ -236,7 +236,7 @@ impl ClusterCopy {
                 configs,
             });
             topic.progress.restart(None);
-            self.tally.failures.extend(described.missing_configs(source));
+            self.tally.problems.extend(described.missing_configs(source));
         }
         self.validate(sources.to_vec(), observer).await
     }

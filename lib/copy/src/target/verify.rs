@@ -16,15 +16,15 @@ use super::ClusterCopy;
 use crate::compare::{Comparison, DigestLists, DigestStore, PartitionDigests, Rules, read_target};
 use crate::contents::partition_of;
 use crate::mapping::Mapping;
-use crate::tally::length;
+use crate::tally::{Tally, length};
+use crate::tombstones::StaleKeys;
 
 /// Result for the records of one partition.
 pub(super) struct ComparedPartition {
     pub comparison: Comparison,
     /// True if the target has replaced timestamps.
     has_append_time: bool,
-    /// Number of the offsets left to copy at which the source has no record. Counted only if tombstones were missed.
-    pub free_offsets: usize,
+    pub stale_keys: StaleKeys,
 }
 
 impl ClusterCopy {
@@ -34,13 +34,16 @@ impl ClusterCopy {
         let offsets = self.read_group_offsets().await?;
         let selected: Vec<_> = self.ranges().into_keys().collect();
         let existing = if self.options.only_compares { self.existing_partitions() } else { selected.clone() };
-        let compared = self.compare_records(selected, existing, observer).await?;
+        let mut reading = Tally::default();
+        reading.verifies = true;
+        let compared = self.compare_records(selected, existing, &mut reading, observer).await?;
+        self.tally.add_problems_of(reading);
         self.source.drop_failures_of_deleted_topics(&mut self.tally, observer).await;
 
         let mut replaced_times = BTreeSet::new();
         for (partition, ComparedPartition { comparison, has_append_time, .. }) in &compared {
             self.tally.count_verified(partition, comparison.pairing.equal);
-            self.tally.failures.extend(comparison.failures(partition));
+            self.tally.problems.extend(comparison.failures(partition));
             if *has_append_time {
                 replaced_times.insert(&*partition.topic);
             }
@@ -61,19 +64,21 @@ impl ClusterCopy {
     }
 
     /// Compares the `selected` source partitions. Those that are not `existing` in the target count as empty there.
+    /// Those that cannot be read fail in `tally`.
     pub(super) async fn compare_records(
         &mut self,
         selected: Vec<TopicPartition>,
         existing: Vec<TopicPartition>,
+        tally: &mut Tally,
         observer: &mut dyn Observer,
     ) -> Result<BTreeMap<TopicPartition, ComparedPartition>, OpsError> {
         let mut noted = self.noted_copies()?;
         let mut store = DigestStore::new(&self.source.selection.temp_dir);
-        let mut targets = self.read_targets(existing, &noted, &mut store, observer).await?;
+        let mut targets = self.read_targets(existing, &noted, &mut store, tally, observer).await?;
 
-        let readable = selected.into_iter().filter(|partition| !self.tally.failed.contains(partition));
+        let readable = selected.into_iter().filter(|partition| !tally.failed.contains(partition));
         let ranges = readable.map(|partition| (partition.clone(), self.selected(&partition))).collect_map();
-        let sources = self.source.read_to_verify(ranges, &mut store, &mut self.tally, observer).await?;
+        let sources = self.source.read_to_verify(ranges, &mut store, tally, observer).await?;
 
         let now_ms = jiff::Timestamp::now().as_millisecond();
         let left = self.ranges();
@@ -97,7 +102,12 @@ impl ClusterCopy {
                 store.for_each(&source, |record| records += usize::from(left.contains(&record.offset)))?;
                 free_offsets = (length(left) as usize).saturating_sub(records);
             }
-            compared.insert(partition, ComparedPartition { comparison, has_append_time, free_offsets });
+            let stale_keys = StaleKeys {
+                count: comparison.deleted_keys(),
+                values: comparison.undeleted.clone(),
+                free_offsets,
+            };
+            compared.insert(partition, ComparedPartition { comparison, has_append_time, stale_keys });
         }
         Ok(compared)
     }
@@ -121,9 +131,10 @@ impl ClusterCopy {
         partitions: Vec<TopicPartition>,
         noted: &BTreeMap<TopicPartition, Mapping>,
         store: &mut DigestStore,
+        tally: &mut Tally,
         observer: &mut dyn Observer,
     ) -> Result<DigestLists, OpsError> {
-        let logs = self.locate(partitions, IsolationLevel::ReadCommitted).await;
+        let logs = self.read_log_bounds(partitions, IsolationLevel::ReadCommitted, tally).await;
         let sources = logs.keys().map(|source| (self.target_of(source), source.clone())).collect_map();
         let ranges =
             sources.iter().map(|(target, source)| (target.clone(), logs[source].clone())).collect_map();
@@ -144,7 +155,7 @@ impl ClusterCopy {
             let source = sources[&target].clone();
             match list {
                 Ok(list) => drop(targets.insert(source, list)),
-                Err(error) => self.tally.fail(source, Failure::of(target.to_string(), &error)),
+                Err(error) => tally.fail(source, Failure::of(target.to_string(), &error)),
             }
         }
         Ok(targets)

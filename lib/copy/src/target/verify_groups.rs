@@ -188,7 +188,7 @@ impl ClusterCopy {
 
         // A group that does not exist has no offsets, which the comparison reports.
         unreadable.retain(|failure| failure.unknown.is_none() && groups.contains_key(&failure.target));
-        self.tally.failures.extend(unreadable);
+        self.tally.problems.extend(unreadable);
         Ok(found)
     }
 
@@ -200,7 +200,7 @@ impl ClusterCopy {
 
         let (listed, unasked) = self.client.list_groups().await?;
         for (broker, error) in &unasked {
-            self.tally.failures.push(Failure::of(format!("broker {broker}"), error));
+            self.tally.problems.push(Failure::of(format!("broker {broker}"), error));
         }
         Ok(listed
             .into_iter()

@@ -18,12 +18,13 @@ use kr_ops::report::Failure;
 use tokio::sync::mpsc;
 
 use super::ClusterCopy;
-use super::failures::{lost_records, not_written, other_records};
+use super::failures::{WriteLimits, lost_records, not_written, other_records};
 use super::progress::{Entry, ProgressFile};
 use super::topics::TargetTopic;
 use crate::batch::{Piece, Run, take_first};
-use crate::contents::Ranges;
+use crate::contents::{Ranges, is_compacted};
 use crate::convert::Purpose;
+use crate::problems::Problem;
 use crate::reader::{ReadStep, Reader};
 use crate::tally::Tally;
 
@@ -38,6 +39,7 @@ const CONFLICT_PAUSE: Duration = Duration::from_millis(200);
 #[derive(Debug)]
 struct PartitionWriter {
     target: TopicPartition,
+    limits: WriteLimits,
     start: Sequence,
     /// Source offsets of the records without a result.
     runs: VecDeque<Run>,
@@ -46,7 +48,7 @@ struct PartitionWriter {
     /// Source offset before which everything has been read.
     read_end: i64,
     /// Reason why the partition gets no further records.
-    failure: Option<Failure>,
+    failure: Option<Problem>,
 }
 
 impl PartitionWriter {
@@ -102,7 +104,7 @@ impl PartitionWriter {
         let partition = self.target.partition.0;
         let expected = progress.state.partitions[&partition].target_end;
         let failure = match result {
-            Err(error) => Some(not_written(&self.target, runs[0].0, error)),
+            Err(error) => Some(not_written(&self.target, runs[0].0, error, self.limits).into()),
             Ok(offset) => {
                 // The broker may no longer know the offset of a duplicate.
                 let target = offset.map_or(expected, |offset| offset.0);
@@ -112,7 +114,7 @@ impl PartitionWriter {
                 } else if target > expected && !appends {
                     let message = format!("stopped copying to {}: another client writes to it", self.target);
                     let failure = Failure { message, ..other_records(&self.target.topic) };
-                    Some(failure.hint("stop that client, then continue with --append"))
+                    Some(failure.hint("stop that client, then continue with --append").into())
                 } else {
                     None
                 }
@@ -201,7 +203,7 @@ impl Round {
     }
 
     /// Returns the source partitions that the target has stopped, with the reasons.
-    fn into_failures(self) -> Vec<(TopicPartition, Failure)> {
+    fn into_failures(self) -> Vec<(TopicPartition, Problem)> {
         self.writers.into_iter().filter_map(|(source, writer)| Some((source, writer.failure?))).collect()
     }
 }
@@ -238,14 +240,14 @@ impl ClusterCopy {
     pub(super) async fn write_records(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         for round in 0..=CONFLICTS_MAX {
             let mut conflicts = BTreeMap::new();
-            for (partition, failure) in self.write_round(observer).await? {
-                if let Some(conflict) = Conflict::of(&failure)
+            for (partition, problem) in self.write_round(observer).await? {
+                if let Some(conflict) = Conflict::of(&problem.failure)
                     && round < CONFLICTS_MAX
                 {
                     let rejected_sequence = self.progress(&partition).map(|known| known.sequence);
                     conflicts.insert(partition, (conflict, rejected_sequence));
                 } else {
-                    self.tally.fail(partition, failure);
+                    self.tally.fail(partition, problem);
                 }
             }
             if conflicts.is_empty() {
@@ -293,8 +295,13 @@ impl ClusterCopy {
             let start = known.sequence.unwrap_or(mark.sequence_at(known.target_end));
             self.record(partition, Entry::producer(index, start));
             self.record_leader_epoch(partition);
+            let limits = WriteLimits {
+                needs_keys: is_compacted(&self.topics[&*partition.topic].configs),
+                has_request_limit: self.client.options().request_max_bytes.is_some(),
+            };
             let writer = PartitionWriter {
                 target: self.target_of(partition),
+                limits,
                 start,
                 runs: VecDeque::new(),
                 batches: VecDeque::new(),
@@ -312,7 +319,7 @@ impl ClusterCopy {
     async fn write_round(
         &mut self,
         observer: &mut dyn Observer,
-    ) -> Result<Vec<(TopicPartition, Failure)>, OpsError> {
+    ) -> Result<Vec<(TopicPartition, Problem)>, OpsError> {
         let ranges = self.ranges();
         let mut round = Round::new(self.start_writers(&ranges)?);
         let of_new_topics =
