@@ -396,6 +396,15 @@ pub struct SupersededSchema {
     pub was_deleted: bool,
 }
 
+/// Numbers of partitions on both sides of a copy.
+#[derive(Clone, Copy, Debug)]
+pub struct PartitionCounts {
+    /// Number in the source.
+    pub source: i32,
+    /// Number in the target.
+    pub target: i32,
+}
+
 /// Topic that gets copied records.
 #[derive(Clone, Debug)]
 pub struct CopiedTopic {
@@ -411,6 +420,8 @@ pub struct CopiedTopic {
     pub newest_ms: Option<i64>,
     /// Number of tombstones that are added, because compaction has removed them from the source.
     pub missed_tombstones: usize,
+    /// Present if the records may have keys, and the two topics place keys differently.
+    pub misplaced_keys: Option<PartitionCounts>,
     /// Size of the largest partition, if the records come from an archive.
     pub restored_bytes: Option<i64>,
     /// Effective configs in the source, as far as they are known.

@@ -107,7 +107,9 @@ fn records_are_copied_although_the_target_rejects_a_change() {
     clusters.produce("orders -c old -p 1", 10..11);
     clusters
         .done("dev fault add --name new --from kr --api IncrementalAlterConfigs --error POLICY_VIOLATION");
-    clusters.says(&format!("{COPY} --verify --yes"), 3, &["deletes records earlier than its source"]);
+    for option in ["", "--verify"] {
+        clusters.says(&format!("{COPY} --yes {option}"), 3, &["deletes records earlier than its source"]);
+    }
     assert_eq!(clusters.values("orders -c new -p 1"), "10");
 }
 

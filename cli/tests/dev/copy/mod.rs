@@ -211,7 +211,11 @@ fn deleted_and_changed_records_are_reported() {
     );
     assert_eq!(clusters.values("orders -c new"), "2 3 7 8 9");
     clusters.done("topic trim orders -c new -p 0 --to 3 --yes");
-    clusters.says(&format!("{copy} --verify"), 3, &["1 record missing in the target, first at offset 7"]);
+    clusters.says(
+        &format!("{copy} --verify --yes"),
+        3,
+        &["1 record missing in the target, first at offset 7"],
+    );
     clusters.done("topic delete orders -c new --yes");
     assert_eq!(clusters.item(&format!("{copy} --verify"))["verified"], 3);
 }

@@ -159,7 +159,7 @@ fn loss_in_the_source_is_repaired_by_the_hint() {
 fn first_copy_that_cannot_fit_writes_nothing_unless_it_may_add_partitions() {
     let clusters = Clusters::with_orders("");
     clusters.produce("orders -c old -p 1", 10..11);
-    clusters.done("topic create small -c old -p 1");
+    clusters.done("topic create small -c old -p 1 -C retention.ms=-1");
     clusters.says("copy orders -c old --as small", 3, &["nothing was copied", "--ignore partition"]);
     assert_eq!(clusters.values("small -c old"), "");
     assert_eq!(clusters.item("copy orders -c old --as small -p 0")["records"], 8);

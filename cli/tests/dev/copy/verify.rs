@@ -152,7 +152,7 @@ fn partial_run_or_raised_retention_hides_no_missed_tombstone() {
         }
     }
     clusters.done("topic config set users delete.retention.ms=1d -c old --yes");
-    lines("raised").iter().for_each(|line| clusters.says(line, 0, &["gets 1 tombstone"]));
+    lines("raised").iter().for_each(|line| clusters.says(&format!("{line} --yes"), 0, &["gets 1 tombstone"]));
 }
 
 #[test]

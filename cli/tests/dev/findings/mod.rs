@@ -106,7 +106,7 @@ fn play(scene: &str) {
 #[test]
 fn every_kind_of_finding_has_a_case_and_a_healthy_neighbour() {
     let mut covered = BTreeSet::new();
-    for scene in ["topics", "groups", "access", "failures"] {
+    for scene in ["topics", "groups", "access", "failures", "copies"] {
         let marks: Vec<&str> = entries(scene).map(|(mark, _)| mark).filter(|mark| *mark != "+").collect();
         let with_next = marks.iter().zip(&marks[1..]);
         covered
@@ -162,4 +162,9 @@ fn findings_about_access_stop_a_script() {
 #[test]
 fn findings_about_a_degraded_cluster_stop_a_script() {
     play("failures");
+}
+
+#[test]
+fn findings_about_copies_stop_a_script() {
+    play("copies");
 }

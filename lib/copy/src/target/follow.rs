@@ -19,7 +19,7 @@ use super::timestamps::{TIMESTAMP_TYPE, create_time};
 use super::topics::TargetTopic;
 use crate::losses::Difference;
 
-const MAX_BATCH_BYTES: &str = "max.message.bytes";
+pub(super) const MAX_BATCH_BYTES: &str = "max.message.bytes";
 
 /// Planned changes of an existing topic.
 #[derive(Debug, Default)]
@@ -30,6 +30,11 @@ pub(super) struct Following {
 }
 
 impl TargetTopic {
+    /// Returns the number of partitions after the planned changes.
+    pub fn planned_partitions(&self) -> i32 {
+        self.following.partitions.unwrap_or(self.partitions)
+    }
+
     /// Returns the effective configs after the planned changes.
     pub fn planned_configs(&self) -> TopicConfigs {
         let mut configs = self.configs.clone();
@@ -68,8 +73,9 @@ impl ClusterCopy {
 
         let mut differences = Vec::new();
         for name in &names {
+            let gets_records = with_records.contains(name.as_str());
             if follows {
-                let following = self.needed_changes(name, with_records.contains(name.as_str()));
+                let following = self.needed_changes(name, gets_records);
                 let topic = self.topics.get_mut(name).expect("the topic exists");
                 topic.gets_create_time = following.configs.contains_key(TIMESTAMP_TYPE);
                 topic.following = following;
@@ -77,11 +83,20 @@ impl ClusterCopy {
                 differences.extend(self.leave_out_missing_partitions(name));
             }
             if !self.tally.verifies {
-                differences.extend(self.config_differences(name));
+                differences.extend(self.config_warnings(name, gets_records));
             }
         }
         self.tally.differ(differences, observer);
         warn_each(observer, names.iter().filter_map(|name| self.unused_options(name)));
+    }
+
+    /// Returns the differences of the configs as warnings. If a target that keeps less gets records, the review asks instead.
+    fn config_warnings(&self, name: &str, gets_records: bool) -> Vec<Difference> {
+        let as_warning = |difference| match difference {
+            Difference::Loss(failure) => (!gets_records).then_some(Difference::Harmless(failure)),
+            other => Some(other),
+        };
+        self.config_differences(name).into_iter().filter_map(as_warning).collect()
     }
 
     /// Returns true if the target of a source topic is known to keep as much as a source with these configs.
@@ -230,7 +245,25 @@ impl ClusterCopy {
         let differences: Vec<_> =
             lacking_partitions.iter().filter_map(|name| self.leave_out_missing_partitions(name)).collect();
         self.tally.differ(differences, observer);
+        if !self.tally.verifies {
+            self.report_unchanged_configs(&failed, observer);
+        }
         Ok(())
+    }
+
+    /// Reports the losses of the targets that have rejected the configs with which the review has seen them.
+    fn report_unchanged_configs(&mut self, failed: &[Target], observer: &mut dyn Observer) {
+        let mut losses = Vec::new();
+        for (name, topic) in &self.topics {
+            if failed.contains(&Target::Configs(ConfigTarget::Topic(topic.name.clone()))) {
+                losses.extend(self.config_differences(name));
+                losses.extend(
+                    self.needs_create_time(&topic.configs).then(|| self.replaced_timestamps(name)).flatten(),
+                );
+            }
+        }
+        losses.retain(|difference| matches!(difference, Difference::Loss(_)));
+        self.tally.differ(losses, observer);
     }
 
     /// Updates the known partitions and configs of each topic with the planned changes that have not `failed`, and tells

@@ -9,6 +9,7 @@ mod follow;
 mod group_plan;
 mod groups;
 mod new_partitions;
+mod placement;
 mod progress;
 mod resume;
 mod skips;
@@ -27,7 +28,9 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::admin::TopicPartition;
-use kr_ops::change::{Change, CopiedTopic, Intent, RecordCopy, SkippedRecords, SupersededSchema};
+use kr_ops::change::{
+    Change, CopiedTopic, Intent, PartitionCounts, RecordCopy, SkippedRecords, SupersededSchema,
+};
 use kr_ops::error::OpsError;
 use kr_ops::observer::{Event, Observer, UndoEvent, warn_each};
 use kr_ops::report::{Failure, Report};
@@ -38,6 +41,7 @@ use kr_wire::ids::ProducerId;
 use tokio::time::Instant;
 
 use self::failures::repair_steps;
+use self::follow::MAX_BATCH_BYTES;
 pub use self::group_plan::NOT_CONFIRMED;
 use self::new_partitions::SeenTopics;
 use self::progress::{Entry, PartitionProgress};
@@ -171,6 +175,9 @@ impl ClusterCopy {
         copy.plan_new_partitions();
         copy.plan_following(observer);
         copy.source.contents.drop_other_offsets();
+        if !copy.options.only_compares {
+            copy.check_key_placement().await?;
+        }
         copy.plan_schema_changes().await?;
 
         for (name, topic) in &copy.topics {
@@ -246,8 +253,6 @@ impl ClusterCopy {
         let described = &self.source.contents.topics[name];
         let left = ranges.range(partition_of(name, 0)..=partition_of(name, i32::MAX));
 
-        // The plan has reported the differences of such a topic, with the change that mends them.
-        let is_compared_already = topic.new.is_none() && !self.options.appends;
         let mut copied = CopiedTopic {
             name: topic.name.clone(),
             offsets: left.clone().map(|(_, range)| length(range)).sum(),
@@ -255,12 +260,12 @@ impl ClusterCopy {
             oldest_ms: if topic.is_continued { None } else { described.oldest_timestamp },
             newest_ms: None,
             missed_tombstones: self.source.converter.missed_tombstones_in(name),
+            misplaced_keys: topic.gets_misplaced_keys.then(|| PartitionCounts {
+                source: described.partitions,
+                target: topic.planned_partitions(),
+            }),
             restored_bytes: None,
-            source_configs: if is_compared_already {
-                TopicConfigs::new()
-            } else {
-                described.effective_configs.clone()
-            },
+            source_configs: self.configs_to_review(name),
             target_configs: topic.planned_configs(),
         };
         if let Some(archive) = self.source.archive() {
@@ -271,6 +276,23 @@ impl ClusterCopy {
             copied.restored_bytes = stored.iter().map(|stored| stored.bytes as i64).max();
         }
         copied
+    }
+
+    /// Returns the configs of a source topic with which the review compares its target.
+    fn configs_to_review(&self, name: &str) -> TopicConfigs {
+        let topic = &self.topics[name];
+        let mut configs = self.source.contents.topics[name].effective_configs.clone();
+        if topic.new.is_some() || self.options.appends {
+            return configs;
+        }
+
+        // After the first run, -C and --exclude-config accept a difference.
+        if topic.is_continued {
+            configs = self.with_config_options(name, configs);
+        }
+        // The plan has warned of a lower limit. It loses nothing, because a rejected record stops the copy.
+        configs.remove(MAX_BATCH_BYTES);
+        configs
     }
 
     /// Returns the planned or copied topics, with all failures so far.

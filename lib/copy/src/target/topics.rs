@@ -12,9 +12,8 @@ use kr_maps::CollectMap;
 use kr_ops::change::Change;
 use kr_ops::error::{Kind, OpsError};
 use kr_ops::manifest::local_copy::is_foreign_config;
-use kr_ops::observer::{Observer, warn_each};
+use kr_ops::observer::Observer;
 use kr_ops::report::{Failure, failures};
-use kr_ops::review::copies::describe_misplaced_keys;
 use kr_ops::send::send_for_copy;
 use kr_ops::topic::retention::{CLEANUP_POLICY, TopicConfigs, configs_to_keep_as_much};
 use kr_os::errors::too_many_open_files;
@@ -46,6 +45,8 @@ pub(super) struct TargetTopic {
     pub has_other_replicas: bool,
     /// True if it has records that this copy has not written.
     pub has_other_records: bool,
+    /// True if it gets keys that are placed for another number of partitions.
+    pub gets_misplaced_keys: bool,
     /// True if an earlier run has started the copy.
     pub is_continued: bool,
     pub progress: ProgressFile,
@@ -158,7 +159,7 @@ impl ClusterCopy {
 
         self.plan_new(&missing, observer).await?;
         if !existing.is_empty() {
-            self.plan_existing(&existing, configs?.into_iter().collect_map(), observer);
+            self.plan_existing(&existing, configs?.into_iter().collect_map());
         }
 
         for failure in failures(denied) {
@@ -206,6 +207,7 @@ impl ClusterCopy {
                 gets_create_time: false,
                 has_other_replicas: false,
                 has_other_records: false,
+                gets_misplaced_keys: false,
                 is_continued: false,
                 progress,
             };
@@ -352,14 +354,12 @@ impl ClusterCopy {
     }
 
     /// Stores the descriptions of the targets that exist, each given with the name of its source. Drops internal topics, and
-    /// those with too few partitions to append to. Warns about targets with more partitions than their source.
+    /// those with too few partitions to append to.
     fn plan_existing(
         &mut self,
         existing: &[(String, Topic)],
         mut described: BTreeMap<ConfigTarget, Result<Vec<ConfigEntry>, kr_client::Error>>,
-        observer: &mut dyn Observer,
     ) {
-        let mut warnings = Vec::new();
         for (source, found) in existing {
             let Some(topic) = self.topics.get_mut(source) else { continue };
             let name = &found.name;
@@ -379,11 +379,8 @@ impl ClusterCopy {
                 );
             } else if has < needs && self.options.appends {
                 self.drop_topic(source, cannot_fit(name, has, needs));
-            } else {
-                warnings.extend(describe_misplaced_keys(name, has, needs));
             }
         }
-        warn_each(observer, warnings);
     }
 
     /// Creates the new topics.

@@ -8,9 +8,9 @@ use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
 use super::verdict::{Review, Risk, Step};
-use crate::change::{CopiedTopic, RecordCopy, SkippedRecords, SupersededSchema};
+use crate::change::{CopiedTopic, PartitionCounts, RecordCopy, SkippedRecords, SupersededSchema};
 use crate::finding::{Finding, Loss};
-use crate::topic::retention::{Retention, TopicConfigs, has_policy, limit};
+use crate::topic::retention::{COMPACTION_DELAYS, Retention, TopicConfigs, UNLIMITED, has_policy, limit};
 
 /// Configs that decide which records a topic accepts and keeps.
 pub const RETAINING_CONFIGS: [&str; 5] =
@@ -57,10 +57,10 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let appends = copy.topics.iter().any(|topic| topic.has_other_records);
     let skips_unread = copy.skips.iter().any(|skip| skip.has_offset);
     let is_partly_held_back = skips_unread || copy.follows_source;
-    if replaces_offsets || is_partly_held_back || is_restored_in_vain(copy) {
+    if replaces_offsets || is_partly_held_back {
         step.risk = Risk::Lossy;
         if is_partly_held_back {
-            step.effects.push("a script without --yes only copies the records, and makes no change that needs a confirmation".to_owned());
+            step.effects.push("a script without --yes makes no change that needs a confirmation".to_owned());
         }
     } else if appends || !losses.is_empty() || !deletions.is_empty() || !copy.superseded_schemas.is_empty() {
         step.risk = Risk::Careful;
@@ -130,12 +130,6 @@ pub(crate) fn describe_overdue_records(
     loss_by_age(configs, oldest_ms, now_ms).map(|loss| loss.describe(topic, configs))
 }
 
-/// Returns true if retention would delete all records right after their restore from an archive.
-fn is_restored_in_vain(copy: &RecordCopy) -> bool {
-    let mut restored = copy.topics.iter().filter(|topic| topic.restored_bytes > Some(0)).peekable();
-    restored.peek().is_some() && restored.all(|topic| is_overdue_as_a_whole(topic, copy.now_ms))
-}
-
 /// Returns true if even the newest record of an archived topic is past the retention of its target.
 fn is_overdue_as_a_whole(topic: &CopiedTopic, now_ms: i64) -> bool {
     let retention = Retention::of(&topic.target_configs);
@@ -158,6 +152,7 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<Finding> {
         losses.extend(loss_by_retention_size(topic));
     }
     losses.extend(loss_by_compaction(topic));
+    losses.extend(losses_by_compaction_delays(topic));
     losses.extend(loss_by_message_size(topic));
 
     // A target that keeps records as long as the source deletes none that the source would keep.
@@ -174,6 +169,7 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<Finding> {
         if keeps_as_long(loss) { Finding::note(text) } else { Finding::consequence(Loss::Records, text) }
     };
     let mut findings: Vec<Finding> = losses.iter().map(finding).collect();
+    findings.extend(topic.misplaced_keys.map(|counts| misplaced_keys(name, counts)));
 
     // Every topic has this config, so it is missing only if the configs could not be read.
     if !target_configs.contains_key("retention.ms") {
@@ -183,6 +179,14 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<Finding> {
         findings.push(Finding::consequence(Loss::Unchecked, text));
     }
     findings
+}
+
+fn misplaced_keys(topic: &str, PartitionCounts { source, target }: PartitionCounts) -> Finding {
+    let text = format!(
+        "topic \"{topic}\" has {target} partitions, and its source {source}: producers will put the same keys into other \
+         partitions"
+    );
+    Finding::consequence(Loss::KeyPlacement, text)
 }
 
 /// Effect of a config of the target on the copied records, with the value that prevents it.
@@ -237,9 +241,15 @@ fn loss_by_retention_time(topic: &CopiedTopic, now_ms: i64) -> Option<ConfigEffe
 
     let key = "retention.ms";
     let target_ms = limit(&topic.target_configs, key)?;
-    let source_never_deletes = has_policy(&topic.source_configs, "delete") == Some(false);
-    let source_ms = if source_never_deletes { i64::MAX } else { limit(&topic.source_configs, key)? };
+    let source_ms = source_limit(topic, key)?;
     (target_ms < source_ms).then(|| ConfigEffect::new("deletes records earlier than the source", key, "-1"))
+}
+
+/// Returns a retention limit of the source. It has no effect if the source only compacts.
+fn source_limit(topic: &CopiedTopic, key: &str) -> Option<i64> {
+    let configured = limit(&topic.source_configs, key)?;
+    let never_deletes = has_policy(&topic.source_configs, "delete") == Some(false);
+    Some(if never_deletes { UNLIMITED } else { configured })
 }
 
 fn loss_by_retention_size(topic: &CopiedTopic) -> Option<ConfigEffect> {
@@ -247,7 +257,7 @@ fn loss_by_retention_size(topic: &CopiedTopic) -> Option<ConfigEffect> {
     let target_bytes = limit(&topic.target_configs, key)?;
     let larger = if topic.restored_bytes.is_some_and(|bytes| target_bytes < bytes) {
         "archive has"
-    } else if limit(&topic.source_configs, key).is_some_and(|bytes| target_bytes < bytes) {
+    } else if source_limit(topic, key).is_some_and(|bytes| target_bytes < bytes) {
         "source"
     } else {
         return None;
@@ -262,6 +272,20 @@ fn loss_by_compaction(topic: &CopiedTopic) -> Option<ConfigEffect> {
         && has_policy(&topic.source_configs, "compact") == Some(false);
     let effect = "keeps only the newest record of each key, unlike the source";
     only_target_compacts.then(|| ConfigEffect::new(effect, "cleanup.policy", "delete"))
+}
+
+fn losses_by_compaction_delays(topic: &CopiedTopic) -> Vec<ConfigEffect> {
+    let compacts = |configs| has_policy(configs, "compact") == Some(true);
+    if !compacts(&topic.source_configs) || !compacts(&topic.target_configs) {
+        return Vec::new();
+    }
+
+    let shorter_delay = |key| {
+        let source_ms = limit(&topic.source_configs, key)?;
+        let effect = "compacts records earlier than the source";
+        is_exceeded_in_target(topic, key, source_ms).then(|| ConfigEffect::new(effect, key, source_ms))
+    };
+    COMPACTION_DELAYS.into_iter().filter_map(shorter_delay).collect()
 }
 
 fn loss_by_message_size(topic: &CopiedTopic) -> Option<ConfigEffect> {
@@ -301,6 +325,7 @@ mod tests {
             oldest_ms: Some(8 * DAY),
             newest_ms: None,
             missed_tombstones: 0,
+            misplaced_keys: None,
             restored_bytes: None,
             source_configs: configs(&[]),
             target_configs: configs(changed),
@@ -308,35 +333,6 @@ mod tests {
         let key =
             |text: String| text.rsplit("; ").next().and_then(|end| end.split('=').next()).unwrap().to_owned();
         losses_of(&topic, 10 * DAY).into_iter().map(|finding| key(finding.text)).collect()
-    }
-
-    #[test]
-    fn restore_is_in_vain_only_if_the_newest_records_of_all_topics_are_overdue() {
-        let in_vain = |newest_days: &[i64]| {
-            let topic = |day: &i64| CopiedTopic {
-                name: "t".to_owned(),
-                offsets: 1,
-                has_other_records: false,
-                oldest_ms: Some(0),
-                newest_ms: Some(day * DAY),
-                missed_tombstones: 0,
-                restored_bytes: Some(100),
-                source_configs: [].into(),
-                target_configs: [("retention.ms".to_owned(), (7 * DAY).to_string())].into(),
-            };
-            let topics = newest_days.iter().map(topic).collect();
-            is_restored_in_vain(&RecordCopy {
-                topics,
-                groups: [].into(),
-                skips: Vec::new(),
-                superseded_schemas: Vec::new(),
-                follows_source: false,
-                now_ms: 10 * DAY,
-            })
-        };
-        assert!(in_vain(&[1, 2]));
-        assert!(!in_vain(&[1, 9]));
-        assert!(!in_vain(&[]));
     }
 
     #[test]
@@ -371,6 +367,7 @@ mod tests {
                 oldest_ms: Some(0),
                 newest_ms: Some(newest_day * DAY),
                 missed_tombstones: 0,
+                misplaced_keys: None,
                 restored_bytes: Some(100),
                 source_configs: configs(source_days),
                 target_configs: configs(7),
@@ -379,6 +376,30 @@ mod tests {
         };
 
         assert_eq!([restore(7, 9), restore(30, 9), restore(7, 1)], ["note", "consequence", "consequence"]);
+    }
+
+    #[test]
+    fn compacted_target_is_a_loss_only_if_it_compacts_earlier() {
+        let configs = |delay: &str| {
+            let pairs =
+                [("cleanup.policy", "compact"), ("retention.ms", "1"), ("delete.retention.ms", delay)];
+            pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).into()
+        };
+        for (delay, count) in [("999", 1), ("1000", 0), ("1001", 0)] {
+            let topic = CopiedTopic {
+                name: "t".to_owned(),
+                offsets: 1,
+                has_other_records: false,
+                oldest_ms: Some(0),
+                newest_ms: None,
+                missed_tombstones: 0,
+                misplaced_keys: None,
+                restored_bytes: None,
+                source_configs: configs("1000"),
+                target_configs: configs(delay),
+            };
+            assert_eq!(losses_of(&topic, 10 * DAY).len(), count, "{delay}");
+        }
     }
 
     #[test]
