@@ -174,6 +174,14 @@ pub(crate) enum Difference {
     Harmless(Failure),
 }
 
+impl Difference {
+    pub fn into_failure(self) -> Failure {
+        match self {
+            Self::Loss(failure) | Self::LossIfVerifying(failure) | Self::Harmless(failure) => failure,
+        }
+    }
+}
+
 /// Returns a difference that a comparison has found.
 pub(crate) fn difference(target: impl Into<String>, message: impl Into<String>) -> Failure {
     Failure { kind: Kind::Condition, ..Failure::new("NOT_VERIFIED", target, message) }

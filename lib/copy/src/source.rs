@@ -4,6 +4,7 @@
 mod archive;
 mod checks;
 mod deleted;
+mod stray_ids;
 mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -78,28 +78,32 @@ pub(crate) fn length(range: &std::ops::Range<i64>) -> u64 {
     u64::try_from(range.end.saturating_sub(range.start)).unwrap_or(0)
 }
 
+/// Prints failures as warnings, each with its advice.
+pub(crate) fn warn_of(failures: impl IntoIterator<Item = Failure>, observer: &mut dyn Observer) {
+    let line = |failure: Failure| match failure.hint {
+        Some(hint) => format!("{}; {hint}", failure.message),
+        None => failure.message,
+    };
+    warn_each(observer, failures.into_iter().map(line));
+}
+
 impl Tally {
     /// Reports differences that do not stop a copy. Those that are no failures for this run are warnings.
     pub fn differ(&mut self, differences: impl IntoIterator<Item = Difference>, observer: &mut dyn Observer) {
-        let mut losses = Vec::new();
-        let mut harmless = Vec::new();
+        let mut warnings = Vec::new();
         for difference in differences {
-            let (failure, fails, warnings) = match difference {
-                Difference::Loss(failure) => (failure, true, &mut losses),
-                Difference::LossIfVerifying(failure) => (failure, self.verifies, &mut losses),
-                Difference::Harmless(failure) => (failure, self.is_strict, &mut harmless),
+            let fails = match difference {
+                Difference::Loss(_) => true,
+                Difference::LossIfVerifying(_) => self.verifies,
+                Difference::Harmless(_) => self.is_strict,
             };
             if fails {
-                self.problems.push(Failure { kind: Kind::Condition, ..failure });
-            } else if let Some(hint) = failure.hint {
-                warnings.push(format!("{}; {hint}", failure.message));
+                self.problems.push(Failure { kind: Kind::Condition, ..difference.into_failure() });
             } else {
-                warnings.push(failure.message);
+                warnings.push(difference.into_failure());
             }
         }
-
-        warn_each(observer, losses);
-        warn_each(observer, harmless);
+        warn_of(warnings, observer);
     }
 
     /// Adds the problems that another tally has met.

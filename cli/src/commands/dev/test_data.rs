@@ -215,6 +215,9 @@ pub(super) async fn load_archives(
         } else {
             words.extend(group_options(archive, &existing, context).await?.into_iter().map(OsString::from));
         }
+        if state.registry_url().is_none() {
+            words.push("--no-schemas".into());
+        }
         let path = std::path::absolute(archive).unwrap_or_else(|_| archive.clone());
         words.extend(["--from-archive".into(), path.into(), "--progress-dir".into(), progress.into()]);
         let admin = admin_of(&state.name, &context.global, &context.config.store, &context.environment);

@@ -128,7 +128,7 @@ fn value_of_eight_bytes_and_a_subject_that_was_registered_again_keep_their_meani
 }
 
 #[test]
-fn backup_without_the_schemas_of_its_records_is_not_verified() {
+fn backup_without_the_schemas_of_its_records_fails_and_its_restore_is_refused() {
     let clusters = Clusters::up("--schema-registry");
     clusters.done("topic create pay times -c old -p 1");
     clusters.register("pay-value -c old", "cents:int");
@@ -136,11 +136,37 @@ fn backup_without_the_schemas_of_its_records_is_not_verified() {
     clusters.send("times -c old --binary", 1_790_000_000_000_i64.to_be_bytes());
     let from = format!("--from {}", clusters.address("old"));
     clusters.done(&format!("copy times {from} --to-archive b.kra --verify"));
-    for line in [&format!("copy pay {from} --to-archive a.kra"), "copy --from-archive a.kra -c new"] {
-        clusters.says(line, 0, &["warning: the records of pay are copied without their schemas"]);
-        clusters.says(&format!("{line} --verify"), 3, &["without their schemas"]);
+    for (line, code) in
+        [(&*format!("copy pay {from} --to-archive a.kra"), 3), ("copy --from-archive a.kra -c new", 6)]
+    {
+        clusters.says(line, code, &["without their schemas", "--no-schemas"]);
+        clusters.says(&format!("{line} --verify --yes"), code, &["without their schemas"]);
+        assert_eq!(clusters.done("topic list -c new -o name"), "_schemas\n");
         clusters.done(&format!("{line} --verify --no-schemas"));
     }
+}
+
+#[test]
+fn target_without_a_registry_gets_only_the_topics_without_schemas() {
+    let clusters = Clusters::up("--schema-registry");
+    clusters.done("topic create pay other binary numbers -c old -p 1");
+    clusters.register("pay-value -c old", "cents:int");
+    for topic in ["pay", "other"] {
+        clusters.send(&format!("{topic} -c old --value-schema pay-value"), r#"{"cents":500}"#);
+    }
+    clusters.send("binary -c old --binary", b"\0\0\0\0\x63unknown id");
+    clusters.send("numbers -c old --binary", 20_000_000_i64.to_be_bytes());
+
+    let copy = |topics: &str| format!("copy {topics} --from old --to {}", clusters.address("new"));
+    clusters.says(
+        &copy("pay other --yes"),
+        6,
+        &["did not copy topic \"pay\"", "did not copy topic \"other\""],
+    );
+    clusters.done(&copy("binary --verify"));
+    clusters.done(&copy("numbers"));
+    assert_eq!(clusters.done("topic list -c new -o name"), "_schemas\nbinary\nnumbers\n");
+    clusters.done(&copy("pay other --no-schemas"));
 }
 
 #[test]

@@ -1,29 +1,17 @@
-//! The side of the source in a comparison, and the reports about its records that clusters and archives share.
+//! The side of the source in a comparison, for clusters and archives alike.
 
-use kr_client::Client;
 use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_ops::error::OpsError;
-use kr_ops::observer::{Observer, warn_each};
-use kr_ops::report::Failure;
+use kr_ops::observer::Observer;
 use kr_ops::topic::retention::has_policy;
 use kr_text::count::counted;
 use kr_wire::fetch::IsolationLevel;
 
 use super::Source;
-use crate::SCHEMAS_TOPIC;
 use crate::compare::{DigestLists, DigestStore, Rules, read_source};
 use crate::contents::{CompleteRun, Ranges, is_compacted};
 use crate::convert::Purpose;
-use crate::losses::Difference;
-use crate::schemas::StrayIds;
 use crate::tally::{Tally, length};
-
-/// Returns true if the source is a cluster that has the topic of a schema registry.
-async fn has_schemas_topic(source: Option<&Client>) -> bool {
-    let Some(client) = source else { return false };
-    let described = client.describe_topics(&[SCHEMAS_TOPIC]).await;
-    described.is_ok_and(|found| found.iter().any(|(_, topic)| topic.is_ok()))
-}
 
 impl Source {
     /// Returns the rules for comparing a selected partition with a target that removes no records.
@@ -78,50 +66,5 @@ impl Source {
         }
 
         read_source(self.read(ranges, Purpose::Compare)?, &DigestLists::new(), store, tally, observer).await
-    }
-
-    /// Reports topics whose records seem to have schemas that were not copied. That is a difference if
-    /// one side is known to use a registry.
-    pub(crate) async fn report_stray_ids(
-        &mut self,
-        has_target_registry: bool,
-        tally: &mut Tally,
-        observer: &mut dyn Observer,
-    ) {
-        let StrayIds { topics, is_for_target, .. } = self.converter.stray_ids.take().unwrap_or_default();
-        // The topic of the registry contains the schemas, so a copy of it includes them.
-        if topics.is_empty() || self.contents.topics.contains_key(SCHEMAS_TOPIC) {
-            return;
-        }
-
-        let (cause, remedy) = if is_for_target {
-            (
-                "the target has no schema registry configured",
-                "set schema.registry.url for the target, or copy without schemas with --no-schemas",
-            )
-        } else if self.client().is_some() {
-            (
-                "the source has no schema registry configured",
-                "set schema.registry.url for the source, or copy without schemas with --no-schemas",
-            )
-        } else {
-            ("the archive has no schemas", "give the target's registry the same ids, and use --no-schemas")
-        };
-        // The search is for the target only if the source has schemas.
-        let has_source_registry = is_for_target || has_schemas_topic(self.client()).await;
-
-        let message = |topic: &str| {
-            format!(
-                "the records of {topic} are copied without their schemas: they start like a schema id, but {cause}"
-            )
-        };
-        if has_source_registry || has_target_registry {
-            let failures = topics
-                .iter()
-                .map(|topic| Failure::new("SCHEMAS_NOT_COPIED", &**topic, message(topic)).hint(remedy));
-            tally.differ(failures.map(Difference::Loss), observer);
-        } else {
-            warn_each(observer, topics.iter().map(|topic| format!("{}; {remedy}", message(topic))));
-        }
     }
 }

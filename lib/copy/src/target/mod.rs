@@ -170,6 +170,7 @@ impl ClusterCopy {
         copy.plan_schemas(registry, observer).await?;
         copy.plan_resume(observer).await?;
         copy.drop_topics_that_cannot_fit();
+        copy.refuse_topics_with_stray_ids().await?;
         // The steps above drop the topics that cannot be copied.
         copy.source.contents.topics.retain(|name, _| copy.topics.contains_key(name));
         copy.plan_new_partitions();

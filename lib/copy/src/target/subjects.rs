@@ -1,8 +1,8 @@
-//! Plans the schemas of a copy into a cluster, and refuses topics whose keys would change.
+//! Plans the schemas of a copy into a cluster, and refuses topics whose keys would change or whose schemas are missing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_ops::error::OpsError;
+use kr_ops::error::{Kind, OpsError};
 use kr_ops::observer::Observer;
 use kr_ops::report::Failure;
 use kr_records::schemas::RecordField;
@@ -17,7 +17,7 @@ use crate::schemas::{SchemaCopy, SourceSchemas, StrayIds, TargetSchemas, changed
 
 impl ClusterCopy {
     /// Loads the subjects of the topics, and looks them up in the `registry` of the target. Drops topics whose schemas
-    /// cannot be loaded or whose keys would change. Without a registry, reports that the schemas are not copied.
+    /// cannot be loaded or whose keys would change. Without a registry, refuses the topics that have subjects.
     pub(super) async fn plan_schemas(
         &mut self,
         registry: Option<Registry>,
@@ -36,7 +36,7 @@ impl ClusterCopy {
 
         for name in self.topics.keys().cloned().collect::<Vec<_>>() {
             let loaded = schemas.load_topic(&name).await;
-            // Without a registry in the target, the schemas are needed only for the warning.
+            // Without a registry in the target, the schemas are needed only for the refusal.
             if let Err(error) = loaded
                 && registry.is_some()
             {
@@ -44,7 +44,9 @@ impl ClusterCopy {
             }
         }
         let Some(registry) = registry else {
-            self.report_missing_registry(&schemas, observer);
+            if !self.is_same_cluster() {
+                self.refuse_topics_with_subjects(schemas, observer);
+            }
             return Ok(());
         };
 
@@ -91,21 +93,48 @@ impl ClusterCopy {
         Ok(())
     }
 
-    /// Reports that the target has no registry for the subjects of the topics. If they have no subjects, starts a search
-    /// for schema ids in the records instead.
-    fn report_missing_registry(&mut self, schemas: &SourceSchemas, observer: &mut dyn Observer) {
-        let subjects: Vec<_> =
-            self.topics.keys().flat_map(|name| RecordField::BOTH.map(|field| field.subject(name))).collect();
-        if schemas.stored.iter().any(|stored| subjects.contains(&stored.subject)) {
-            let message =
-                "the target has no schema registry, so the records keep the schema ids of the source";
+    /// Refuses the topics that have subjects, for a target without a registry. Starts a search for schema ids in the others,
+    /// because their records may use subjects with other names.
+    fn refuse_topics_with_subjects(&mut self, schemas: SourceSchemas, observer: &mut dyn Observer) {
+        let subjects: BTreeSet<&String> = schemas.stored.iter().map(|stored| &stored.subject).collect();
+        let mut names: Vec<String> = self.topics.keys().cloned().collect();
+        names.retain(|name| RecordField::BOTH.iter().any(|field| subjects.contains(&field.subject(name))));
+
+        for name in &names {
+            let message = format!("{name} has schemas, but the target has no schema registry");
             let hint = "set schema.registry.url for the target, or copy without schemas with --no-schemas";
-            let failure = Failure::new("SCHEMAS_NOT_COPIED", "", message).hint(hint);
-            self.tally.differ([Difference::Loss(failure)], observer);
-        } else {
-            // Records may still use subjects with other names.
-            self.source.converter.stray_ids = Some(StrayIds::for_target());
+            let failure = Failure::new("SCHEMAS_NOT_COPIED", name, message).hint(hint);
+            if self.options.only_compares {
+                self.tally.differ([Difference::Loss(failure)], observer);
+            } else {
+                self.refuse_topic(name, failure);
+            }
         }
+        if names.is_empty() || !self.options.only_compares {
+            self.source.converter.stray_ids = Some(StrayIds::for_target(schemas));
+        }
+    }
+
+    /// Refuses the topics whose first records have the ids of schemas that are not copied. Later records fail the run.
+    pub(super) async fn refuse_topics_with_stray_ids(&mut self) -> Result<(), OpsError> {
+        if self.options.only_compares || !self.source.expects_stray_ids(self.has_registry).await {
+            return Ok(());
+        }
+
+        self.read_first_records().await?;
+        for (name, difference) in self.source.stray_ids_found().await {
+            if let Difference::Loss(failure) = difference
+                && self.topics.contains_key(&*name)
+            {
+                self.refuse_topic(&name, failure);
+            }
+        }
+        Ok(())
+    }
+
+    fn refuse_topic(&mut self, name: &str, reason: Failure) {
+        let message = format!("did not copy topic \"{name}\": {}", reason.message);
+        self.drop_topic(name, Failure { kind: Kind::Refused, message, ..reason });
     }
 
     /// Drops the topics whose keys would get a new schema id. That changes their bytes, which the user must allow.
