@@ -14,6 +14,7 @@ use kr_wire::batch::Batch;
 use kr_wire::compression::Codec;
 
 use crate::batch::{CopyBatch, Packer, Run, SourceBatch, end_of};
+use crate::copied_keys::{CopiedKeys, Rejected};
 use crate::schemas::{SchemaCopy, StrayIds};
 use crate::tombstones::MissedTombstones;
 
@@ -45,6 +46,8 @@ impl Purpose {
 pub(crate) struct Converter {
     /// Filter of `--where`, with the decoder for its fields.
     pub filter: Option<(Filter, RecordDecoder)>,
+    /// Keys that have passed the filter, for each compacted partition.
+    pub copied_keys: BTreeMap<TopicPartition, CopiedKeys>,
     /// The only offsets to copy, for the partitions that have such a list.
     pub only: BTreeMap<TopicPartition, BTreeSet<i64>>,
     /// Schemas, if they are copied.
@@ -136,10 +139,12 @@ impl Converter {
         let registers_schemas = self.purpose != Purpose::Compare;
         for record in batch.records(&open) {
             let record = record?;
-            if !self.selects_offset(conversion, record.offset.0) || !self.selects(&record).await? {
+            let had_value = record.value.is_some();
+            let Some(record) = self.select(conversion, record).await? else {
                 is_changed = true;
                 continue;
-            }
+            };
+            is_changed |= had_value && record.value.is_none();
 
             let new_ids = match &mut self.schemas {
                 Some(schemas) => schemas.new_ids(&record, registers_schemas).await?,
@@ -164,10 +169,33 @@ impl Converter {
         Ok(())
     }
 
-    /// Returns true if an offset is in the range, and in the partition's list of offsets if it has one.
-    fn selects_offset(&self, conversion: &Conversion<'_>, offset: i64) -> bool {
-        let is_listed = self.only.get(conversion.partition).is_none_or(|only| only.contains(&offset));
-        is_listed && conversion.range.contains(&offset)
+    /// Returns the form in which a record is copied, or `None` if it is left out.
+    async fn select<'r>(
+        &mut self,
+        conversion: &Conversion<'_>,
+        record: RecordRef<'r>,
+    ) -> Result<Option<RecordRef<'r>>, kr_registry::Error> {
+        if !conversion.range.contains(&record.offset.0) {
+            return Ok(None);
+        }
+        let is_listed =
+            self.only.get(conversion.partition).is_none_or(|only| only.contains(&record.offset.0));
+        let matches = self.selects(&record).await?;
+        let Some(keys) = self.copied_keys.get_mut(conversion.partition) else {
+            return Ok((matches && is_listed).then_some(record));
+        };
+
+        if matches && is_listed {
+            keys.add_match(&record);
+            return Ok(Some(record));
+        }
+        Ok(match keys.reject(&record) {
+            // The record is only too old for the tail.
+            _ if matches => None,
+            Rejected::LeftOut => None,
+            Rejected::AlreadyCopied if self.purpose == Purpose::Compare => Some(record),
+            Rejected::AlreadyCopied | Rejected::Tombstone => Some(RecordRef { value: None, ..record }),
+        })
     }
 
     /// Adds missed tombstones at the free offsets before `end`.
@@ -204,6 +232,11 @@ impl Converter {
 
 #[cfg(test)]
 mod tests {
+    use kr_client::StoredBatch;
+    use kr_records::schemas::DecoderOptions;
+    use kr_wire::batch::BatchBuilder;
+    use kr_wire::ids::Offset;
+
     use super::*;
     use crate::batch::Run;
     use crate::batch::tests::batch_of;
@@ -217,6 +250,57 @@ mod tests {
             let mut converter = Converter { purpose, ..Converter::default() };
             assert_eq!(converter.convert(&partition, &(0..3000), &batches).await.unwrap().len(), count);
         }
+    }
+
+    /// Returns a batch with one record for each word: `a1` has key and value, and `a-` is a tombstone.
+    fn batch_of_words(words: &str) -> SourceBatch {
+        let mut builder = BatchBuilder::new(Offset::ZERO);
+        for word in words.split(' ') {
+            let (key, value) = word.as_bytes().split_at(1);
+            builder.push_stored(0, Some(key), Some(value).filter(|value| *value != b"-"), &[]);
+        }
+        SourceBatch { stored: StoredBatch::of(partition_of("t", 0), builder.build()), runs: None }
+    }
+
+    /// Converts the words of a compacted source with the filter `value == 1`, for a target that has other words.
+    async fn filtered(source: &str, target: &str, purpose: Purpose) -> String {
+        let partition = partition_of("t", 0);
+        let mut keys = CopiedKeys::default();
+        for record in batch_of_words(target).stored.open().unwrap().records() {
+            keys.add_from_target(&record.unwrap());
+        }
+        let filter = Filter::parse("value == 1", jiff::Timestamp::UNIX_EPOCH).unwrap();
+        let mut converter = Converter {
+            filter: Some((filter, RecordDecoder::new(DecoderOptions::default()))),
+            copied_keys: [(partition.clone(), keys)].into(),
+            purpose,
+            ..Converter::default()
+        };
+
+        let mut words = Vec::new();
+        for batch in converter.convert(&partition, &(0..100), &[batch_of_words(source)]).await.unwrap() {
+            for record in batch.readable(&partition).stored.open().unwrap().records().flatten() {
+                words.push([record.key.unwrap(), record.value.unwrap_or(b"-")].concat());
+            }
+        }
+        String::from_utf8(words.join(&b' ')).unwrap()
+    }
+
+    #[tokio::test]
+    async fn rejected_record_becomes_a_tombstone_only_if_its_key_was_copied() {
+        for (source, target, expected) in [
+            ("a1 a-", "z1", "a1 a-"),
+            ("a1 a2", "z1", "a1 a-"),
+            ("a2 a1 b2 c-", "z1", "a1"),
+            ("a2 b- c2", "a1 b1", "a- b-"),
+        ] {
+            assert_eq!(filtered(source, target, Purpose::Produce).await, expected, "{source} | {target}");
+        }
+    }
+
+    #[tokio::test]
+    async fn comparison_accepts_a_record_that_matched_when_it_was_copied() {
+        assert_eq!(filtered("a2 b2", "a2 b1", Purpose::Compare).await, "a2 b-");
     }
 
     #[tokio::test]

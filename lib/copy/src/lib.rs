@@ -15,6 +15,7 @@ mod batch;
 mod compare;
 mod contents;
 mod convert;
+mod copied_keys;
 mod known_ends;
 mod losses;
 mod mapping;

@@ -22,7 +22,7 @@ use kr_ops::manifest::config_value::is_throttle;
 use kr_ops::observer::{Observer, warn_each};
 use kr_ops::report::{Failure, failures, hidden_failure};
 use kr_ops::review::copies::RETAINING_CONFIGS;
-use kr_ops::topic::retention::{COMPACTION_DELAYS, has_policy};
+use kr_ops::topic::retention::COMPACTION_DELAYS;
 use kr_records::newest;
 use kr_records::schemas::{DecoderOptions, RecordDecoder};
 use kr_registry::Registry;
@@ -30,8 +30,9 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
 use crate::archive::Archive;
-use crate::contents::{Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, partition_of};
+use crate::contents::{Contents, Ranges, SourceGroup, SourceOffset, SourceTopic, is_compacted, partition_of};
 use crate::convert::{Converter, Purpose};
+use crate::copied_keys::CopiedKeys;
 use crate::losses::{Difference, Gap, Loss, is_purged, unchecked_truncation};
 use crate::problems::{Affected, Problem, Problems};
 use crate::reader::{Input, ReadStep, Reader, consumer_of};
@@ -156,6 +157,7 @@ impl Source {
         source.read_offsets(client, observer).await?;
         source.read_leader_epochs(client).await;
         source.check_groups();
+        source.track_copied_keys();
         Ok(source)
     }
 
@@ -454,7 +456,6 @@ impl Source {
         let outdated = "has members in the source, so its offsets will be outdated: stop it and copy again";
         warn_each(observer, active.map(|id| format!("group \"{id}\" {outdated}")));
         self.warn_of_earlier_offsets(observer);
-        self.warn_of_dropped_tombstones(observer);
 
         let mut tally = Tally::default();
         tally.problems = std::mem::take(&mut self.problems);
@@ -485,21 +486,16 @@ impl Source {
         warn_each(observer, kept.map(|(id, _)| format!("group \"{id}\" {state}")));
     }
 
-    /// Warns of the compacted topics whose tombstones the filter leaves out.
-    fn warn_of_dropped_tombstones(&self, observer: &mut dyn Observer) {
-        if !self.converter.filter.as_ref().is_some_and(|(filter, _)| filter.rejects_tombstones()) {
+    /// Lets the filter delete the keys of compacted topics that no longer match.
+    fn track_copied_keys(&mut self) {
+        if self.converter.filter.is_none() {
             return;
         }
-
-        let topics = self.contents.topics.iter();
-        let compacted =
-            topics.filter(|(_, topic)| has_policy(&topic.effective_configs, "compact") == Some(true));
-        let effect = "so deleted keys can return in the copy; add `|| value == null` to keep them. A key whose newest \
-                      value does not match still keeps an older one";
-        warn_each(
-            observer,
-            compacted.map(|(name, _)| format!("--where leaves out the tombstones of {name}, {effect}")),
-        );
+        for partition in self.contents.ranges().into_keys() {
+            if is_compacted(&self.contents.topics[&*partition.topic].effective_configs) {
+                self.converter.copied_keys.insert(partition, CopiedKeys::default());
+            }
+        }
     }
 
     /// Describes the offsets after `next`, the end of the previous run, that are too old for the tail.
@@ -542,6 +538,7 @@ impl Source {
     /// Starts to read these offsets.
     pub(crate) fn read(&mut self, ranges: Ranges, purpose: Purpose) -> Result<Reader<'_>, OpsError> {
         self.converter.purpose = purpose;
+        self.converter.copied_keys.values_mut().for_each(CopiedKeys::start_read);
         let (input, gaps) = match &self.origin {
             Origin::Cluster(client) => {
                 let mut consumer = consumer_of(client, &ranges, IsolationLevel::ReadCommitted);

@@ -2,6 +2,7 @@
 
 mod archives;
 mod chain;
+mod filters;
 mod following;
 mod groups;
 mod life_cycle;

@@ -47,6 +47,11 @@ const TARGET_FAULTS: [&str; 11] = [
 /// Committed records of each partition by offset.
 type Log = BTreeMap<i32, BTreeMap<i64, NewRecord>>;
 
+/// Returns true if a record matches the filter.
+fn is_odd(record: &NewRecord) -> bool {
+    record.headers[1].value.as_deref() == Some(b"1")
+}
+
 struct Run<'a> {
     user: &'a User,
     runtime: &'a Runtime,
@@ -219,7 +224,7 @@ impl Run<'_> {
     }
 
     /// Returns the source offsets of the records in a partition of the target, after comparing their content.
-    fn copied_offsets(&self, index: i32) -> Vec<i64> {
+    fn copied_offsets(&self, index: i32, is_filtered: bool) -> Vec<i64> {
         let written = self.written.get(&index).cloned().unwrap_or_default();
         let by_number: BTreeMap<_, _> =
             written.iter().map(|(offset, record)| (record.headers[0].value.clone(), *offset)).collect();
@@ -235,6 +240,7 @@ impl Run<'_> {
                 for record in chunk.to_records().unwrap() {
                     let offset = *by_number.get(&record.headers[0].value).expect("the record is committed");
                     let NewRecord { key, value, headers, timestamp_ms, .. } = &written[&offset];
+                    let value = &value.clone().filter(|_| !is_filtered || is_odd(&written[&offset]));
                     assert!(
                         (&record.key, &record.value, &record.headers, &record.timestamp_ms)
                             == (key, value, headers, timestamp_ms)
@@ -248,16 +254,14 @@ impl Run<'_> {
 
     fn check(&self, groups: &BTreeMap<String, Vec<i64>>, start: i64, is_filtered: bool) {
         for index in 0..PARTITIONS {
-            let copied = self.copied_offsets(index);
+            let copied = self.copied_offsets(index, is_filtered);
             assert!(
                 copied.is_sorted_by(|a, b| a < b),
                 "partition {index} has duplicates or another order: {copied:?}"
             );
             let written = self.written.get(&index).cloned().unwrap_or_default();
-            let is_selected = |offset: &i64| {
-                (index > 0 || *offset >= start)
-                    && (!is_filtered || written[offset].headers[1].value.as_deref() == Some(b"1"))
-            };
+            let is_selected =
+                |offset: &i64| (index > 0 || *offset >= start) && (!is_filtered || is_odd(&written[offset]));
             let newest: BTreeMap<_, _> =
                 written.iter().map(|(offset, record)| (record.key.clone(), *offset)).collect();
             let required: BTreeSet<i64> = if self.is_compacted {
@@ -267,8 +271,13 @@ impl Run<'_> {
             };
             let missing: Vec<_> =
                 required.iter().filter(|offset| is_selected(offset) && !copied.contains(offset)).collect();
+            // The other records of a compacted topic are tombstones for the keys that were copied before them.
+            let is_tombstone = |offset: &i64| {
+                let has_key = |earlier: &i64| earlier < offset && written[earlier].key == written[offset].key;
+                self.is_compacted && is_filtered && copied.iter().any(has_key)
+            };
             assert!(
-                missing.is_empty() && copied.iter().all(is_selected),
+                missing.is_empty() && copied.iter().all(|offset| is_selected(offset) || is_tombstone(offset)),
                 "partition {index} lacks {missing:?}: {copied:?}"
             );
             for (group, offsets) in groups {

@@ -78,3 +78,18 @@ fn user_who_sees_only_some_groups_must_name_them_to_verify() {
     }
     clusters.done(&format!("{copy} --verify --strict -g billing"));
 }
+
+#[test]
+fn filtered_copy_of_a_compacted_topic_continues_only_if_the_user_may_read_the_target() {
+    let clusters = Clusters::up("--secure plain");
+    clusters.done("topic create users -c old -p 1 -C cleanup.policy=compact");
+    clusters.done("dev add-user mover --name new");
+    clusters.done("acl add -c new --allow mover --op write,create,describe-configs -t users --yes");
+    clusters.import_mover("new");
+    let copy = "copy users --from old --to new-mover --no-groups --where value==1";
+
+    clusters.send("users -c old -K :", "a:1");
+    clusters.done(copy);
+    clusters.send("users -c old -K :", "a:2");
+    clusters.says(copy, 5, &["must read the target"]);
+}

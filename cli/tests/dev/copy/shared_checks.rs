@@ -61,22 +61,6 @@ fn tombstone_in_another_partition_than_its_key_gets_a_warning_if_the_user_may_re
 }
 
 #[test]
-fn filter_that_drops_tombstones_gets_a_warning_only_for_a_compacted_topic() {
-    let clusters = Clusters::only_old("");
-    clusters.done("topic create table -p 1 -C cleanup.policy=compact");
-    clusters.done("topic create events -p 1");
-    clusters.send("table -K | -Z", "a|{\"n\":1}\nb|{\"n\":1}\nb|\n");
-
-    for options in ["--as revived", "--to-archive table.kra"] {
-        let warning = clusters.warnings_of(&format!("copy table {options} --where value.n==1"));
-        assert!(warning.contains("deleted keys can return"), "{warning}");
-    }
-    assert_eq!(clusters.warnings_of("copy events --as some --where value.n==1"), "");
-    assert_eq!(clusters.warnings_of("copy table --as exact --where value.n==1||value==null"), "");
-    assert_eq!(clusters.done("consume exact --latest-per-key -f %k"), "a");
-}
-
-#[test]
 fn repeated_tail_warns_only_if_it_skips_new_records() {
     let clusters = Clusters::only_old("");
     clusters.done("topic create orders -p 1");

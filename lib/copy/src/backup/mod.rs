@@ -1,6 +1,7 @@
 //! Copies a cluster's topics into an archive. An existing file is continued after its last complete frame.
 
 mod chain;
+mod copied_keys;
 mod deleted;
 mod earlier;
 mod previous;
@@ -95,6 +96,7 @@ impl ArchiveCopy {
             unknown = copy.follow_earlier_runs(&mut earlier, observer).await;
             copy.warn_of_excluded_configs(&earlier, observer);
             copy.find_deleted_topics(&earlier).await?;
+            copy.read_copied_keys(&earlier).await?;
             copy.find_missed_tombstones(&earlier, observer).await?;
             copy.earlier = Some(earlier);
         }

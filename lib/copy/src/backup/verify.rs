@@ -124,6 +124,7 @@ impl ArchiveCopy {
         wanted: Ranges,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
+        self.read_copied_keys(archive).await?;
         let history = &archive.runs.history;
         let mut changed = BTreeMap::new();
         for (partition, comparison) in

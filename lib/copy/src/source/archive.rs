@@ -48,6 +48,7 @@ impl Source {
         source.incomplete = incomplete;
         source.shortcomings = gaps.map(Difference::LossIfVerifying).collect();
         source.check_groups();
+        source.track_copied_keys();
         Ok(source)
     }
 

@@ -24,6 +24,7 @@ impl Source {
             is_source_compacted: is_compacted(&topic.effective_configs),
             keys_expire: offsets.start > 0 && (has_retention || !self.contents.selection.is_empty()),
             is_filtered: self.converter.filter.is_some() || self.selection.tail.is_some(),
+            has_tail: self.selection.tail.is_some(),
             has_stop: self.selection.stop.is_some(),
             ..Rules::default()
         }

@@ -3,6 +3,7 @@
 //! [`ClusterCopy::plan`] changes nothing. Its [intent](ClusterCopy::intent) must pass the review of changes before
 //! [`ClusterCopy::run`] can send anything.
 
+mod copied_keys;
 mod definition;
 mod failures;
 mod follow;

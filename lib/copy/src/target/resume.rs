@@ -226,11 +226,16 @@ impl ClusterCopy {
         partitions: Vec<TopicPartition>,
         observer: &mut dyn Observer,
     ) -> Result<(), OpsError> {
+        let logs = self.locate(partitions).await;
+        self.read_copied_keys_to_continue(&logs).await?;
+
         // Offsets of the targets that the progress does not explain, by source partition.
         let mut unknown = Ranges::new();
-        for (partition, log) in self.locate(partitions).await {
+        for (partition, log) in logs {
             self.logs.insert(partition.clone(), log.clone());
-            if let Some(offsets) = self.resume_by_offsets(&partition, log) {
+            if !self.tally.failed.contains(&partition)
+                && let Some(offsets) = self.resume_by_offsets(&partition, log)
+            {
                 unknown.insert(partition, offsets);
             }
         }

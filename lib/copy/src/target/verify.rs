@@ -138,6 +138,7 @@ impl ClusterCopy {
         let sources = logs.keys().map(|source| (self.target_of(source), source.clone())).collect_map();
         let ranges =
             sources.iter().map(|(target, source)| (target.clone(), logs[source].clone())).collect_map();
+        self.read_copied_keys(&logs, tally).await?;
         self.logs.extend(logs);
 
         // Tells the records that are copies from those that other clients wrote.
