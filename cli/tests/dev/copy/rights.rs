@@ -45,6 +45,11 @@ fn partial_rights_copy_the_allowed_topics_and_groups_and_fail() {
     assert_eq!(clusters.values("orders -c new -g billing"), "5 6 7 8 9");
     assert_eq!(clusters.values("configless -c new"), "0 1 2");
     clusters.says("copy unreadable --from old-mover --to new-mover", 5, &["Read on the topic"]);
+
+    clusters.produce("configless -c old", 3..4);
+    let again = "copy configless --from old-mover --to new-mover --no-groups";
+    clusters.says(again, 6, &["cannot read the configs of configless in the source"]);
+    clusters.done(&format!("{again} --exclude-config *"));
 }
 
 #[test]

@@ -33,6 +33,7 @@ use kr_ops::change::{
     Change, CopiedTopic, Intent, PartitionCounts, RecordCopy, SkippedRecords, SupersededSchema,
 };
 use kr_ops::error::OpsError;
+use kr_ops::finding::{self, Finding};
 use kr_ops::observer::{Event, Observer, UndoEvent, warn_each};
 use kr_ops::report::{Failure, Report};
 use kr_ops::topic::retention::TopicConfigs;
@@ -246,7 +247,25 @@ impl ClusterCopy {
             many => format!("copy records to {}", counted(many.len(), "topic")),
         };
         let targets = names.into_iter().chain(self.groups.keys().cloned()).collect();
-        Intent { changes, action: Some(action), targets: Some(targets), ..Intent::default() }
+        let findings = self.unchecked_targets(&ranges);
+        Intent { changes, findings, action: Some(action), targets: Some(targets), ..Intent::default() }
+    }
+
+    /// Describes the existing targets that get records, and cannot be compared with the configs of their source.
+    fn unchecked_targets(&self, ranges: &Ranges) -> Vec<Finding> {
+        if self.source.selection.excludes_config("*") {
+            return Vec::new();
+        }
+
+        let left = ranges.iter().filter(|(_, range)| !range.is_empty());
+        let mut names: BTreeSet<&str> = left.map(|(partition, _)| &*partition.topic).collect();
+        names.retain(|name| {
+            self.topics[*name].new.is_none() && self.source.contents.topics[*name].configs.is_none()
+        });
+
+        let describe =
+            |name| format!("cannot read the configs of {name} in the source, so its target may keep less");
+        names.into_iter().map(|name| Finding::consequence(finding::Loss::Unchecked, describe(name))).collect()
     }
 
     /// Describes the copy of a source topic for the review.
