@@ -100,6 +100,8 @@ type ResponseCheck<'a> = &'a (dyn Fn(&ResponseKind) -> Result<(), Error> + Sync)
 struct AnyRequest<'a> {
     api: ApiKey,
     name: &'static str,
+    /// Version to use in place of the newest one, if the node supports it.
+    preferred_version: Option<i16>,
     /// Encodes the request for a version.
     build: &'a (dyn Fn(i16) -> EncodedBody + Sync),
     /// Returns the error of the whole request.
@@ -108,7 +110,7 @@ struct AnyRequest<'a> {
 
 impl<'a> AnyRequest<'a> {
     fn of<R: Call>(build: &'a (dyn Fn(i16) -> EncodedBody + Sync)) -> Self {
-        Self { api: R::API, name: R::NAME, build, error: R::error }
+        Self { api: R::API, name: R::NAME, preferred_version: None, build, error: R::error }
     }
 }
 
@@ -230,9 +232,22 @@ impl Client {
         build: impl Fn(i16) -> R + Sync,
         check: impl Fn(&R::Response) -> Result<(), Error> + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
+        self.request_in_version(route, what, None, build, check).await
+    }
+
+    /// Like [`Client::request`], for a request with a field that later versions lack. A node that does not support the
+    /// preferred version gets the usual one.
+    pub(crate) async fn request_in_version<R: Call>(
+        &self,
+        route: Route<'_>,
+        what: &str,
+        preferred_version: Option<i16>,
+        build: impl Fn(i16) -> R + Sync,
+        check: impl Fn(&R::Response) -> Result<(), Error> + Sync,
+    ) -> Result<ResponseWithOrigin<R::Response>, Error> {
         let build = |version| build(version).encode_body(version);
         let check = |response: &ResponseKind| R::as_response(response).map_or(Ok(()), &check);
-        let request = AnyRequest::of::<R>(&build);
+        let request = AnyRequest { preferred_version, ..AnyRequest::of::<R>(&build) };
         typed::<R>(self.send_with_retries(route, ConnectionUse::Control, what, request, Some(&check)).await)
     }
 
@@ -335,21 +350,22 @@ impl Client {
         wait: Duration,
         request: AnyRequest<'_>,
     ) -> Result<RawResponse, Error> {
-        let version = connection.choose(request.api as i16, request.name)?;
+        let key = request.api as i16;
+        let preferred = request.preferred_version.filter(|version| connection.supports(key, *version));
+        let version = preferred.map_or_else(|| connection.choose(key, request.name), Ok)?;
         let address = connection.address().clone();
         let body = (request.build)(version);
         let needs_zookeeper = body.as_ref().is_ok_and(|body| {
-            Dependency::from_request(connection.versions(), request.api as i16, version, body)
-                == Some(Dependency::ZooKeeper)
+            Dependency::from_request(connection.versions(), key, version, body) == Some(Dependency::ZooKeeper)
         });
 
         let answered = if needs_zookeeper {
             // Other requests would wait behind this one, and the broker would seem frozen.
             let separate =
                 self.inner.pool.connection(&address, ConnectionUse::ZooKeeper, self.options()).await?;
-            separate.ask(request.api as i16, version, body, wait).await
+            separate.ask(key, version, body, wait).await
         } else {
-            connection.ask(request.api as i16, version, body, wait).await
+            connection.ask(key, version, body, wait).await
         };
         match answered {
             Ok(response) => Ok(RawResponse { response, version, address }),

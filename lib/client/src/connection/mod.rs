@@ -356,6 +356,11 @@ impl Connection {
         versions.and_then(|versions| versions.choose(key, ours)).ok_or_else(|| self.unsupported(name, ours))
     }
 
+    /// Returns true if the node supports a version of an API.
+    pub(crate) fn supports(&self, key: i16, version: i16) -> bool {
+        self.versions.get().is_some_and(|versions| versions.choose(key, (version, version)).is_some())
+    }
+
     fn unsupported(&self, api: &'static str, ours: (i16, i16)) -> Error {
         Error::Unsupported { address: self.address().clone(), api, ours: format!("{}-{}", ours.0, ours.1) }
     }

@@ -26,6 +26,19 @@ const PARTITIONS_PER_REQUEST: usize = 1_000;
 /// First version that contains the leader epoch (KIP-320).
 const WITH_EPOCH: i16 = 6;
 
+/// Last version in which a commit can replace the broker's `offsets.retention.minutes` (KIP-211).
+const LAST_WITH_RETENTION: i16 = 4;
+
+/// Retention of an offset that must not expire: a century, because the protocol has no value for that.
+const CENTURY_MS: i64 = 100 * 365 * 24 * 3600 * 1000;
+
+/// Time for which the coordinator keeps an offset.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum OffsetRetention {
+    OfBroker,
+    Unlimited,
+}
+
 /// An offset to commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewOffset {
@@ -53,10 +66,29 @@ impl Client {
         id: &str,
         offsets: &BTreeMap<TopicPartition, NewOffset>,
     ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, Error> {
+        self.commit_all(id, offsets, OffsetRetention::OfBroker).await
+    }
+
+    /// Like [`Client::set_group_offsets`], for offsets that stay until their group or topic is deleted. They have no leader
+    /// epoch.
+    pub async fn set_lasting_group_offsets(
+        &self,
+        id: &str,
+        offsets: &BTreeMap<TopicPartition, NewOffset>,
+    ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, Error> {
+        self.commit_all(id, offsets, OffsetRetention::Unlimited).await
+    }
+
+    async fn commit_all(
+        &self,
+        id: &str,
+        offsets: &BTreeMap<TopicPartition, NewOffset>,
+        retention: OffsetRetention,
+    ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, Error> {
         let all: Vec<(&TopicPartition, &NewOffset)> = offsets.iter().collect();
         let mut results = Vec::new();
         for part in all.chunks(PARTITIONS_PER_REQUEST) {
-            results.extend(self.commit_part(id, part).await?);
+            results.extend(self.commit_part(id, part, retention).await?);
         }
         Ok(results)
     }
@@ -66,8 +98,10 @@ impl Client {
         &self,
         id: &str,
         part: &[(&TopicPartition, &NewOffset)],
+        retention: OffsetRetention,
     ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, Error> {
         let what = format!("set the offsets of group \"{id}\"");
+        let preferred_version = (retention == OffsetRetention::Unlimited).then_some(LAST_WITH_RETENTION);
         let build = |version| {
             let partitions = part.iter().map(|(topic_partition, new)| {
                 (*topic_partition, partition(version, topic_partition.partition, new))
@@ -79,6 +113,7 @@ impl Client {
                 .with_group_id(GroupId(wire_text(id)))
                 // With -1, the commit comes from outside the group.
                 .with_generation_id_or_member_epoch(-1)
+                .with_retention_time_ms(if Some(version) == preferred_version { CENTURY_MS } else { -1 })
                 .with_topics(topics)
         };
 
@@ -88,7 +123,8 @@ impl Client {
             let coordinator_error = codes.find(|code| is_of_coordinator(ErrorCode(*code)));
             check_code(ApiKey::OffsetCommit, what.clone(), coordinator_error.unwrap_or(0), None)
         };
-        let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
+        let answer =
+            self.request_in_version(Route::Coordinator(id), &what, preferred_version, build, check).await?;
 
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
         let codes = results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect_map();
