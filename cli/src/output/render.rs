@@ -134,7 +134,8 @@ fn csv(fields: &ItemFields, delimiter: u8, view: &ViewOptions) -> Result<Vec<u8>
     writer.into_inner().map_err(|error| CliError::internal("cannot write CSV").caused_by(error.into_error()))
 }
 
-fn csv_cell(value: &Value) -> String {
+/// Returns the text of a cell of CSV or TSV.
+pub(crate) fn csv_cell(value: &Value) -> String {
     let escaped = match value {
         // Text that looks like the code of a character must differ from that character.
         Value::String(text) if text.contains('\\') => names::to_line(text),

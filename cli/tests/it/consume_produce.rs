@@ -183,19 +183,52 @@ fn group_commits_only_on_request() {
 }
 
 #[test]
-fn commit_warns_only_of_records_that_a_filter_left_out() {
-    let warning = "warning: --commit also commits filtered records: the group skips 1 unprinted record";
-    for (filter, offset, warnings) in
-        [("value == \"two\"", 2, vec![warning]), ("value == \"one\"", 1, vec![])]
-    {
+fn commit_past_filtered_records_needs_yes_and_counts_them() {
+    let skipped = "the group has skipped 1 unprinted record";
+    for (filter, offset, is_counted) in [("value == \"two\"", 2, true), ("value == \"one\"", 1, false)] {
         let cluster = FakeCluster::start(1);
         cluster.state().add_topic("t", 1);
         kr_with(&cluster, stdin("one\ntwo\nthree\n"), &["produce", "t"]);
+        let line = ["consume", "t", "-g", "g", "--commit", "-n", "1", "-q", "--where", filter];
 
-        let ran = kr_on(&cluster, &["consume", "t", "-g", "g", "--commit", "-n", "1", "--where", filter]);
+        let refused = kr_on(&cluster, &line);
+        assert_eq!((refused.code, refused.stdout.as_str()), (6, ""), "{}", refused.page());
+        assert!(!cluster.state().groups.contains_key("g"));
 
+        let ran = kr_on(&cluster, &[&line[..], &["--yes"]].concat());
         assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], offset);
-        assert_eq!(Vec::from_iter(ran.stderr.lines().filter(|line| line.starts_with("warning"))), warnings);
+        assert_eq!(ran.stderr.contains(skipped), is_counted, "{}", ran.page());
+    }
+}
+
+#[test]
+fn option_o_takes_a_format_beside_a_position() {
+    let cluster = cluster();
+    let printed = |options: &str| {
+        let ran = kr_on(&cluster, &[&["consume", "t"], &Vec::from_iter(options.split(' '))[..]].concat());
+        if ran.code == 0 { ran.stdout } else { format!("exit {}", ran.code) }
+    };
+
+    for options in ["-o json -o 2", "-o 2 -o jsonl", "--tail 1 -o json", "-o 2 -o json -J"] {
+        assert_eq!(printed(options), printed("-J -o 2"), "{options}");
+    }
+    assert_eq!(printed("-o table"), "one\ntwo\nthree\n");
+    assert_eq!(printed("-o name"), "0:0\n0:1\n0:2\n");
+    assert!(printed("-o wide -n 1").starts_with("t\t0\t0\t"));
+    assert!(printed("-o yaml -n 1").starts_with("- topic: t\n"));
+
+    let heading = "topic,partition,offset,timestamp,timestamp_type,key,value,headers\n";
+    let csv = printed("-o csv --rate 1000");
+    assert!(
+        csv.starts_with(heading) && csv.ends_with(",create,,three,[]\n") && csv.lines().count() == 4,
+        "{csv}"
+    );
+    assert_eq!(printed("-o tsv -o end"), heading.replace(',', "\t"));
+
+    for options in
+        ["-o 1 -o 2", "-o csv -o json", "-o csv -J", "-o csv -f %v", "-o 1 --tail 1", "-o jsonpath=$"]
+    {
+        assert_eq!(printed(options), "exit 2", "{options}");
     }
 }
 
@@ -208,8 +241,7 @@ fn group_does_not_commit_records_that_could_not_be_written() {
         let args = [&["consume", "t", "-g", "g", "--commit"], more].concat();
         let status = super::process::command(&cluster, &args).stdout(full_disk).status().unwrap();
         assert_eq!(status.code(), Some(1), "{more:?}");
-        // The group stays at its start, so that the next run gets the records even with `-o end`.
-        assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], 0, "{more:?}");
+        assert!(cluster.state().groups["g"].committed.is_empty(), "{more:?}");
     }
 }
 

@@ -70,16 +70,6 @@ fn number_with_a_unit_or_separator_is_explained() {
 }
 
 #[test]
-fn consume_with_output_as_offset_gets_a_hint() {
-    insta::assert_snapshot!(kr(&["consume", "t", "-o", "json"]).page(), @r#"
-    [exit 2]
-    [stderr]
-    error: -o is the position to start at, and "json" is not a position
-    hint: for the output format, use --output json or -J
-    "#);
-}
-
-#[test]
 fn unsupported_options_are_rejected() {
     insta::assert_snapshot!(kr(&["topic", "list", "-X", "security.protocol=SASL_SSL"]).page(), @r"
     [exit 2]

@@ -11,18 +11,18 @@ use kr_records::output::{DecodingPurpose, RecordOutput};
 use kr_records::schemas::{DecoderOptions, RecordDecoder, RecordField};
 use kr_registry::Registry;
 
-use super::ConsumeArgs;
+use super::request::{ConsumeRequest, Decoding};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::{DecodeFlags, note_unknown_binary};
 
 /// Returns true if `--decode` refers to Kafka's internal records and not to schemas.
-pub fn is_internal(args: &ConsumeArgs, topics: &[Arc<str>]) -> bool {
-    args.decode && topics.iter().any(|topic| TOPICS.contains(&&**topic))
+pub fn is_internal(request: &ConsumeRequest, topics: &[Arc<str>]) -> bool {
+    request.decoding == Decoding::Requested && topics.iter().any(|topic| TOPICS.contains(&&**topic))
 }
 
 /// Gives the output the decoder that the arguments select. Without one, `--key` still finds keys that have a schema.
 pub async fn prepare(
-    args: &ConsumeArgs,
+    request: &ConsumeRequest,
     topics: &[Arc<str>],
     output: &mut RecordOutput,
     context: &mut Context,
@@ -30,31 +30,34 @@ pub async fn prepare(
     let is_implied = context.io.stdout_is_terminal || output.prints_paths();
     let flags = DecodeFlags {
         // Headers need no schema.
-        decode: args.decode && output.uses_data(),
-        raw: args.raw,
+        decode: request.decoding == Decoding::Requested && output.uses_data(),
+        raw: request.decoding == Decoding::Raw,
         is_implied,
-        follows: args.follow,
+        follows: request.follows,
     };
-    let has_format = topics.iter().any(|topic| args.schemas.format_of(topic, context).describes_data());
+    let has_format = topics.iter().any(|topic| request.schemas.format_of(topic, context).describes_data());
     let tests_decoded_data = output.tests_paths() || (has_format && output.tests_data());
-    if tests_decoded_data && !args.raw && !args.schemas.decodes(flags) {
+    if tests_decoded_data && !flags.raw && !request.schemas.decodes(flags) {
         let decoder =
-            args.schemas.decoder(DecodeFlags { is_implied: true, ..flags }, topics, context).await?;
+            request.schemas.decoder(DecodeFlags { is_implied: true, ..flags }, topics, context).await?;
         output.decode_with(decoder, DecodingPurpose::Selection);
         return Ok(());
     }
 
     // A key that is stored with a schema matches `--key` only after it is decoded.
-    let may_miss_keys = args.key.is_some() && !args.raw && !args.schemas.decodes(flags);
+    let may_miss_keys = request.key().is_some() && !flags.raw && !request.schemas.decodes(flags);
     if may_miss_keys
         && let Some(registry) = context.optional_registry()
         && has_key_schema(&registry, topics, context).await
     {
-        let options =
-            DecoderOptions { registry: Some(registry), retries: args.follow, ..DecoderOptions::default() };
+        let options = DecoderOptions {
+            registry: Some(registry),
+            retries: request.follows,
+            ..DecoderOptions::default()
+        };
         output.decode_with(RecordDecoder::new(options), DecodingPurpose::Key);
     } else {
-        output.decode_with(args.schemas.decoder(flags, topics, context).await?, DecodingPurpose::All);
+        output.decode_with(request.schemas.decoder(flags, topics, context).await?, DecodingPurpose::All);
     }
     Ok(())
 }
@@ -78,32 +81,36 @@ async fn has_key_schema(registry: &Registry, topics: &[Arc<str>], context: &mut 
 }
 
 /// Prints a summary of the records that were not decoded, and says how to decode them if it was not tried.
-pub fn summarize(args: &ConsumeArgs, output: &RecordOutput, context: &mut Context) {
+pub fn summarize(request: &ConsumeRequest, output: &RecordOutput, context: &mut Context) {
+    let is_raw = request.decoding == Decoding::Raw;
     let undecoded = &output.undecoded;
     // An unavailable registry was reported when it failed.
     if undecoded.count > 0 && output.decoder.outage().is_none() {
-        context.warning(undecoded);
+        context.incomplete(undecoded);
+        context.hint("--raw prints the stored bytes");
     }
     output.decoder.doubts().for_each(|doubt| context.warning(doubt));
     if undecoded.stray_values() > 0 {
         let count = counted(undecoded.stray_values(), "value");
         context.warning(format!("{count} without a schema id could not be decoded"));
     }
-    let has_framed_keys = !args.raw && tests_framed_keys(output);
+    let has_framed_keys = !is_raw && tests_framed_keys(output);
     if !has_framed_keys {
-        summarize_numbers(args, output, context);
+        summarize_numbers(request, output, context);
     }
 
-    let is_surprising =
-        context.io.stdout_is_terminal || args.condition.is_some() || output.prints_paths() || args.decode;
-    if let Some(topic) = output.decoder.unknown_binary().filter(|_| is_surprising && !args.raw) {
+    let is_surprising = context.io.stdout_is_terminal
+        || output.selection().filter.is_some()
+        || output.prints_paths()
+        || request.decoding == Decoding::Requested;
+    if let Some(topic) = output.decoder.unknown_binary().filter(|_| is_surprising && !is_raw) {
         note_unknown_binary(topic, context);
     } else if !output.decoder.has_skipped_frames() && !has_framed_keys {
         output.missing_paths().iter().for_each(|note| context.status(note));
     }
     if has_framed_keys {
         note_skipped_frames(RecordField::Key, context);
-    } else if output.decoder.has_skipped_frames() && is_surprising && !args.raw {
+    } else if output.decoder.has_skipped_frames() && is_surprising && !is_raw {
         note_skipped_frames(RecordField::Value, context);
     }
 }
@@ -129,17 +136,18 @@ fn note_skipped_frames(field: RecordField, context: &mut Context) {
 }
 
 /// Points to `--key-type` and `--value-type` if binary numbers were shown to a person, or may be why nothing matched.
-fn summarize_numbers(args: &ConsumeArgs, output: &RecordOutput, context: &mut Context) {
-    let has_no_match = output.count() == 0 && (args.key.is_some() || args.condition.is_some());
-    let is_whole_number = |key: &String| key.parse::<i64>().is_ok();
+fn summarize_numbers(request: &ConsumeRequest, output: &RecordOutput, context: &mut Context) {
+    let has_no_match =
+        output.count() == 0 && (request.key().is_some() || output.selection().filter.is_some());
+    let is_whole_number = |key: &str| key.parse::<i64>().is_ok();
 
     if let Some((field, number)) = output.decoder.guessed_number() {
-        if !args.raw && (has_no_match || context.io.stdout_is_terminal) {
+        if request.decoding != Decoding::Raw && (has_no_match || context.io.stdout_is_terminal) {
             context.tip(format!("{field}s look like binary numbers; try --{field}-type {}", number.name()));
         }
     } else if has_no_match
-        && args.key.as_ref().is_some_and(is_whole_number)
-        && !args.schemas.format().describes_data()
+        && request.key().is_some_and(is_whole_number)
+        && !request.schemas.format().describes_data()
         && context.config.topic_formats.0.iter().all(|(_, format)| !format.describes(RecordField::Key))
     {
         context.tip("if the producer writes keys as binary numbers, add --key-type long or --key-type int");

@@ -8,6 +8,7 @@ use kr_client::{GroupConsumer, StartAt};
 use kr_text::list::first_few;
 use kr_text::shell::{operand_with, option};
 
+use super::reader::GroupReader;
 use crate::commands::prelude::*;
 
 /// Maximum number of partitions that the warning names.
@@ -16,17 +17,22 @@ const PARTITIONS_NAMED: usize = 5;
 /// Start that the user has requested for a member of a group.
 #[derive(Debug)]
 pub struct RequestedStart<'a> {
-    pub group: &'a str,
-    /// Option that sets the start.
-    pub option: &'static str,
+    group: &'a str,
     /// Start as a value of `-o`.
-    pub text: &'a str,
-    pub start: StartAt,
+    text: &'a str,
+    start: StartAt,
     /// Partitions that the member has had before, whose offsets it may have committed itself.
-    pub started: BTreeSet<TopicPartition>,
+    started: BTreeSet<TopicPartition>,
 }
 
-impl RequestedStart<'_> {
+impl<'a> RequestedStart<'a> {
+    /// Returns `None` unless an option sets the start. Every later run of a script that begins at the log start continues at
+    /// its commits, as it should.
+    pub fn new(reader: &'a GroupReader) -> Option<Self> {
+        let text = reader.named_start.as_deref().filter(|_| reader.start != StartAt::Earliest)?;
+        Some(Self { group: &reader.group, text, start: reader.start, started: BTreeSet::new() })
+    }
+
     /// Warns of the newly assigned partitions that have a committed offset.
     pub fn warn_if_ignored(
         &mut self,
@@ -34,11 +40,6 @@ impl RequestedStart<'_> {
         member: &GroupConsumer,
         context: &mut Context,
     ) {
-        // Every later run of a script that begins at the log start continues at its commits, as it should.
-        if self.start == StartAt::Earliest {
-            return;
-        }
-
         let mut ignored = Vec::new();
         for partition in assigned {
             let is_new = self.started.insert(partition.clone());
@@ -51,8 +52,7 @@ impl RequestedStart<'_> {
         }
 
         context.warning(format!(
-            "{} is ignored in {} of {}, where group \"{}\" has committed offsets: {}",
-            self.option,
+            "-o is ignored in {} of {}, where group \"{}\" has committed offsets: {}",
             ignored.len(),
             counted(assigned.len(), "partition"),
             self.group,

@@ -55,13 +55,14 @@ pub async fn narrow(
     Ok(plans)
 }
 
-/// Warns if the second pass has reached its end without finding all records of the first.
-pub fn warn_of_unseen(run: &Run, context: &mut Context) {
+/// Fails the run if the second pass has reached its end without finding all records of the first.
+pub fn report_unseen(run: &Run, context: &mut Context) {
     let unseen = run.output.latest.as_ref().map_or(0, LatestOffsets::unseen);
     if unseen > 0 && run.exit() == Exit::DONE && run.output.selection().partition_limit.is_none() {
         let keys = counted(unseen, "key");
-        context
-            .warning(format!("compaction or retention removed the newest record of {keys} during the run"));
+        context.incomplete(format!(
+            "compaction or retention removed the newest record of {keys} during the run"
+        ));
         context.hint("run the command again to get their current values");
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
@@ -19,6 +20,8 @@ use super::ignored_start::RequestedStart;
 use super::layout::output_error;
 use super::notices;
 use super::partitions::PartitionSelection;
+use super::request::ConsumeRequest;
+use super::rows::RowWriter;
 use crate::commands::prelude::*;
 use crate::process::signals;
 
@@ -79,11 +82,10 @@ pub struct Run {
     /// Position after the records that have not been written yet.
     unflushed: Option<(TopicPartition, Offset)>,
     /// True if the run continues after the end.
-    follows: bool,
+    pub follows: bool,
     /// True if printed records are committed or acknowledged.
     commits: bool,
-    /// Number of filtered records in the last warning.
-    reported_filtered: u64,
+    rows: RowWriter,
     /// Reason why the first failed partition or schema cannot be read.
     lost: Option<Kind>,
     /// Offsets behind open transactions. They are reported if the run reaches its end.
@@ -92,14 +94,14 @@ pub struct Run {
 
 impl Run {
     /// Creates a run that has not read anything.
-    pub fn new(output: RecordOutput, follows: bool, commits: bool) -> Self {
+    pub fn new(output: RecordOutput, request: &ConsumeRequest) -> Self {
         Self {
             output,
             positions: BTreeMap::new(),
             unflushed: None,
-            follows,
-            commits,
-            reported_filtered: 0,
+            follows: request.follows,
+            commits: request.reader.commits(),
+            rows: RowWriter::new(request),
             lost: None,
             hidden: Vec::new(),
         }
@@ -117,17 +119,23 @@ impl Run {
         Ok(())
     }
 
+    /// Returns true if the keys of a topic have a schema, or may have one because the registry has failed.
+    pub async fn decodes_keys_of(
+        &mut self,
+        topic: &Arc<str>,
+        context: &mut Context,
+    ) -> Result<bool, CliError> {
+        let decodes = self.output.decoder.decodes_keys_of(topic).await;
+        decodes.or_else(|error| self.lose_registry(error, context).map(|()| true))
+    }
+
     async fn load_schema(&mut self, schema: MissingSchema, context: &mut Context) -> Result<(), CliError> {
         self.output.decoder.load(schema).await.or_else(|error| self.lose_registry(error, context))
     }
 
     /// Reports a failure of the registry. A run that commits ends, so that its group gets the records again. Other runs
     /// print them undecoded.
-    pub fn lose_registry(
-        &mut self,
-        error: kr_registry::Error,
-        context: &mut Context,
-    ) -> Result<(), CliError> {
+    fn lose_registry(&mut self, error: kr_registry::Error, context: &mut Context) -> Result<(), CliError> {
         let error = CliError::from(error);
         if self.commits {
             return Err(error.hint(
@@ -264,24 +272,21 @@ impl Run {
         Ok(EndReason::Reached)
     }
 
-    /// Reads as a member of a consumer group, and leaves the group at the end. With `commits`, commits the printed records.
+    /// Reads as a member of a consumer group, and leaves the group at the end. Commits the printed records if requested.
     pub async fn read_group(
         &mut self,
         mut member: GroupConsumer,
         start: Option<RequestedStart<'_>>,
-        commits: bool,
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
         let end = tokio::select! {
-            end = self.follow_group(&mut member, start, commits, context) => end,
+            end = self.follow_group(&mut member, start, context) => end,
             () = signals::interrupted() => Ok(EndReason::Interrupted),
         };
 
         // Commit the printed records even if the run ended with an error.
         let flushed = self.flush(context);
-        if commits {
-            self.warn_of_filtered(context);
-        }
+        let commits = self.commits;
         let leaving = async {
             let committed = if commits { member.commit(&self.positions).await } else { Ok(()) };
             (committed, member.leave().await)
@@ -309,13 +314,12 @@ impl Run {
         Ok(end)
     }
 
-    /// Prints the records of a group member until there are enough or no more. With `commits`, commits every
+    /// Prints the records of a group member until there are enough or no more. If requested, commits every
     /// [`COMMIT_INTERVAL`], when idle, and before partitions are revoked.
     async fn follow_group(
         &mut self,
         member: &mut GroupConsumer,
         mut start: Option<RequestedStart<'_>>,
-        commits: bool,
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
         let mut last_commit = Instant::now();
@@ -329,7 +333,7 @@ impl Run {
                     }
                 }
                 GroupEvent::Revoking | GroupEvent::Idle => {
-                    if commits {
+                    if self.commits {
                         self.commit(member, context).await?;
                         last_commit = Instant::now();
                     }
@@ -346,7 +350,7 @@ impl Run {
                         PrintResult::All => {}
                     }
 
-                    if commits && last_commit.elapsed() >= COMMIT_INTERVAL {
+                    if self.commits && last_commit.elapsed() >= COMMIT_INTERVAL {
                         self.commit(member, context).await?;
                         last_commit = Instant::now();
                     }
@@ -375,10 +379,6 @@ impl Run {
 
     /// Commits the positions. If this fails temporarily, a run that follows prints the error and continues.
     async fn commit(&mut self, member: &mut GroupConsumer, context: &mut Context) -> Result<(), CliError> {
-        // A run that follows commits often, so it repeats the warning only at its end.
-        if self.reported_filtered == 0 {
-            self.warn_of_filtered(context);
-        }
         match member.commit(&self.positions).await {
             Ok(()) => Ok(()),
             Err(error) if self.follows && is_temporary(&error) => {
@@ -387,22 +387,6 @@ impl Run {
             }
             Err(error) => Err(error.into()),
         }
-    }
-
-    /// Warns before a commit if it moves the group past more unprinted records than the last warning has named.
-    fn warn_of_filtered(&mut self, context: &mut Context) {
-        let count = self.output.filtered_count();
-        if count == self.reported_filtered {
-            return;
-        }
-
-        let records = counted(count, "unprinted record");
-        if self.reported_filtered == 0 {
-            context.warning(format!("--commit also commits filtered records: the group skips {records}"));
-        } else {
-            context.warning(format!("in total, the group skips {records}"));
-        }
-        self.reported_filtered = count;
     }
 
     /// Prints the records of a chunk and flushes the output, also after an error.
@@ -502,7 +486,7 @@ impl Run {
     /// Writes the buffered output. Records may be committed or acknowledged only after this has succeeded.
     pub fn flush(&mut self, context: &mut Context) -> Result<(), CliError> {
         let position = self.unflushed.take();
-        self.output.drain(|text| context.io.print(text))?;
+        self.output.drain(|text| context.io.print(self.rows.convert(text)?))?;
         context.io.flush()?;
         self.positions.extend(position);
         Ok(())

@@ -14,8 +14,9 @@ use kr_text::causes::with_causes;
 use kr_text::shell::operand;
 use kr_wire::ids::Offset;
 
-use super::ConsumeArgs;
 use super::layout::output_error;
+use super::reader::ShareReader;
+use super::request::ConsumeRequest;
 use super::run::{EndReason, Run};
 use crate::commands::prelude::*;
 use crate::process::signals;
@@ -49,30 +50,27 @@ impl From<Ack> for AcknowledgeType {
 }
 
 /// Reads as a member of a share group, and leaves the group at the end.
-pub async fn read_as_share_member(
+pub(super) async fn read(
     client: &Client,
-    group: &str,
+    ShareReader { group, ack }: &ShareReader,
     topics: Vec<Arc<str>>,
-    args: &ConsumeArgs,
+    request: &ConsumeRequest,
     run: &mut Run,
     context: &mut Context,
 ) -> Result<EndReason, CliError> {
-    if args.follow && args.ack == Ack::Release {
-        return Err(CliError::usage(
-            "--ack release cannot be used with -F: records are released only when the command ends",
-        )
-        .hint("leave out -F, or limit the number of records with -n"));
-    }
     if run.output.is_complete() {
         return Ok(EndReason::Counted);
     }
 
-    let options =
-        ShareOptions { rack: args.rack.clone(), follows: args.follow, ..ShareOptions::new(group, topics) };
+    let options = ShareOptions {
+        rack: request.rack.clone(),
+        follows: request.follows,
+        ..ShareOptions::new(group, topics)
+    };
     let member = ShareConsumer::new(client, options);
-    let mut work = Work { member, ack: args.ack, limit: args.count, kept: Vec::new(), released: None };
+    let mut work = Work { member, ack: *ack, limit: request.limit, kept: Vec::new(), released: None };
     let end = tokio::select! {
-        end = work.follow(args.follow, run, context) => end,
+        end = work.follow(request.follows, run, context) => end,
         () = signals::interrupted() => Ok(EndReason::Interrupted),
     };
     // The group may only seem to have no more records, because partitions have no leader.

@@ -32,7 +32,6 @@ fn is_refused_habit(matches: &ArgMatches) -> bool {
         arguments.get_raw(id).into_iter().flatten().any(|value| values.iter().any(|known| value == *known))
     };
     match command.as_str() {
-        "consume" | "tail" | "topic consume" => has("offset", &["json"]),
         "group reset" | "offset reset" => {
             has("to", &["earliest", "latest", "start", "end"])
                 && !arguments.contains_id("topics")

@@ -94,7 +94,7 @@ rpk topic produce t -H a:b=c -k k -z none => produce t --key k --header a=b=c --
 rpk group seek g --to start --topics a,b --allow-new-topics => group reset g --to earliest --topic a --topic b
 rpk security acl delete --allow-principal a,b => acl remove --pattern any --allow a --allow b
 -b a:1 -Cet t -o-5 -c1 => consume t --offset -5 --limit 1 -b a:1
-kcat -G g t => consume t --group g --commit --no-start-commit -X auto.offset.reset=latest --follow
+kcat -G g t => consume t --group g --commit -X auto.offset.reset=latest --follow
 kcat -P -t t -K: => produce t -K : -X ignore.error=true --partitioner consistent --binary --skip-empty
 -X partitioner=murmur2_random -P -t t -k a => produce t --key a --partitioner murmur2 --binary --skip-empty";
 

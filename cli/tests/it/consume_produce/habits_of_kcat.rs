@@ -26,11 +26,11 @@ fn line_without_the_key_delimiter_is_a_value_with_ignore_error() {
 }
 
 #[test]
-fn start_offset_is_committed_unless_an_option_prevents_it() {
-    for (options, commits) in [(&[][..], 2), (&["--no-start-commit"], 0)] {
+fn start_offset_is_committed_only_if_an_option_names_it() {
+    for (options, commits) in [(["-o", "end"], 2), (["-X", "auto.offset.reset=latest"], 0), (["-n", "1"], 1)]
+    {
         let cluster = cluster();
-        let ran =
-            kr_on(&cluster, &[&["consume", "t", "-g", "new", "--commit", "-o", "end"], options].concat());
+        let ran = kr_on(&cluster, &[&["consume", "t", "-g", "new", "--commit"], &options[..]].concat());
         assert_eq!(ran.code, 0, "{}", ran.page());
 
         let committed = cluster.state().groups.get("new").map_or(0, |group| group.committed.len());

@@ -38,7 +38,7 @@ fn key_that_is_not_found_names_the_partition_that_was_read() {
     let ran = kr_on(&cluster, &["consume", "u", "--key", "k1", "--partitioner", "murmur2"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, ""));
     assert!(
-        ran.stderr.starts_with(&format!("warning: --key searches only partition {};", home.trim_end())),
+        ran.stderr.starts_with(&format!("note: --key searches only partition {},", home.trim_end())),
         "{}",
         ran.stderr
     );

@@ -18,6 +18,8 @@ const MORE_ROWS: &[Row] = &[
     row("group internal-topics delete", Effect::Changes, "billing", "", ""),
     row("perf", Effect::Changes, "-t orders --only write -n 3", "", ""),
     row("produce", Effect::Streams, "orders -p 0 --acks 0", "", ""),
+    row("tail", Effect::Streams, "orders -e -g readers --commit", "", ""),
+    row("topic consume", Effect::Streams, "orders -g readers --commit", "", ""),
     row("undo", Effect::Changes, "", "", ""),
     row("undo apply", Effect::Changes, "LAST_ID", "", ""),
 ];

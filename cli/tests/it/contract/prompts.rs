@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::fixture::start_with_spare_controller;
 use super::recreated::asking_commands as cluster_commands;
-use super::rows::Effect::{Changes, Local, LosesData};
+use super::rows::Effect::{Changes, Local, LosesData, Streams};
 use super::rows::{Row, row};
 use super::{TREE, TestRun, check_rule, has_option, sample_rows};
 use crate::Setting;
@@ -30,6 +30,7 @@ const MORE_ROWS: &[Row] = &[
     row("connect restart", Changes, "mirror --all-tasks", "", ""),
     row("connect resume", Changes, "archive", "", ""),
     row("connect stop", Changes, "mirror", "", ""),
+    row("consume", Streams, "orders -g readers --commit --key k", "", ""),
     row("context remove", Local, "prod", "", ""),
     row("context trust", Local, "", "", ""),
     row("group internal-topics delete", LosesData, "app", "", ""),
@@ -37,6 +38,8 @@ const MORE_ROWS: &[Row] = &[
     row("schema compatibility unset", Changes, "orders-value", "", ""),
     row("schema delete", LosesData, "orders-value", "", ""),
     row("schema register", Changes, "other-value ~/other.avsc", "", ""),
+    row("tail", Streams, "orders -e -g readers --commit --where offset==1", "", ""),
+    row("topic consume", Streams, "orders -g readers --commit --key k", "", ""),
 ];
 
 /// Files in the home directory, each for the commands that start with a text.
@@ -223,7 +226,7 @@ fn only_y_or_yes_after_the_question_confirms() {
 
 #[test]
 fn only_the_name_after_the_question_confirms_in_a_protected_context() {
-    let rows = asking_commands().filter(|row| row.effect != Local);
+    let rows = asking_commands().filter(|row| !matches!(row.effect, Local | Streams));
     check_rule(sample_rows("typed names", rows), |row| check_confirmation(row, PROTECTED, "NAME\r"));
 }
 
