@@ -20,4 +20,4 @@ mod verdict;
 mod written_record;
 
 pub use self::run::ChangeRun;
-pub use self::verdict::preview;
+pub use self::verdict::{enforce, preview};

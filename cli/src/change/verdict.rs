@@ -26,6 +26,13 @@ pub(super) fn with_corrected_line(mut refusal: CliError, review: &Review, contex
     refusal
 }
 
+/// Fails with exit code 6 if the review of a stream has refusals, and otherwise prints its findings.
+pub fn enforce(context: &mut Context, review: &Review) -> Result<(), CliError> {
+    review.check().inspect_err(|_| context.change.review = Some(document(review)))?;
+    review.findings.iter().for_each(|of_kind| context.print_findings(of_kind));
+    Ok(())
+}
+
 /// Prints the harmful consequences of a change that this command only plans.
 pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliError> {
     if context.change.dialog.is_some() {

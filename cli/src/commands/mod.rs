@@ -133,19 +133,19 @@ pub enum Command {
     /// By default, each line becomes the value of one record, and all in-sync replicas must acknowledge it.
     /// Keys select their partitions as in Kafka's Java client. Use -K to split each line into key and
     /// value, or -J to read the JSON that `kr consume` prints.
-    Produce(produce::ProduceArgs),
+    Produce(Box<produce::ProduceArgs>),
     /// Read records from topics
     ///
     /// By default, prints the values from the oldest record to the current end, and exits. Records of open
     /// and aborted transactions are left out. With -g it joins a consumer group, but commits offsets only
     /// with --commit. To wait for new records, use --follow or `kr tail`.
-    Consume(consume::ConsumeArgs),
+    Consume(Box<consume::ConsumeArgs>),
     /// Print the last records of topics and keep following
     ///
     /// By default, prints the last 10 records of all partitions together, then new ones until you press
     /// Ctrl-C. Use --tail to start with another number, or -n to print that many and exit. The options are
     /// those of `kr consume`.
-    Tail(consume::ConsumeArgs),
+    Tail(Box<consume::ConsumeArgs>),
     /// Send dead letters back to their topics, or one record again
     ///
     /// Finds the original topic in the headers that Spring, Quarkus, Connect, Streams and share groups
@@ -367,12 +367,12 @@ pub enum TopicOrRecordsCommand {
     ///
     /// Writes records from standard input or files, by default one per line.
     #[command(hide = true)]
-    Produce(produce::ProduceArgs),
+    Produce(Box<produce::ProduceArgs>),
     /// Same as `kr consume`
     ///
     /// Prints records, by default from the oldest one to the current end.
     #[command(hide = true)]
-    Consume(consume::ConsumeArgs),
+    Consume(Box<consume::ConsumeArgs>),
 }
 
 /// Verbs of `kr offset`. Most are also verbs of `kr topic` or `kr group`, whose modules implement them.
@@ -539,12 +539,12 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Journal(args) => journal::run(&args, context),
         Command::Undo(args) => Box::pin(undo::run(args, context)).await,
         Command::Produce(args) | Command::Topic(TopicOrRecordsCommand::Produce(args)) => {
-            Box::pin(produce::run(args, context)).await
+            Box::pin(produce::run(*args, context)).await
         }
         Command::Consume(args) | Command::Topic(TopicOrRecordsCommand::Consume(args)) => {
-            Box::pin(consume::run(args, context)).await
+            Box::pin(consume::run(*args, context)).await
         }
-        Command::Tail(args) => Box::pin(consume::tail(args, context)).await,
+        Command::Tail(args) => Box::pin(consume::tail(*args, context)).await,
         Command::Resend(args) => Box::pin(resend::run(&args, context)).await,
         Command::Tui(args) => Box::pin(tui::run(&args, migrate::screen::follow_folder, context)).await,
         Command::Decode(args) => Box::pin(run_decode(args, context)).await,
@@ -572,7 +572,7 @@ async fn run_decode(mut args: decode::DecodeArgs, context: &mut Context) -> Resu
     let args = consume::ConsumeArgs {
         names: vec![topic],
         partitions,
-        offset,
+        offset: Vec::from_iter(offset),
         until,
         tail,
         count,

@@ -2,15 +2,16 @@
 //!
 //! [`kr_ops::resend`] selects and sends the records. This file adds `--where`, `--rate` and interrupts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::ConsumedRecord;
-use kr_ops::change::{Resend, ResentKeys};
-use kr_ops::resend::plan::{self, ResendPlan};
+use kr_ops::change::Resend;
+use kr_ops::finding::{Finding, Mistake};
+use kr_ops::resend::current::{self, Outdated, OutdatedRecords, PlanOptions, PreparedResend};
 use kr_ops::resend::send::Resender;
 use kr_ops::resend::tally::Tally;
 use kr_ops::resend::{DEFAULT_GROUP, Destination, History, ResendRequest, Scope};
@@ -75,9 +76,9 @@ pub struct ResendArgs {
     /// Only select records that an interrupted run may have sent
     #[arg(long, conflicts_with = "again", help_heading = PROGRESS)]
     unconfirmed: bool,
-    /// Leave out records whose key was updated or deleted in a compacted target
+    /// Also send records that may replace a newer value, or bring back a deleted key, in a compacted target
     #[arg(long, conflicts_with = "skip")]
-    exclude_outdated: bool,
+    include_outdated: bool,
     /// Group that stores the progress
     #[arg(short = 'g', long, value_name = "GROUP", default_value = DEFAULT_GROUP, add = Names::GROUPS)]
     #[arg(help_heading = PROGRESS)]
@@ -143,8 +144,8 @@ struct ResendRow {
     knows_all_groups: bool,
     /// Topics from which originals are read in place of incomplete dead letters.
     originals: Vec<String>,
-    /// Records whose key was updated or deleted in the topic, as PARTITION:OFFSET. They are sent unless --exclude-outdated
-    /// is given.
+    /// Records whose key was updated or deleted in the topic, as PARTITION:OFFSET. They are sent only with
+    /// --include-outdated.
     outdated: Vec<String>,
 }
 
@@ -164,23 +165,6 @@ impl Item for ResendRow {
 }
 
 published!(ResendRow, "resend");
-
-/// Positions of the outdated records for each target that has any.
-type OutdatedRecords = BTreeMap<String, BTreeSet<(PartitionId, Offset)>>;
-
-fn add_outdated(outdated: &mut OutdatedRecords, findings: &[ResentKeys]) {
-    for keys in findings.iter().filter(|keys| !keys.outdated.is_empty()) {
-        outdated.entry(keys.topic.clone()).or_default().extend(&keys.outdated);
-    }
-}
-
-/// Reviewed run.
-struct PreparedResend {
-    plan: ResendPlan,
-    resend: Resend,
-    outdated: OutdatedRecords,
-    reviewed: ChangeRun,
-}
 
 /// Returns a row for each target that has records in the tally, or outdated ones.
 fn rows(resend: &Resend, outdated: &OutdatedRecords, tally: &Tally) -> Vec<ResendRow> {
@@ -207,7 +191,7 @@ fn rows(resend: &Resend, outdated: &OutdatedRecords, tally: &Tally) -> Vec<Resen
 /// Runs `kr resend`.
 pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
-    let PreparedResend { mut plan, resend, outdated, reviewed } = tokio::select! {
+    let (PreparedResend { mut plan, resend, outdated }, reviewed) = tokio::select! {
         prepared = prepare(args, context) => prepared?,
         () = signals::interrupted() => return Ok(Exit::INTERRUPTED),
     };
@@ -239,9 +223,9 @@ pub async fn run(args: &ResendArgs, context: &mut Context) -> Result<Exit, CliEr
 }
 
 /// Selects the records, reports those that are left out, and reviews the change. Sends no record.
-async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedResend, CliError> {
+async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<(PreparedResend, ChangeRun), CliError> {
     let now = Timestamp::now();
-    let mut request = args.request(now)?;
+    let request = args.request(now)?;
     if let Some(warning) = window::clock_warning(args.offset.as_deref()) {
         context.warning(warning);
     }
@@ -258,47 +242,54 @@ async fn prepare(args: &ResendArgs, context: &mut Context) -> Result<PreparedRes
     let mut missing_paths = filter.as_ref().map(Filter::missing_paths).unwrap_or_default();
 
     let client = context.client().await?;
-    let mut matches = async |record: &ConsumedRecord| match &filter {
+    let matches = async |record: &ConsumedRecord| match &filter {
         Some(filter) => test(filter, &mut decoder, &mut missing_paths, record).await,
         None => Ok(true),
     };
-    let mut outdated = OutdatedRecords::new();
-    if args.exclude_outdated {
-        let partitioner = |topic: &str| context.config.topic_formats.of(topic).partitioner;
-        add_outdated(&mut outdated, &plan::check_keys(&client, &request, &mut matches, partitioner).await?);
-        request.excluded = outdated.values().flatten().copied().collect();
-        context
-            .status(format!("--exclude-outdated leaves out {}", counted(request.excluded.len(), "record")));
-    }
-    let mut plan = plan::plan(&client, &request, args.change.dry_run, matches).await?;
+    let options = PlanOptions {
+        outdated: if args.include_outdated { Outdated::Include } else { Outdated::Exclude },
+        is_dry_run: args.change.dry_run,
+        stored_partitioner: &|topic| context.config.topic_formats.of(topic).partitioner,
+    };
+    let mut prepared = current::prepare(&client, &request, &options, matches).await?;
 
+    report_selection(&prepared, args, context);
+    missing_paths.notes().for_each(|note| context.status(&note));
+    if context.io.stdout_is_terminal {
+        decode_examples(&mut prepared.plan.tally.examples, &request.topic, context).await;
+        prepared.resend.examples = prepared.plan.tally.describe_examples();
+    }
+
+    let mut intent = Intent::from(Change::ResendRecords(prepared.resend.clone()));
+    if decoder.has_skipped_frames() {
+        let text = "values start with a schema id, but --where has no schema registry to decode them";
+        let hint = "name the registry with --schema-registry-url";
+        intent.findings.push(Finding::mistake(Mistake::MisreadInput, text).hint(hint));
+    }
+    let reviewed = ChangeRun::review(context, intent, args.change).await?;
+    Ok((prepared, reviewed))
+}
+
+/// Reports the records that the plan leaves out.
+fn report_selection(
+    PreparedResend { plan, outdated, .. }: &PreparedResend,
+    args: &ResendArgs,
+    context: &mut Context,
+) {
     warn_of_notices(&plan.tally, context);
     report_omissions(&plan.tally, context);
+
     let is_idle = plan.tally.records.is_empty() && plan.tally.done_before == 0;
-    if is_idle && request.history == History::Unsent && args.record.is_none() && plan.has_earlier_progress() {
+    let selects_unsent = !args.again && !args.unconfirmed && args.record.is_none();
+    if is_idle && selects_unsent && plan.has_earlier_progress() {
         context.status("earlier runs have resent or skipped records; --again includes them");
     }
-    missing_paths.notes().for_each(|note| context.status(&note));
-    if decoder.has_skipped_frames() {
-        context.warning("values start with a schema id, but --where has no schema registry to decode them");
-    }
 
-    if context.io.stdout_is_terminal {
-        decode_examples(&mut plan.tally.examples, &request.topic, context).await;
-    }
-    let resend = plan.describe(&client, |topic| context.config.topic_formats.of(topic).partitioner).await?;
-    if args.exclude_outdated {
-        plan::require_current(&resend.keys)?;
-    }
-    add_outdated(&mut outdated, &resend.keys);
-    if !args.exclude_outdated && !outdated.is_empty() {
+    if !args.include_outdated && !outdated.is_empty() {
         let records = counted(outdated.values().map(BTreeSet::len).sum::<usize>(), "outdated record");
-        context.status(format!("selected {records}; --exclude-outdated leaves out such records"));
+        context.statement(format!("left out {records}, whose key was updated or deleted in the target"));
+        context.tip("--skip marks them as done, and --include-outdated sends them");
     }
-
-    let reviewed =
-        ChangeRun::review(context, Change::ResendRecords(resend.clone()).into(), args.change).await?;
-    Ok(PreparedResend { plan, resend, outdated, reviewed })
 }
 
 /// Decodes the records of the preview as far as that works. The stored bytes are sent either way.

@@ -1,6 +1,7 @@
 //! Tests of `kr dev` with real processes. Each test has its own data directory.
 
 mod acls;
+mod arrivals;
 mod cluster_file;
 mod confirmed_transactions;
 mod container;
@@ -34,6 +35,7 @@ mod perf;
 mod positions;
 mod procedures;
 mod produce;
+mod produce_review;
 mod prompts;
 #[expect(dead_code, reason = "the tests in `it` use the rest")]
 #[path = "../it/pty.rs"]

@@ -71,7 +71,11 @@ fn dead_letters_return_to_their_partitions_once_and_without_error_headers() {
         header("__streams.errors.partition", "1"),
         header("__streams.errors.message", "boom"),
     ]});
-    write(&user, "dead --transactional-id app", [spring, streams, letter("payments", 7)]);
+    write(
+        &user,
+        "dead --transactional-id app --unsafe=expired-record",
+        [spring, streams, letter("payments", 7)],
+    );
 
     let preview = user.item(&words("resend dead --dry-run"));
     assert_eq!(
@@ -278,7 +282,7 @@ fn warnings(user: &User, args: &str) -> String {
 }
 
 #[test]
-fn old_version_of_a_compacted_key_causes_a_warning() {
+fn old_version_of_a_compacted_key_is_sent_only_on_request() {
     let (user, _) = start("");
     run(&user, "topic create table -p 1 -C cleanup.policy=compact");
     let history = [("a", Some("1")), ("b", Some("1")), ("b", None), ("a", Some("2"))];
@@ -288,14 +292,17 @@ fn old_version_of_a_compacted_key_causes_a_warning() {
     write(&user, "table", history.clone().into_iter().chain(others));
     write(&user, "payments", history);
 
-    assert!(warnings(&user, "table --record 0:0").contains("has a newer record, at offset 3"));
-    assert!(warnings(&user, "table --record 0:1").contains("was deleted at offset 2"));
+    for (record, reason) in [("0:0", "has a newer record, at offset 3"), ("0:1", "was deleted at offset 2")] {
+        let (code, message) = user.fails(&["resend", "table", "--record", record, "--yes"]);
+        assert!(code == 6 && message.contains(reason), "{message}");
+        assert!(warnings(&user, &format!("table --record {record} --include-outdated")).contains(reason));
+    }
     assert_eq!(warnings(&user, "table --record 0:3"), "");
     assert_eq!(warnings(&user, "payments --record 0:0"), "");
 }
 
 #[test]
-fn outdated_letters_are_listed_and_can_be_left_out() {
+fn outdated_letters_are_listed_and_left_out() {
     let (user, _) = start("");
     run(&user, "topic create table -p 1 -C cleanup.policy=compact");
     let record = |key: &str, value: Option<&str>| json!({"key": key, "value": value});
@@ -310,15 +317,59 @@ fn outdated_letters_are_listed_and_can_be_left_out() {
         user.item(&words(&format!("resend dead --to table --dry-run {options}")))["outdated"].clone()
     };
 
-    assert_eq!(warnings(&user, "dead --to table").lines().count(), 3);
-    assert_eq!(warnings(&user, "dead --to table --exclude-outdated"), "");
+    assert_eq!(warnings(&user, "dead --to table --include-outdated").lines().count(), 3);
+    assert_eq!(warnings(&user, "dead --to table"), "");
     assert_eq!(outdated(""), json!(["0:0", "0:1", "0:2"]));
-    assert_eq!(outdated("--exclude-outdated"), outdated(""));
+    assert_eq!(outdated("--include-outdated"), outdated(""));
 
-    expect(&user, "dead --to table --exclude-outdated -n 1", 0, "table=1");
-    expect(&user, "dead --to table --exclude-outdated", 0, "table=0");
+    expect(&user, "dead --to table -n 1", 0, "table=1");
+    expect(&user, "dead --to table", 0, "table=0");
     assert_eq!(run(&user, "consume table --offset 3 -f %k"), "current");
-    expect(&user, "dead --to table", 0, "table=3");
+    expect(&user, "dead --to table --include-outdated", 0, "table=3");
+}
+
+#[test]
+fn letter_whose_key_is_written_during_the_run_is_not_sent() {
+    let (user, _) = start("");
+    run(&user, "topic create table -p 1 -C cleanup.policy=compact");
+    let record = |key: u32, value: &str| json!({"key": key.to_string(), "value": value});
+    // The letters of key 0 only pass the time, and show that the run's own records change no key.
+    let letters = || [0; 12].into_iter().chain([1]).map(|key| record(key, "old"));
+    write(&user, "dead", letters());
+    write(&user, "table", letters());
+
+    let line = words("resend dead --to table --yes --rate 2");
+    let resending = user.command(&line).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    assert!(within(Duration::from_secs(60), || run(&user, "consume table").lines().count() > 13));
+    signal("-STOP", resending.id().into());
+    write(&user, "table", [record(1, "new")]);
+    signal("-CONT", resending.id().into());
+    let output = resending.wait_with_output().unwrap();
+
+    assert!(
+        text(&output.stderr).contains("record 0:12 of \"dead\": not sent: its key was written"),
+        "{output:?}"
+    );
+    assert_eq!(output.status.code(), Some(1));
+    assert_eq!(run(&user, "consume table --key 1 --latest-per-key"), "new\n");
+    assert_eq!(run(&user, "consume table --key 0").lines().count(), 24);
+}
+
+#[test]
+fn progress_outlasts_the_retention_of_offsets() {
+    let (user, _) = start("");
+    write(&user, "dead", [letter("orders", 1)]);
+    expect(&user, "dead", 0, "orders=1");
+    run(&user, "group create billing -t orders --to earliest");
+
+    let commits = run(&user, "consume __consumer_offsets --decode -J");
+
+    let expires = |group: &str| {
+        let mut commits =
+            commits.lines().filter(|line| line.contains(group) && line.contains("commit_timestamp"));
+        commits.next_back().unwrap().contains("\"expire_timestamp\":4")
+    };
+    assert!(expires("kr-resend") && !expires("billing"), "{commits}");
 }
 
 #[test]
@@ -329,9 +380,9 @@ fn letters_that_cannot_be_checked_are_not_sent_as_current() {
     write(&user, "dead -p 0", records("old"));
     write(&user, "table", records("new"));
 
-    let (code, message) = user.fails(&words("resend dead --to table --exclude-outdated --yes"));
+    let (code, message) = user.fails(&words("resend dead --to table --yes"));
     assert!(code == 6 && message.contains("select fewer records"), "{message}");
-    expect(&user, "dead --to table --exclude-outdated --until 10000", 0, "table=0");
+    expect(&user, "dead --to table --until 10000", 0, "table=0");
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn format_of_a_project_serves_all_commands_and_pipes_keep_the_bytes() {
     assert_eq!(project.out("consume parcels --where value.city=='Rome'"), "\n\u{4}Rome");
     assert_eq!(project.out("consume parcels --decode -n 1 -f %k|%v"), format!("4711|{PARCEL}"));
     assert_eq!(project.out("consume parcels --key 4711 -f %{value.city},"), "Oslo,Rome,");
-    assert!(!project.out("consume parcels --value-message Box").contains("Oslo"));
+    assert!(!project.run("consume parcels --value-message Box", 1).0.contains("Oslo"));
 
     project.out("group create billing -t parcels --to earliest");
     assert!(project.out("group peek billing --decode").contains(PARCEL));
@@ -73,11 +73,11 @@ fn hint_leads_to_a_stored_format_that_survives_a_restart() {
     let project = Project::new("--schema-registry=0 --topic parcels:1");
     project.produce("parcels -f %v{hex}\\n", &format!("{STORED}\n"));
     let edit = "context edit dev --topic parcels --value-schema";
-    let (_, hints) = project.run("consume parcels --decode", 0);
+    let (_, hints) = project.run("consume parcels --decode", 1);
     assert!(hints.contains(edit), "{hints}");
 
-    for line in [&format!("{edit} ../shop.proto"), "consume parcels --decode"] {
-        let (_, notes) = project.run(line, 0);
+    for (line, code) in [(&*format!("{edit} ../shop.proto"), 0), ("consume parcels --decode", 1)] {
+        let (_, notes) = project.run(line, code);
         assert!(notes.contains("Box is the first message") && notes.contains("--value-message"), "{notes}");
     }
     project.run(&format!("{edit} ../shop.proto --value-message Parcle"), 2);
@@ -103,7 +103,7 @@ fn searches_say_what_they_did_not_see() {
     );
 
     for (options, note) in [
-        ("--key cart-7 --partitioner murmur2", "it skips 2 other partitions"),
+        ("--key cart-7 --partitioner murmur2", "searches only partition orders-0"),
         ("--where value.items.sku=='a'", "did you mean value.items[*].sku"),
         ("--where value.Items", "did you mean value.items?"),
         ("--where value.items==1", "use value.items[*]"),
@@ -122,8 +122,8 @@ fn mistakes_in_a_copy_name_the_missing_option() {
     project.produce("orders -p 2", "paid");
     project.write("lines", &project.out("consume orders -J"));
 
-    assert!(project.run("produce single lines", 0).1.contains("add -J"));
-    let (_, errors) = project.run("produce single lines -J --timeout 2s", 1);
+    assert!(project.run("produce single lines", 6).1.contains("add -J"));
+    let (_, errors) = project.run("produce single lines -J", 6);
     assert!(errors.contains("--ignore partition"), "{errors}");
     assert!(!project.run("produce single lines -J --ignore partition", 0).1.contains("hint"));
 }

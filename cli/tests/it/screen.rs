@@ -338,7 +338,7 @@ async fn confirmed_reset_and_drain_do_what_their_dialogs_have_shown() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn resend_replaces_a_newer_record_only_after_a_warning() {
+async fn resend_replaces_no_record_that_was_written_after_its_preview() {
     let home = tempfile::tempdir().expect("a temporary directory can be created");
     let (cluster, screen) = start(home.path()).await;
     elsewhere(&cluster, "topic create prices -p 1 -C cleanup.policy=compact", "").await;
@@ -346,12 +346,12 @@ async fn resend_replaces_a_newer_record_only_after_a_warning() {
     let partition = TopicPartition::new("prices", PartitionId(0));
     let resend = ChangeRequest::Resend { partition, offset: kr_wire::ids::Offset(0), to: None };
 
-    for code in [6, 0] {
-        assert_eq!(screen.run(&resend, true).await.code, 0);
-        elsewhere(&cluster, "produce prices -K:", "k:2\n").await;
-        let sent = screen.run(&resend, false).await;
-        assert_eq!(sent.code, code, "{sent:?}");
-    }
+    assert_eq!(screen.run(&resend, true).await.code, 0);
+    elsewhere(&cluster, "produce prices -K:", "k:2\n").await;
+
+    let sent = screen.run(&resend, false).await;
+    assert_eq!(sent.code, 6, "{sent:?}");
+    assert_eq!(elsewhere(&cluster, "consume prices", "").await, "1\n2\n");
     cluster.down().await;
 }
 

@@ -493,6 +493,8 @@ pub struct Resend {
 pub struct ResentKeys {
     /// Name of the topic.
     pub topic: String,
+    /// `None` if its cleanup policy cannot be read.
+    pub is_compacted: Option<bool>,
     /// Records with a finding, by their position as `PARTITION:OFFSET`.
     pub doubtful: Vec<(String, Placement)>,
     /// Positions of the records that are not the newest of their keys, in ascending order.

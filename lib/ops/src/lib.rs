@@ -8,7 +8,8 @@
 //! - [`review`] determines the risk, warnings and refusals of every change. [`advice`] applies it to the remedies of the diagnosis.
 //! - [`manifest`] parses and compares cluster files. [`export`] and [`apply`] connect them to a cluster.
 //! - [`undo`], [`facts`], [`diff`] and [`condition`] implement `kr undo`, `kr doctor`, `kr diff` and `kr wait`.
-//! - [`resend`] sends dead letters back. [`keys`] finds the records that a written one would replace.
+//! - [`produce`] reviews a stream of records, and [`resend`] sends dead letters back.
+//!   [`keys`] finds the records that a written one would replace.
 
 pub mod acl;
 pub mod advice;
@@ -33,6 +34,7 @@ pub mod manifest;
 pub mod observer;
 pub mod partition;
 pub mod passwords;
+pub mod produce;
 pub mod reassign;
 pub mod report;
 pub mod resend;
@@ -45,4 +47,3 @@ pub mod topic;
 pub mod topic_creation;
 mod topic_query;
 pub mod undo;
-pub mod written;

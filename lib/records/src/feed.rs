@@ -1,18 +1,19 @@
-//! Passes the input of `kr produce` to a producer. [`crate::deliveries`] collects the results.
+//! Passes the input of `kr produce` to a producer, in batches that the caller reviews between [`RecordFeed::receive`] and
+//! [`RecordFeed::send_batch`]. [`crate::deliveries`] collects the results.
+//!
+//! Whenever a future ends or is dropped, each record is either in its [`Inputs`] or in its [`Deliveries`].
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::ConfigTarget;
 use kr_client::produce::Reservation;
-use kr_client::{BoxFuture, Client, NewRecord, Producer};
+use kr_client::{BoxFuture, Client, Producer};
 
 use crate::deliveries::{Deliveries, MAX_PENDING, Progress, RecordFailure, RecordSize};
-use crate::input::{
-    BadInput, FailedFile, Input, Inputs, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding, Unreadable,
-};
+use crate::input::{BadInput, FailedFile, Input, Inputs, LONGEST_BYTES, LengthLimit, Origin, Unreadable};
 use crate::rate::RateLimiter;
-use crate::schemas::{EncodeError, RecordEncoder, SchemaAdvisor, SchemaWarning};
+use crate::schemas::{EncodeError, RecordEncoder};
 
 /// Size from which a record is compared with the limit of its topic before it is sent; slightly below Kafka's default
 /// of `max.message.bytes`.
@@ -61,140 +62,111 @@ pub enum FeedError {
     Producer(#[from] kr_client::Error),
 }
 
-/// Reason why a record that is sent may not be what the user wants.
-#[derive(Debug)]
-pub enum FeedWarning {
-    /// It is the first record of a text that is not UTF-8.
-    Encoding(OtherEncoding),
-    /// It does not fit the subjects of its topic.
-    Schema(SchemaWarning),
-    /// It is the first of its input, and its value is a whole line of `kr consume -J`.
-    JsonLine,
-    /// Its value is only `{`, so it is probably the first line of a document.
-    LoneBrace,
-}
-
 /// A producer with the steps that precede it.
 pub struct RecordFeed {
     /// Producer of all records.
     pub producer: Producer,
     /// Encoder of keys and values with schemas.
     pub encoder: RecordEncoder,
-    /// Checks of records against the subjects of their topics.
-    pub advisor: SchemaAdvisor,
     /// Size limits of the topics.
     pub limits: SizeLimits,
     /// Rate limit.
     pub limiter: Option<RateLimiter>,
     /// True if the producer compresses batches, so that their size is not known in advance.
     pub is_compressed: bool,
+    /// Number of records that were taken from the input.
+    pub taken: usize,
 }
 
 impl RecordFeed {
-    /// Sends records until the input ends, a failure stops the command or the transaction must be aborted.
-    ///
-    /// `observe` sees each record after it is encoded.
-    ///
-    /// Whenever the future ends or is dropped, each record is either in `inputs` or in `deliveries`.
-    pub fn send_all<'a>(
-        &'a mut self,
-        inputs: &'a mut Inputs,
-        deliveries: &'a mut Deliveries,
-        warn: &'a mut (dyn FnMut(&Origin, FeedWarning) + Send),
-        observe: &'a mut (dyn FnMut(&NewRecord) + Send),
-    ) -> BoxFuture<'a, Result<(), FeedError>> {
+    /// Waits for the next batch of the input, and encodes its records. Returns false at the end of the input.
+    pub fn receive<'a>(&'a mut self, inputs: &'a mut Inputs) -> BoxFuture<'a, Result<bool, FeedError>> {
         Box::pin(async move {
-            let mut taken = 0;
-            while inputs.receive().await? {
-                deliveries.collect_finished();
-                if deliveries.failed_file.as_ref().is_some_and(FailedFile::has_failed) {
-                    return Err(FeedError::Unsaved);
-                }
-
-                // Records collect in a reservation. The producer gets them only when that is dropped, which must
-                // therefore happen before any wait for their results.
-                let mut reservation = None;
-                while let Some(input) = inputs.peek() {
-                    // A large input is checked once, so that it stops early if the cluster rejects everything.
-                    let is_checkpoint = taken == MAX_PENDING;
-                    if is_checkpoint {
-                        reservation = None;
-                        deliveries.wait_for_first_success().await;
-                    }
-                    if deliveries.is_full() {
-                        reservation = None;
-                        deliveries.wait_for_room().await;
-                    }
-
-                    if deliveries.must_abort() {
-                        return Ok(());
-                    }
-                    if is_checkpoint && deliveries.has_only_rejections() {
-                        return Err(FeedError::OnlyRejections);
-                    }
-
-                    // A record that ends the command is also added to `deliveries`, before its error is returned.
-                    let (progress, outcome) = match self.send(input, &mut reservation, warn, observe).await {
-                        Ok(progress) => (progress, Ok(())),
-                        Err(error) => (Progress::Invalid, Err(error)),
-                    };
-                    if let Some(Input { origin, raw, .. }) = inputs.take() {
-                        deliveries.add(origin, raw, progress);
-                    }
-                    outcome?;
-                    taken += 1;
-                }
+            if !inputs.receive().await? {
+                return Ok(false);
             }
 
-            if deliveries.must_abort() {
-                return Ok(());
+            for input in inputs.sendable() {
+                let Ok(record) = &mut input.record else { continue };
+                if self.encoder.applies_to(&input.notes.schemas)
+                    && let Err(error) = self.encoder.encode(record, &input.notes.schemas).await
+                {
+                    input.record = Err(BadInput::Unencoded(Box::new(error)));
+                    break;
+                }
             }
-            Ok(self.producer.flush().await?)
+            Ok(true)
         })
     }
 
-    /// Moves the record out of `input`, encodes it, warns if it does not fit its topic's schema, waits for the rate limit
-    /// and adds it to `reservation`, which is renewed if it is full.
+    /// Sends the first `count` records of the batch, unless a failure stops the command or the transaction must be aborted.
+    pub fn send_batch<'a>(
+        &'a mut self,
+        inputs: &'a mut Inputs,
+        count: usize,
+        deliveries: &'a mut Deliveries,
+    ) -> BoxFuture<'a, Result<(), FeedError>> {
+        Box::pin(async move {
+            deliveries.collect_finished();
+            if deliveries.failed_file.as_ref().is_some_and(FailedFile::has_failed) {
+                return Err(FeedError::Unsaved);
+            }
+
+            // Records collect in a reservation. The producer gets them only when that is dropped, which must
+            // therefore happen before any wait for their results.
+            let mut reservation = None;
+            for _ in 0..count {
+                let Some(input) = inputs.peek() else { break };
+                // A large input is checked once, so that it stops early if the cluster rejects everything.
+                let is_checkpoint = self.taken == MAX_PENDING;
+                if is_checkpoint {
+                    reservation = None;
+                    deliveries.wait_for_first_success().await;
+                }
+                if deliveries.is_full() {
+                    reservation = None;
+                    deliveries.wait_for_room().await;
+                }
+
+                if deliveries.must_abort() {
+                    return Ok(());
+                }
+                if is_checkpoint && deliveries.has_only_rejections() {
+                    return Err(FeedError::OnlyRejections);
+                }
+
+                // A record that ends the command is also added to `deliveries`, before its error is returned.
+                let (progress, outcome) = match self.send(input, &mut reservation).await {
+                    Ok(progress) => (progress, Ok(())),
+                    Err(error) => (Progress::Invalid, Err(error)),
+                };
+                if let Some(Input { origin, raw, .. }) = inputs.take() {
+                    deliveries.add(origin, raw, progress);
+                }
+                outcome?;
+                self.taken += 1;
+            }
+            Ok(())
+        })
+    }
+
+    /// Moves the record out of `input`, waits for the rate limit and adds the record to `reservation`, which is renewed if it
+    /// is full.
     ///
     /// A record that is too large returns [`Progress::Failed`]; an error ends the command.
     async fn send(
         &mut self,
         input: &mut Input,
         reservation: &mut Option<Reservation>,
-        warn: &mut (dyn FnMut(&Origin, FeedWarning) + Send),
-        observe: &mut (dyn FnMut(&NewRecord) + Send),
     ) -> Result<Progress, FeedError> {
-        let origin = &input.origin;
+        let origin = || input.origin.clone();
         // `TooLong(0)` is only a placeholder for the record that is moved out.
-        let mut record = match std::mem::replace(&mut input.record, Err(BadInput::TooLong(0))) {
+        let record = match std::mem::replace(&mut input.record, Err(BadInput::TooLong(0))) {
             Ok(record) => record,
             Err(BadInput::TooLong(limit)) => return Ok(Progress::Failed(RecordFailure::InputTooLong(limit))),
-            Err(BadInput::Invalid(reason)) => {
-                return Err(FeedError::Invalid { origin: origin.clone(), reason });
-            }
+            Err(BadInput::Invalid(reason)) => return Err(FeedError::Invalid { origin: origin(), reason }),
+            Err(BadInput::Unencoded(error)) => return Err(FeedError::Unencoded { origin: origin(), error }),
         };
-        if self.encoder.applies_to(&input.marks)
-            && let Err(error) = self.encoder.encode(&mut record, &input.marks).await
-        {
-            return Err(FeedError::Unencoded { origin: origin.clone(), error: Box::new(error) });
-        }
-
-        observe(&record);
-        if let Some(encoding) = input.encoding {
-            warn(origin, FeedWarning::Encoding(encoding));
-        }
-        if origin.number == 1 && record.value.as_deref().is_some_and(crate::json::is_line) {
-            warn(origin, FeedWarning::JsonLine);
-        }
-        if record.value.as_deref().is_some_and(|value| value.trim_ascii() == b"{") {
-            warn(origin, FeedWarning::LoneBrace);
-        }
-        // The registry is asked once for the keys and once for the values of a topic. `check` marks a field as checked.
-        while let Some(field) = self.advisor.unchecked(&record, &input.marks) {
-            if let Some(warning) = Box::pin(self.advisor.check(&record.topic, field)).await {
-                warn(origin, FeedWarning::Schema(warning));
-            }
-        }
 
         let size = RecordSize { topic: Arc::clone(&record.topic), bytes: record.size() };
         if let Some(limiter) = &mut self.limiter {

@@ -25,8 +25,9 @@ use kr_text::stream::TextStream;
 use tokio::sync::mpsc;
 
 use crate::format::read::RecordReader;
+use crate::json::LineNotes;
 use crate::recipe::Recipe;
-use crate::schemas::FieldMarks;
+use crate::schemas::EncodeError;
 
 use splitter::Splitter;
 
@@ -138,8 +139,8 @@ pub struct Input {
     pub origin: Origin,
     /// Record, or the reason why the input is invalid.
     pub record: Result<NewRecord, BadInput>,
-    /// Notes of a JSON line on the schemas of key and value.
-    pub marks: FieldMarks,
+    /// Other facts of a JSON line.
+    pub notes: LineNotes,
     /// Present for the first record of a text that does not look like UTF-8.
     pub encoding: Option<OtherEncoding>,
     /// Input of the record with its delimiter. Empty without [`InputRules::keeps_raw`], and for a whole file.
@@ -152,6 +153,9 @@ pub enum BadInput {
     /// It is malformed, with a message for the user. No later record may be sent.
     #[error("{0}")]
     Invalid(String),
+    /// It does not fit its schema. No later record may be sent.
+    #[error(transparent)]
+    Unencoded(Box<EncodeError>),
     /// It exceeds this [`LengthLimit`] and is skipped.
     #[error("it exceeds the limit of {0} bytes for the input of a record")]
     TooLong(usize),
@@ -237,6 +241,11 @@ impl Inputs {
             }
         }
         Ok(false)
+    }
+
+    /// Returns the received records that can be sent: those before the first invalid one.
+    pub fn sendable(&mut self) -> impl Iterator<Item = &mut Input> {
+        self.batch.iter_mut().take_while(|input| matches!(input.record, Ok(_) | Err(BadInput::TooLong(_))))
     }
 
     /// Returns the next received record. It counts as not read until it is taken.

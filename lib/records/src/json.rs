@@ -8,7 +8,7 @@
 //! value. When reading, `offset` and `timestamp_type` are ignored, and `topic` is used only if none was specified. The
 //! field names of kcat (`payload`, `ts`, `tstype`, `broker`) are accepted as well.
 //!
-//! An uncommitted record also has `"transaction":"aborted"` or `"pending"`, which is ignored when reading.
+//! An uncommitted record also has `"transaction":"aborted"` or `"pending"`.
 //!
 //! Data with a schema is `{"json": ..., "schema": {"id": 7}}`, or `{"base64": "..", "error": ".."}` if it cannot be decoded.
 
@@ -299,8 +299,7 @@ struct In {
     value: Option<Option<DataIn>>,
     #[serde(default)]
     headers: HeadersIn,
-    #[serde(default, rename = "transaction")]
-    _transaction: de::IgnoredAny,
+    transaction: Option<de::IgnoredAny>,
 }
 
 /// Headers as a list of objects, as one object of names and values, or as in kcat: a list of alternating names and values.
@@ -394,9 +393,20 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<D
     Option::deserialize(deserializer).map(Some)
 }
 
+/// Facts in a line that are not written to its record.
+#[derive(Debug, Default)]
+pub struct LineNotes {
+    /// Schemas of key and value.
+    pub schemas: FieldMarks,
+    /// Topic that the line names, if the record goes to another one.
+    pub source_topic: Option<Box<str>>,
+    /// True if the record is marked as aborted or pending.
+    pub is_uncommitted: bool,
+}
+
 /// Parses a record from one line. `topic` takes precedence over the one in the line.
 /// Also returns the line's notes on the schemas of key and value.
-pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMarks), String> {
+pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, LineNotes), String> {
     let mut line: In =
         serde_json::from_slice(line).map_err(|error| match line.trim_ascii_start().first() {
             Some(b'[') => {
@@ -405,9 +415,9 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMa
             _ => error.to_string(),
         })?;
 
-    let topic = match (topic, line.topic) {
+    let topic = match (topic, &line.topic) {
         (Some(topic), _) => Arc::clone(topic),
-        (None, Some(topic)) => topic.into(),
+        (None, Some(topic)) => topic.as_str().into(),
         (None, None) => {
             return Err("no topic: add `topic` to the line, or name one on the command line".to_owned());
         }
@@ -421,7 +431,11 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMa
     let bytes = |data: DataIn| Bytes::from(data.0);
     let header = |header: HeaderIn| Header { key: bytes(header.key), value: header.value.map(bytes) };
     let take_mark = |data: &mut Option<DataIn>| data.as_mut()?.1.take();
-    let marks = Fields { key: take_mark(&mut line.key), value: take_mark(&mut value) };
+    let notes = LineNotes {
+        schemas: Fields { key: take_mark(&mut line.key), value: take_mark(&mut value) },
+        source_topic: line.topic.filter(|source| **source != *topic).map(String::into_boxed_str),
+        is_uncommitted: line.transaction.is_some(),
+    };
     let record = NewRecord {
         topic,
         partition: line.partition.map(|id| PartitionId(id.0)),
@@ -430,7 +444,7 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, FieldMa
         headers: line.headers.0.into_iter().map(header).collect(),
         timestamp_ms,
     };
-    Ok((record, marks))
+    Ok((record, notes))
 }
 
 /// Returns true for a line as `kr consume -J` or `kcat -J` prints it. Other JSON lacks the type of the timestamp.

@@ -2,8 +2,8 @@
 //!
 //! All code that runs for each record belongs here, because release builds optimise this crate and not `cli`.
 //!
-//! - Writing: [`input`] splits files and standard input, [`recipe`] builds the records, [`feed`] sends them, and
-//!   [`deliveries`] collects the results.
+//! - Writing: [`input`] splits files and standard input, [`recipe`] builds the records, [`inspector`] finds misread ones,
+//!   [`feed`] sends them, and [`deliveries`] collects the results.
 //! - Reading: [`output`] selects and prints records, with [`filter`] for `--where`, [`latest`] for `--latest-per-key`,
 //!   [`newest`] for `--tail` and [`decode`] for Kafka's internal topics.
 //! - Browsing in `kr tui`: [`search`] finds a page of records, [`display`] converts them to text, [`columns`] and
@@ -26,6 +26,7 @@ pub mod filter;
 pub mod format;
 pub mod headers;
 pub mod input;
+pub mod inspector;
 pub mod json;
 mod json_text;
 pub mod latest;

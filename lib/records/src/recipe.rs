@@ -10,8 +10,7 @@ use kr_wire::ids::PartitionId;
 use crate::console::LineSyntax;
 use crate::format::read::Fields;
 use crate::input::{JsonLayout, find};
-use crate::json;
-use crate::schemas::FieldMarks;
+use crate::json::{self, LineNotes};
 
 /// A field of the input that is not written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,11 +103,11 @@ impl Recipe {
         }
     }
 
-    /// Converts a line or another piece of input to a record, with the notes of a JSON line on its schemas.
-    pub fn record(&self, line: Bytes) -> Result<(NewRecord, FieldMarks), String> {
+    /// Converts a line or another piece of input to a record, with the notes of a JSON line.
+    pub fn record(&self, line: Bytes) -> Result<(NewRecord, LineNotes), String> {
         if self.is_json {
             return json::read(&line, self.topic.as_ref())
-                .map(|(record, marks)| (self.finish(record), marks));
+                .map(|(record, notes)| (self.finish(record), notes));
         }
         if let Some(syntax) = &self.line_syntax {
             return self.of_fields(syntax.fields(line)?);
@@ -133,7 +132,7 @@ impl Recipe {
     }
 
     /// Converts the fields of formatted input to a record.
-    pub fn of_fields(&self, fields: Fields) -> Result<(NewRecord, FieldMarks), String> {
+    pub fn of_fields(&self, fields: Fields) -> Result<(NewRecord, LineNotes), String> {
         let topic = match (&self.topic, fields.topic) {
             (Some(topic), _) => Arc::clone(topic),
             (None, Some(topic)) => topic.into(),
@@ -147,7 +146,7 @@ impl Recipe {
             headers: fields.headers,
             timestamp_ms: fields.timestamp_ms,
         };
-        Ok((self.finish(record), FieldMarks::default()))
+        Ok((self.finish(record), LineNotes::default()))
     }
 
     /// Applies the options for all records, which override the input; headers are added.

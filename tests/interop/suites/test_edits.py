@@ -218,14 +218,14 @@ class DevCompactedEdits(unittest.TestCase):
         letters = random_letters(seed, topic.log())
         resend = ["resend", topic.write_letters(letters), "--to", topic.name]
         outdated = model.outdated_letters(letters, previewed)
-        self.assertEqual(self.resent(*resend, "--dry-run"), (len(letters), outdated))
+        self.assertEqual(self.resent(*resend, "--include-outdated", "--dry-run"), (len(letters), outdated))
 
         topic.compact()
         self.assertEqual(model.table(topic.log()), previewed)
 
         count = len(topic.log())
         current = len(letters) - len(outdated)
-        self.assertEqual(self.resent(*resend, "--exclude-outdated", "--yes"), (current, outdated))
+        self.assertEqual(self.resent(*resend, "--yes"), (current, outdated))
         self.assertEqual(model.table(topic.wait_for_more_than(count + current - 1)), previewed)
 
     def resent(self, *arguments):

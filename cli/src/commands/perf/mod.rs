@@ -146,10 +146,11 @@ impl PerfArgs {
     fn producer_options(&self, context: &mut Context) -> Result<ProducerOptions, CliError> {
         let mut properties = ConsoleProperties::take_from(context, Role::Producer);
         let stored = self.topic.as_ref().map(|topic| context.config.topic_formats.of(topic));
+        let typed = producer::partitioner(&mut properties)?;
         let choices = ProducerChoices {
             acks: self.acks,
             compression: self.compression,
-            stored_partitioner: stored.and_then(|format| format.partitioner),
+            partitioner: typed.map(Into::into).or(stored.and_then(|format| format.partitioner)),
             ..ProducerChoices::default()
         };
         let options = producer::options(choices, &mut properties, context.global.timeout)?;

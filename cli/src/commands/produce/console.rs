@@ -5,11 +5,12 @@
 use std::time::Duration;
 
 use kr_client::options::properties::Role;
+use kr_client::produce::partitioner::Partitioner;
 use kr_records::console::{LineSyntax, Properties};
 use kr_records::number::NumberType;
 use kr_records::schemas::RecordField;
 
-use super::{ProduceArgs, unescape};
+use super::{ProduceArgs, delimiter};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::console::ConsoleProperties;
 use crate::inputs::record_options::producer::{self, ProducerChoices};
@@ -40,11 +41,12 @@ pub(super) fn apply(args: &mut ProduceArgs, context: &mut Context) -> Result<(),
     set_serializers(args, &mut properties)?;
     set_transaction(args, &mut properties)?;
 
+    let typed = args.partitioner.or(producer::partitioner(&mut properties)?);
+    args.named_partitioner = typed.map(Partitioner::from).or(args.encoding.stored.partitioner);
     let choices = ProducerChoices {
         acks: args.acks,
         compression: args.compression,
-        partitioner: args.partitioner,
-        stored_partitioner: args.encoding.stored.partitioner,
+        partitioner: args.named_partitioner,
         is_transactional: args.txn.is_some(),
     };
     args.producer = producer::options(choices, &mut properties, context.global.timeout)?;
@@ -64,8 +66,8 @@ fn line_syntax(
     }
 
     let mut syntax = LineSyntax::take(properties).map_err(CliError::usage)?;
-    if let Some(delimiter) = &args.key_delimiter {
-        syntax.after_key = Some(unescape(delimiter));
+    if let Some(text) = &args.key_delimiter {
+        syntax.after_key = Some(delimiter("-K", text)?);
     }
     if !has_syntax || syntax.is_plain() {
         return Ok(None);

@@ -2,12 +2,11 @@
 
 use kr_records::schemas::{
     EncodeError, EncoderOptions, FieldRule, Fields, IdPlace, RecordEncoder, RecordField, RuleSource,
-    SchemaAdvisor, SchemaChoice, SchemaName, SchemaWarning,
+    SchemaAdvisor, SchemaChoice, SchemaName,
 };
 use kr_records::topic_format::{FieldFormat, TopicFormat};
 use kr_registry::Version;
 use kr_text::causes::with_causes;
-use kr_text::shell;
 
 use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::{HEADING, IdPlaceArg, RecordSchemaArgs, check_messages};
@@ -133,34 +132,6 @@ impl EncodingArgs {
                 FieldRule { schema, message: format.fields[field].message.clone(), source };
         }
         Ok(RecordEncoder::new(options))
-    }
-}
-
-/// Returns the reason for a warning about a record, and a hint.
-pub(super) fn explain(warning: SchemaWarning) -> (String, String) {
-    match warning {
-        SchemaWarning::NotEncoded(field, subject) => (
-            format!(
-                "has a {field} without a schema id, although subject \"{subject}\" exists: \
-                consumers that expect one will fail"
-            ),
-            "encode JSON with --encode; --binary omits this warning".to_owned(),
-        ),
-        SchemaWarning::KeyVersions { subject, versions } => {
-            let numbers: Vec<String> = versions.iter().map(i32::to_string).collect();
-            (
-                format!(
-                    "is a tombstone, which deletes only keys with the same schema id, \
-                    but subject \"{subject}\" has the versions {}",
-                    numbers.join(", ")
-                ),
-                format!(
-                    "send it again for each version that the key was written with, such as {}; \
-                    `kr consume --decode -J` shows the ids of keys",
-                    shell::option("--key-schema", &format!("{subject}@{}", versions.first().unwrap_or(&1)))
-                ),
-            )
-        }
     }
 }
 

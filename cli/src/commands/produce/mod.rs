@@ -1,14 +1,15 @@
 //! `kr produce`: writes records from standard input or files with acks=all and idempotence, optionally in a
 //! transaction.
 //!
-//! [`kr_records`] converts the input to records and sends them. [`encoding`] selects schemas, [`sending`] handles the
-//! transaction and interrupts, [`failed`] has the rules of `--failed`, and [`report`] presents the results.
-//! [`console`] applies the properties of Kafka's console producer.
+//! [`kr_records`] converts the input to records and sends them. [`encoding`] selects schemas, [`review`] stops mistakes,
+//! [`sending`] handles the transaction and interrupts, [`failed`] has the rules of `--failed`, and [`report`] presents the
+//! results. [`console`] applies the properties of Kafka's console producer.
 
 mod console;
 mod encoding;
 mod failed;
 mod report;
+mod review;
 mod sending;
 mod summary;
 
@@ -18,6 +19,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use jiff::Timestamp;
+use kr_client::produce::partitioner::Partitioner;
 use kr_client::{Header, ProducerOptions};
 use kr_records::console::LineSyntax;
 use kr_records::deliveries::Deliveries;
@@ -31,6 +33,7 @@ use kr_text::duration::parse_duration;
 use kr_text::local_time::parse_time;
 use kr_wire::ids::PartitionId;
 
+use crate::args::UnsafeOption;
 use crate::commands::prelude::*;
 use crate::declaration::{EverydayOptions, OwnProperties};
 use crate::inputs::files::expand_wildcards;
@@ -91,7 +94,10 @@ pub struct ProduceArgs {
     /// Partition to write to [default: from the input, or selected by the key]
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     partition: Option<i32>,
-    /// Hash function that selects the partition of a key; a context can store another default [default: murmur2]
+    /// Hash function that selects the partition of a key [default: murmur2]
+    ///
+    /// It overrides the partitions in the input. A context can store another default. Without either, a compacted topic
+    /// gets the partitioner that fits its keys.
     #[arg(long, value_enum, value_name = "NAME", conflicts_with = "partition", help_heading = DELIVERY)]
     partitioner: Option<PartitionerArg>,
     /// Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default:
@@ -158,6 +164,8 @@ pub struct ProduceArgs {
     #[arg(short = 'o', long = "output", value_enum, default_value_t, value_name = "FORMAT")]
     output: Format,
     #[command(flatten)]
+    unsafe_option: UnsafeOption,
+    #[command(flatten)]
     encoding: encoding::EncodingArgs,
     #[command(flatten)]
     habits: console::HabitArgs,
@@ -167,6 +175,9 @@ pub struct ProduceArgs {
     /// Result of the options and the properties.
     #[arg(skip)]
     producer: ProducerOptions,
+    /// Partitioner that an option, a property or the context names.
+    #[arg(skip)]
+    named_partitioner: Option<Partitioner>,
 }
 
 const AFTER_HELP: &str = "\
@@ -241,6 +252,13 @@ impl ProduceArgs {
         format
     }
 
+    /// Returns true if records have neither keys nor timestamps.
+    fn has_only_values(&self) -> bool {
+        let has_keys = self.key.is_some() || self.key_delimiter.is_some() || self.file_key.is_some();
+        let has_fields = self.json || self.format.is_some() || self.line_syntax.is_some();
+        !has_keys && !has_fields && self.timestamp.is_none()
+    }
+
     fn named_topic(&self) -> Option<&String> {
         self.topic.as_ref().or(self.topic_flag.as_ref()).filter(|topic| *topic != "-")
     }
@@ -254,11 +272,7 @@ impl ProduceArgs {
             return Ok(Cut::File);
         }
         let Some(format) = &self.format else {
-            let delimiter = self.delimiter.as_deref().map_or_else(|| b"\n".to_vec(), unescape);
-            if delimiter.is_empty() {
-                return Err(CliError::usage("the delimiter of -D is empty"));
-            }
-            return Ok(Cut::Delimiter(delimiter));
+            return Ok(Cut::Delimiter(delimiter("-D", self.delimiter.as_deref().unwrap_or("\n"))?));
         };
         let wrong = |why: String| CliError::usage(format!("-f {format}: {why}"));
         if format == "json" {
@@ -275,22 +289,8 @@ impl ProduceArgs {
         Ok(Cut::Format(reader))
     }
 
-    fn topic(&self, cut: &Cut, context: &mut Context) -> Result<Option<Arc<str>>, CliError> {
+    fn topic(&self, cut: &Cut) -> Result<Option<Arc<str>>, CliError> {
         let names_itself = self.json || matches!(cut, Cut::Format(reader) if reader.names_topic());
-        if self.named_topic().is_none()
-            && names_itself
-            && !self.binary
-            && context
-                .config
-                .topic_formats
-                .0
-                .iter()
-                .any(|(pattern, format)| pattern != "*" || format.describes_data())
-        {
-            context.warning(
-                "the record formats stored in the context apply only to a topic that is named on the command line",
-            );
-        }
         match self.named_topic() {
             None if !names_itself => Err(CliError::usage("name a topic: `kr produce TOPIC`")),
             topic => Ok(topic.map(|topic| Arc::from(topic.as_str()))),
@@ -323,10 +323,10 @@ impl ProduceArgs {
                 .ok_or_else(|| CliError::usage(format!("-H {header} is not KEY=VALUE")))?;
             Ok(Header { key: key.to_owned().into(), value: Some(value.to_owned().into()) })
         });
-        let delimiter = self.key_delimiter.as_deref().map(unescape);
-        if delimiter.as_ref().is_some_and(Vec::is_empty) {
-            return Err(CliError::usage("the delimiter of -K is empty"));
-        }
+        let key_delimiter = self.key_delimiter.as_deref().map(|text| delimiter("-K", text)).transpose()?;
+        let mut ignored = Vec::from_iter(self.ignore.iter().map(|field| Ignored::from(*field)));
+        // Like -p, this option overrides the input.
+        ignored.extend(self.partitioner.map(|_| Ignored::Partition));
         let parse_timestamp = |text: &String| {
             parse_time(text, Timestamp::now()).map_err(|error| CliError::usage(format!("-T {error}")))
         };
@@ -335,35 +335,19 @@ impl ProduceArgs {
             topic,
             key: self.key.clone().map(Bytes::from),
             file_key: self.file_key.map(FileKey::from),
-            key_delimiter: delimiter,
+            key_delimiter,
             line_syntax: self.line_syntax.clone(),
             headers: headers.collect::<Result<_, CliError>>()?,
             partition: self.partition.map(PartitionId),
             timestamp_ms: self.timestamp.as_ref().map(parse_timestamp).transpose()?,
             empty_is_null: self.empty_is_null,
             is_json: self.json,
-            ignored: self.ignore.iter().map(|field| Ignored::from(*field)).collect(),
+            ignored,
             encodes_values: self.encoding.encodes_values(),
             json_layout: self.json_layout(),
             is_binary: self.binary,
             skips_empty: self.skip_empty,
         })
-    }
-
-    /// Warns of a delimiter or a header that is probably read in another way than it was meant.
-    fn warn_of_misreadings(&self, context: &mut Context) {
-        if let Some(delimiter) = self.delimiter.as_deref().filter(|text| has_unknown_escape(text)) {
-            context.warning(format!(
-                "-D {delimiter} has an unknown escape, which is taken as text: -D knows only \\t, \\n and \\0"
-            ));
-            context.hint("-f also knows \\r and \\xFF, as in -f '%v\\x1e'");
-        }
-        for name in self.headers.iter().filter_map(|header| name_with_value(header)) {
-            context.warning(format!(
-                "-H {name}:... is split at its first =, so the text before that becomes the header's key"
-            ));
-            context.hint(format!("write -H {name}=VALUE"));
-        }
     }
 
     fn sources(&self, context: &mut Context) -> Result<Vec<Source>, CliError> {
@@ -383,27 +367,12 @@ fn take_stdin(context: &mut Context) -> Result<Source, CliError> {
     stdin.map(Source::Stdin).ok_or_else(|| CliError::usage("standard input can be read only once"))
 }
 
-/// Replaces the escape sequences `\t`, `\n` and `\0` in a delimiter.
-fn unescape(text: &str) -> Vec<u8> {
-    text.replace("\\t", "\t").replace("\\n", "\n").replace("\\0", "\0").into_bytes()
-}
-
-/// Returns true if a delimiter has an escape sequence that [`unescape`] does not know, such as `\r`, `\x1e` or `\036`.
-fn has_unknown_escape(text: &str) -> bool {
-    text.split('\\').skip(1).any(|rest| match rest.as_bytes() {
-        [b'0', b'0'..=b'7', b'0'..=b'7', ..] => true,
-        [] | [b't' | b'n' | b'0', ..] => false,
-        [first, ..] => first.is_ascii_alphanumeric(),
-    })
-}
-
-/// Returns the KEY of a header that looks like `KEY:VALUE` with a `=` in its value, such as a URL or padded Base64. A name
-/// such as `ns:key` does not look like that.
-fn name_with_value(header: &str) -> Option<&str> {
-    let (key, value) = header.split_once('=')?;
-    let (name, rest) = key.split_once(':')?;
-    let is_name = rest.chars().all(|c| c.is_alphanumeric() || "._-:".contains(c));
-    (!is_name || value.trim_matches('=').is_empty()).then_some(name)
+/// Parses the delimiter of an option, which has the escapes of `-f`.
+fn delimiter(option: &str, text: &str) -> Result<Vec<u8>, CliError> {
+    if text.is_empty() {
+        return Err(CliError::usage(format!("the delimiter of {option} is empty")));
+    }
+    record_format::unescape(text).map_err(|why| CliError::usage(format!("{option} {text}: {why}")))
 }
 
 /// Runs `kr produce`: connects, sends the input, accounts for the input that was not sent, and prints the report.
@@ -414,9 +383,9 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
     console::apply(&mut args, context)?;
 
     let cut = args.cut()?;
-    let topic = args.topic(&cut, context)?;
+    let topic = args.topic(&cut)?;
     let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
-    args.warn_of_misreadings(context);
+    review::check_headers(&args.headers, context)?;
     let mut deliveries = Deliveries::new(failed::create(&args, &rules)?, args.txn.is_some());
 
     let connected = tokio::select! {
@@ -433,7 +402,6 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
             }
             let mut inputs = Inputs::read(args.sources(context)?, rules, sending.feed.length_limit(topic));
             let sent = sending.send(&mut inputs, &mut deliveries, context).await;
-            sending.review(&deliveries, context).await;
             (inputs, sent, Some(sending.feed.limits))
         }
         Err(error) if !saves_input_after(&error, &args, context) => return Err(error),

@@ -77,15 +77,6 @@ pub(super) async fn print(
         Some(report) => report,
         None => record_report(&deliveries, None).await,
     };
-    if args.json && args.named_topic().is_some() && args.partition.is_none() {
-        for failure in
-            report.failures.iter_mut().filter(|failure| failure.name == "UNKNOWN_TOPIC_OR_PARTITION")
-        {
-            failure.hint = Some(
-                "the lines name their partitions; if this topic has fewer, add --ignore partition".to_owned(),
-            );
-        }
-    }
     let mut exit = stop.as_ref().map_or(Exit::of(&report), |error| error.kind.into());
     report.failures.extend(command_failures(stop.as_ref(), &deliveries, &unread, args));
 

@@ -5,16 +5,15 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::{ErrorCode, NewRecord, Producer, Transaction};
-use kr_ops::observer::warn_each;
-use kr_ops::written::{Partitioning, WrittenSample};
+use kr_client::{ErrorCode, Producer, Transaction};
 use kr_records::deliveries::Deliveries;
-use kr_records::feed::{FeedError, FeedWarning, RecordFeed, SizeLimits};
-use kr_records::input::{Cut, Inputs, JsonLayout, Origin, OtherEncoding};
+use kr_records::feed::{FeedError, RecordFeed, SizeLimits};
+use kr_records::input::{Cut, Inputs};
 use kr_records::rate::RateLimiter;
 use kr_records::schemas::RecordField;
 use kr_wire::compression::Codec;
 
+use super::review::BatchReview;
 use super::{ProduceArgs, encoding, report};
 use crate::commands::prelude::*;
 use crate::process::signals;
@@ -26,16 +25,12 @@ const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) struct Sending {
     /// The producer with the steps that precede it.
     pub feed: RecordFeed,
-    client: Client,
-    sample: WrittenSample,
+    /// `None` for Kafka's script, which writes what it is given.
+    review: Option<BatchReview>,
     transaction: Option<Transaction>,
     is_json: bool,
-    /// True until the warning about a split document, unless an option has asked for the split.
-    warns_of_fragments: bool,
     /// True if the context, and no option, asks for encoding.
     has_stored_format: bool,
-    /// Field in which a line break shows that the format of `-f` lacks its final delimiter.
-    endless_field: Option<RecordField>,
 }
 
 impl Sending {
@@ -48,8 +43,17 @@ impl Sending {
     ) -> Result<Self, CliError> {
         let mut encoder = args.encoding.encoder(topic.map(|topic| &**topic), args.json, context).await?;
         let client = context.client_for(&[Operation::PRODUCE]).await?;
+        let mut review = (!context.change.is_script).then(|| BatchReview::new(args, cut, &client, context));
         if let Some(topic) = topic {
-            check_topic(&client, topic).await?;
+            let prefetching = async {
+                if !args.has_only_values()
+                    && let Some(review) = &mut review
+                {
+                    review.prefetch(topic).await;
+                }
+                Ok(())
+            };
+            tokio::try_join!(check_topic(&client, topic), prefetching)?;
             // JSON lines may name their own schemas, so the subjects of the topic need not exist.
             if !args.json {
                 encoder.prepare(topic).await.map_err(encoding::encode_error)?;
@@ -71,37 +75,13 @@ impl Sending {
         let feed = RecordFeed {
             producer,
             encoder,
-            advisor: args.encoding.advisor(args.binary, context),
             limits: SizeLimits::new(&client),
             limiter: args.rate.map(RateLimiter::new),
             is_compressed: args.producer.codec != Codec::None,
+            taken: 0,
         };
         let has_stored_format = RecordField::BOTH.into_iter().any(|field| args.encoding.is_stored(field));
-        let warns_of_fragments = args.json_layout() == JsonLayout::Documents;
-        let sample = WrittenSample::new(Partitioning {
-            partitioner: args.producer.partitioner,
-            is_partitioner_requested: args.partitioner.is_some(),
-            is_partition_requested: args.partition.is_some(),
-        });
-        let endless_field = if let Cut::Format(reader) = cut { reader.endless_field() } else { None };
-        Ok(Self {
-            feed,
-            client,
-            sample,
-            transaction,
-            is_json: args.json,
-            warns_of_fragments,
-            has_stored_format,
-            endless_field: endless_field.filter(|field| args.encoding.is_plain(*field)),
-        })
-    }
-
-    /// Warns if the written records do not fit their topics.
-    pub async fn review(&self, deliveries: &Deliveries, context: &mut Context) {
-        if deliveries.acknowledged() > 0 {
-            let warnings = finish(self.sample.review(&self.client)).await;
-            warn_each(context, warnings.unwrap_or_default());
-        }
+        Ok(Self { feed, review, transaction, is_json: args.json, has_stored_format })
     }
 
     /// Sends the input, waits for the result of each record that it took, and commits or aborts the transaction.
@@ -164,47 +144,36 @@ impl Sending {
         deliveries.wait_for_all().await;
     }
 
+    /// Reviews and sends the batches of the input, until it ends, an error stops the command or the transaction must be aborted.
     async fn send_input(
         &mut self,
         inputs: &mut Inputs,
         deliveries: &mut Deliveries,
         context: &mut Context,
     ) -> Result<(), CliError> {
-        let mut warn = |origin: &Origin, warning| {
-            let (reason, hint) = match warning {
-                FeedWarning::Encoding(encoding) => explain_encoding(encoding),
-                FeedWarning::JsonLine if self.is_json => return,
-                FeedWarning::JsonLine => (
-                    "describes a whole record, but is written as a value".to_owned(),
-                    "to copy the records of `kr consume -J`, add -J".to_owned(),
-                ),
-                FeedWarning::LoneBrace if !std::mem::take(&mut self.warns_of_fragments) => return,
-                FeedWarning::LoneBrace => (
-                    "is only \"{\": the input is not plain JSON, so each line becomes a record".to_owned(),
-                    "remove comments, single quotes and text around the documents, or use --file-per-record; \
-                    --binary omits this warning"
-                        .to_owned(),
-                ),
-                FeedWarning::Schema(warning) => encoding::explain(warning),
+        while self.feed.receive(inputs).await.map_err(|error| self.explain(error, deliveries))? {
+            let refusal = match &mut self.review {
+                Some(review) => review.check(inputs, context).await.err(),
+                None => None,
             };
-            context.warning(format!("{origin} {reason}"));
-            context.hint(hint);
-        };
-        let mut with_line_break = None;
-        let mut observe = |record: &NewRecord| {
-            self.sample.add(record);
-            with_line_break =
-                with_line_break.or(self.endless_field.filter(|field| has_line_break(record, *field)));
-        };
-        let sent = self.feed.send_all(inputs, deliveries, &mut warn, &mut observe).await;
-        if let Some(field) = with_line_break {
-            context.warning(format!(
-                "nothing follows the {field} in -f, so it takes the rest of the input, with its line breaks"
-            ));
-            context.hint("for one record per line, end the format with \\n; --binary omits this warning");
+
+            let count = refusal.as_ref().map_or(usize::MAX, |refusal| refusal.sendable);
+            let sent = self.feed.send_batch(inputs, count, deliveries).await;
+            sent.map_err(|error| self.explain(error, deliveries))?;
+            if let Some(refusal) = refusal {
+                return Err(refusal.error);
+            }
+            if deliveries.must_abort() {
+                return Ok(());
+            }
         }
-        let Err(error) = sent else { return Ok(()) };
-        Err(match error {
+
+        if deliveries.must_abort() { Ok(()) } else { Ok(self.feed.producer.flush().await?) }
+    }
+
+    /// Converts an error of the feed, and adds a hint.
+    fn explain(&self, error: FeedError, deliveries: &Deliveries) -> CliError {
+        match error {
             FeedError::Unreadable(error) => CliError::failed(error.to_string()).caused_by(error.source),
             FeedError::Invalid { .. } if self.is_json => CliError::failed(error.to_string())
                 .hint("-J expects records as `kr consume -J` prints them; for other JSON leave -J out"),
@@ -220,26 +189,8 @@ impl Sending {
                 CliError { message: format!("cannot produce {origin}: {}", error.message), ..error }
             }
             FeedError::Producer(error) => error.into(),
-        })
+        }
     }
-}
-
-fn has_line_break(record: &NewRecord, field: RecordField) -> bool {
-    let data = match field {
-        RecordField::Key => &record.key,
-        RecordField::Value => &record.value,
-    };
-    data.as_ref().is_some_and(|data| data.contains(&b'\n'))
-}
-
-/// Returns the reason for a warning about a text, and a hint.
-fn explain_encoding(encoding: OtherEncoding) -> (String, String) {
-    let sign = match encoding {
-        OtherEncoding::InvalidBytes => "is not UTF-8",
-        OtherEncoding::NulBytes => "contains NUL bytes, like UTF-16",
-    };
-    let hint = "convert the text to UTF-8 first, for example with iconv; --binary omits this warning";
-    (format!("{sign}: its bytes are written unchanged"), hint.to_owned())
 }
 
 /// Detects a mistyped topic before the input is read.

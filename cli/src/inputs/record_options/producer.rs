@@ -52,10 +52,8 @@ pub struct ProducerChoices {
     pub acks: Option<AcksArg>,
     /// `--compression`.
     pub compression: Option<Compression>,
-    /// `--partitioner`.
-    pub partitioner: Option<PartitionerArg>,
-    /// Partitioner that the context stores for the topic.
-    pub stored_partitioner: Option<Partitioner>,
+    /// Partitioner that an option, a property or the context names.
+    pub partitioner: Option<Partitioner>,
     /// True if the records are written in a transaction.
     pub is_transactional: bool,
 }
@@ -82,7 +80,6 @@ pub fn options(
 
     let codecs = "none, gzip, snappy, lz4 or zstd";
     let compression = choice(properties, "compression.type", codecs)?;
-    let partitioner = partitioner(properties)?;
     let linger = millis(properties, "linger.ms");
     let delivery_timeout = millis(properties, "delivery.timeout.ms")
         .map(|limit| if limit.is_zero() { LONGEST_TIME } else { limit });
@@ -93,12 +90,7 @@ pub fn options(
     Ok(ProducerOptions {
         acks,
         idempotent,
-        partitioner: choices
-            .partitioner
-            .or(partitioner)
-            .map(Partitioner::from)
-            .or(choices.stored_partitioner)
-            .unwrap_or_default(),
+        partitioner: choices.partitioner.unwrap_or_default(),
         codec: choices.compression.or(compression).unwrap_or_default().codec(),
         batch_max_bytes: properties.tuning_number("batch.size").unwrap_or(defaults.batch_max_bytes),
         linger: linger.unwrap_or(LINGER),
@@ -124,7 +116,8 @@ fn millis(properties: &mut ConsoleProperties, key: &str) -> Option<Duration> {
     Some(properties.tuning(key, "a number of milliseconds", parse)?.min(LONGEST_TIME))
 }
 
-fn partitioner(properties: &mut ConsoleProperties) -> Result<Option<PartitionerArg>, CliError> {
+/// Takes the properties that name a partitioner.
+pub fn partitioner(properties: &mut ConsoleProperties) -> Result<Option<PartitionerArg>, CliError> {
     let of_class = |class: &str| match class.rsplit('.').next()? {
         "DefaultPartitioner" => Some(PartitionerArg::Murmur2),
         "RoundRobinPartitioner" | "UniformStickyPartitioner" => Some(PartitionerArg::Random),

@@ -39,20 +39,38 @@ fn properties_of_the_producer_take_effect() {
 }
 
 #[test]
-fn probable_misreading_gets_a_warning() {
-    for (options, input, warning, healthy) in [
-        (r"-D \x1e", "a\x1eb", "unknown escape", r"-D \t\0\"),
-        (r"-D \r\n", "a\r\nb", "unknown escape", r"-D \n"),
-        (r"-D \036", "a\x1eb", "unknown escape", r"-D \0"),
+fn misread_input_is_refused() {
+    for (options, input, reason, healthy) in [
+        ("-l", r#"{"topic":"t","timestamp_type":"create","value":"v"}"#, "add -J", "--binary"),
         ("-f %k -Z", "a\nb\n", "nothing follows the key", r"-f %k\n -Z"),
         ("-f %k,%v", "a,1\nb,2\n", "nothing follows the value", "-f %k,%v --binary"),
         ("-f %v", "a\nb", "nothing follows the value", r"-f %k\n%v"),
         ("-H auth:dG9rZW4=", "v", "-H auth=VALUE", "-H auth=dG9rZW4="),
         ("-H url:http://x/?a=b", "v", "-H url=VALUE", "-H ns:url=http://x/?a=b"),
     ] {
-        let ran = run(&cluster(), input, &format!("produce u {options}"));
-        assert!(ran.code == 0 && ran.stderr.contains(warning), "{options}: {}", ran.page());
-        printed(&cluster(), input, &format!("produce u {healthy}"));
+        let cluster = cluster();
+        let ran = run(&cluster, input, &format!("produce u {options}"));
+        assert!(ran.code == 6 && ran.stderr.contains(reason), "{options}: {}", ran.page());
+        assert_eq!(printed(&cluster, "", "consume u"), "");
+
+        let ran = run(&cluster, input, &format!("produce u {options} --unsafe=misread-input"));
+        assert!(ran.code == 0 && ran.stderr.starts_with("warning: "), "{options}: {}", ran.page());
+        printed(&cluster, input, &format!("produce u {healthy}"));
+    }
+}
+
+#[test]
+fn delimiters_have_the_escapes_of_formats() {
+    for (options, input, wanted) in [
+        (r"-D \r\n", "a\r\nb\r\n", Some("=a =b ")),
+        (r"-D \x1e -K \\", "k\\a\x1ek\\b", Some("k=a k=b ")),
+        (r"-D \036", "a\x1eb", None),
+        (r"-K \e", "a", None),
+    ] {
+        let cluster = cluster();
+        let ran = run(&cluster, input, &format!("produce u -p 0 {options}"));
+        assert_eq!(ran.code, if wanted.is_some() { 0 } else { 2 }, "{options}: {}", ran.page());
+        assert_eq!(printed(&cluster, "", r"consume u -f %k=%v\x20"), wanted.unwrap_or_default());
     }
 }
 

@@ -49,7 +49,7 @@ fn latest_per_key_prints_the_newest_value_of_each_key() {
 fn latest_per_key_keeps_a_value_whose_tombstone_is_in_another_partition() {
     let cluster = cluster();
     kr_with(&cluster, stdin("a:1\n"), &["produce", "u", "-K", ":", "-p", "0"]);
-    kr_with(&cluster, stdin("a:\n"), &["produce", "u", "-K", ":", "-Z", "-p", "1"]);
+    kr_with(&cluster, stdin("a:\n"), &["produce", "u", "-K", ":", "-Z", "-p", "1", "--unsafe=misplaced-key"]);
 
     let ran = kr_on(&cluster, &["consume", "u", "--latest-per-key", "-f", "%k=%v"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, "a=1"));

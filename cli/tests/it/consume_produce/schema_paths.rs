@@ -36,21 +36,25 @@ fn tombstone_gets_a_warning_if_its_key_could_have_another_schema_id() {
 }
 
 #[test]
-fn text_without_a_schema_id_gets_one_warning_per_subject() {
+fn text_without_a_schema_id_is_refused_if_its_subject_exists() {
     let (shop, _registry) = shop(&[("u-value", Format::Avro, ORDER), ("u-key", Format::Avro, KEY)]);
-    let warnings = |input: &str, line: &str| {
+    let is_refused = |input: &str, line: &str, field: &str| {
         let ran = shop.run(stdin(&input.repeat(2)), line);
-        assert_eq!(ran.code, 0, "{}", ran.stderr);
-        ["u-key", "u-value"]
-            .map(|subject| ran.stderr.matches(&format!("subject \"{subject}\" exists")).count())
+        let overridden = shop.run(stdin(&input.repeat(2)), &format!("{line} --unsafe=missing-schema"));
+        assert_eq!(overridden.code, 0, "{}", overridden.stderr);
+
+        let is_refused = ran.code == 6 && ran.stderr.contains(&format!("subject \"u-{field}\" exists"));
+        assert!(is_refused || ran.code == 0, "{}", ran.stderr);
+        is_refused
     };
-    assert_eq!(warnings("{\"id\":1}\n", "produce u"), [0, 1]);
-    assert_eq!(warnings("k:\n", "produce u -K : -Z"), [1, 0]);
-    assert_eq!(warnings("{\"id\":1}\n", "produce u -k k --value-schema u-value"), [1, 0]);
-    assert_eq!(warnings("{\"topic\":\"u\",\"key\":\"k\",\"value\":\"v\"}\n", "produce - -J"), [1, 1]);
-    assert_eq!(warnings("{\"value\":{\"base64\":\"AAAAAAEC\"}}\n", "produce u -J"), [0, 0]);
-    assert_eq!(warnings("x\n", "produce u --binary"), [0, 0]);
-    assert_eq!(warnings("x\n", "produce copy"), [0, 0]);
+
+    assert!(is_refused("{\"id\":1}\n", "produce u", "value"));
+    assert!(is_refused("k:\n", "produce u -K : -Z", "key"));
+    assert!(is_refused("{\"id\":1}\n", "produce u -k k --value-schema u-value", "key"));
+    assert!(is_refused("{\"topic\":\"u\",\"key\":\"k\",\"value\":\"v\"}\n", "produce - -J", "value"));
+    assert!(!is_refused("{\"value\":{\"base64\":\"AAAAAAEC\"}}\n", "produce u -J", "value"));
+    assert!(!is_refused("x\n", "produce u --binary", "value"));
+    assert!(!is_refused("x\n", "produce copy", "value"));
 }
 
 #[test]

@@ -55,7 +55,7 @@ impl Shop {
                 [key, value].map(|bytes| serde_json::json!({ "base64": STANDARD.encode(bytes) }));
             format!("{{\"key\":{key},\"value\":{value}}}\n")
         };
-        self.write(&records.iter().map(line).collect::<String>(), "produce u -J -p 0");
+        self.write(&records.iter().map(line).collect::<String>(), "produce u -J -p 0 --binary");
     }
 }
 
@@ -135,13 +135,13 @@ fn undecodable_records_are_printed_with_the_reason_also_with_a_filter() {
     shop.store(&values.map(|value| (&b""[..], value)));
     let ran = shop.read("consume u --decode --where value.id==2");
     let lines: Vec<&str> = ran.stdout.lines().collect();
-    assert_eq!((ran.code, lines.len(), lines[4]), (0, 5, "{\"id\":2}"), "{}", ran.page());
+    assert_eq!((ran.code, lines.len(), lines[4]), (1, 5, "{\"id\":2}"), "{}", ran.page());
     assert!(lines[0].starts_with(r#"{"base64":"AAAAAAkC","error":""#), "{}", lines[0]);
     for (line, reason) in lines[1..].iter().zip(["does not match schema 1: field id", "Apicurio", "AWS Glue"])
     {
         assert!(line.contains(reason), "{line}");
     }
-    assert!(ran.stderr.starts_with("warning: cannot decode 4 records, first the value at offset 0 of u-0: "));
+    assert!(ran.stderr.starts_with("error: cannot decode 4 records, first the value at offset 0 of u-0: "));
 }
 
 #[test]

@@ -20,6 +20,16 @@ kr_text::named_enum! {
         BeyondLogEnd = "beyond-log-end",
         /// A reset names a time in the future.
         FutureTime = "future-time",
+        /// The options do not describe the input of `kr produce`.
+        MisreadInput = "misread-input",
+        /// A key or value lacks the schema that its topic has.
+        MissingSchema = "missing-schema",
+        /// The input has a record of an aborted or open transaction.
+        UncommittedRecord = "uncommitted-record",
+        /// A record goes to another partition than its key.
+        MisplacedKey = "misplaced-key",
+        /// A record is older than the retention of its topic.
+        ExpiredRecord = "expired-record",
         /// This user loses the permissions or the credentials that it needs.
         Lockout = "lockout",
         /// Brokers or controllers lose the permissions or the credentials that they need.
@@ -57,7 +67,12 @@ impl Mistake {
             | Self::UnlikelyName
             | Self::UnknownGroup
             | Self::BeyondLogEnd
-            | Self::FutureTime => true,
+            | Self::FutureTime
+            | Self::MisreadInput
+            | Self::MissingSchema
+            | Self::UncommittedRecord
+            | Self::MisplacedKey
+            | Self::ExpiredRecord => true,
             // Kafka's script rejects this too.
             Self::UnknownQuota => false,
             Self::Lockout

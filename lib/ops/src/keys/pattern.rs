@@ -4,7 +4,8 @@ use kr_client::produce::partitioner::Partitioner;
 use kr_wire::ids::PartitionId;
 
 /// Partitioners that depend on the key. Where several fit, the earlier one is taken.
-const KNOWN: [Partitioner; 3] = [Partitioner::Murmur2, Partitioner::Consistent, Partitioner::Fnv1a];
+pub(crate) const KEY_PARTITIONERS: [Partitioner; 3] =
+    [Partitioner::Murmur2, Partitioner::Consistent, Partitioner::Fnv1a];
 
 /// Maximum number of times that partitions are taken to have been added. With more, any keys would fit.
 const GROWTHS_MAX: usize = 2;
@@ -16,7 +17,7 @@ const KEYS_PER_GROWTH_MIN: usize = 10;
 const EARLIER_COUNT_MIN: i32 = 2;
 
 /// Key of a stored record, with its partition.
-pub(super) type Sample = (Vec<u8>, PartitionId);
+pub(crate) type Sample = (Vec<u8>, PartitionId);
 
 /// Partitioner of a topic, and the evidence for it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,13 +44,13 @@ pub enum Fit {
 
 impl KeyPattern {
     /// Judges the keys of a topic with `count` partitions. A `stored` partitioner is never replaced.
-    pub(super) fn infer(samples: &[Sample], count: i32, stored: Option<Partitioner>) -> Self {
+    pub(crate) fn infer(samples: &[Sample], count: i32, stored: Option<Partitioner>) -> Self {
         if samples.is_empty() {
             return Self { partitioner: stored.unwrap_or_default(), fit: Fit::NoKeys };
         }
 
         let all: Vec<&Sample> = samples.iter().collect();
-        let candidates = stored.as_ref().map_or(&KNOWN[..], std::slice::from_ref);
+        let candidates = stored.as_ref().map_or(&KEY_PARTITIONERS[..], std::slice::from_ref);
         let mut ranked: Vec<(Partitioner, Vec<&Sample>)> = candidates
             .iter()
             .map(|&partitioner| (partitioner, misplaced(&all, partitioner, count)))
@@ -75,7 +76,8 @@ impl KeyPattern {
     }
 }
 
-fn fits((key, partition): &Sample, partitioner: Partitioner, count: i32) -> bool {
+/// Returns true if a partitioner may put the key into its partition, in a topic with `count` partitions.
+pub(crate) fn fits((key, partition): &Sample, partitioner: Partitioner, count: i32) -> bool {
     partitioner.by_key(key, count).is_none_or(|expected| expected == *partition)
 }
 
@@ -117,7 +119,7 @@ mod tests {
 
     #[test]
     fn each_partitioner_is_recognised_also_after_partitions_were_added() {
-        for partitioner in KNOWN {
+        for partitioner in KEY_PARTITIONERS {
             for count in [3, 6, 7, 50] {
                 let pattern = |samples: &[Sample]| KeyPattern::infer(samples, count, None);
                 let now = written(0..30, partitioner, count);

@@ -130,6 +130,11 @@ impl Doubt {
 }
 
 impl TopicKeys {
+    /// Returns `None` if the cleanup policy cannot be read.
+    pub fn is_compacted(&self) -> Option<bool> {
+        self.is_compacted
+    }
+
     /// Returns false only if the cleanup policy is known to lack `compact`.
     pub fn may_be_compacted(&self) -> bool {
         self.is_compacted != Some(false)

@@ -6,24 +6,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use kr_client::admin::{ConfigTarget, FoundOffset, OffsetSpec, TopicPartition, list_items};
-use kr_client::consume::OffsetRange;
+use kr_client::admin::OffsetSpec;
 use kr_client::produce::partitioner::Partitioner;
-use kr_client::{Client, Consumer, ConsumerOptions, Error, NewRecord, RecordRef};
-use kr_text::causes::with_causes;
+use kr_client::{Client, NewRecord, RecordRef};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{Offset, PartitionId};
 use tokio::time::timeout;
 
 use super::pattern::{Fit, KeyPattern};
 use super::placement::{Gap, KeyQuery, Placement, SearchScope, TopicKeys};
+use super::reader::{KeySearchProgress, Reader};
 
-/// Limits of one search.
-const RECORDS_MAX: u64 = 2_000_000;
-const BYTES_MAX: usize = 512 << 20;
+/// Time limit of one search.
 const TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Number of offsets in the first windows of all partitions together, and the bounds for one partition.
@@ -33,36 +29,6 @@ const FIRST_WINDOW_MAX: i64 = 200;
 
 /// Factor between the sizes of two windows.
 const GROWTH: i64 = 4;
-
-/// Progress of a search, which another thread can show and cancel.
-#[derive(Clone, Debug, Default)]
-pub struct KeySearchProgress(Arc<SharedProgress>);
-
-#[derive(Debug, Default)]
-struct SharedProgress {
-    records: AtomicU64,
-    is_cancelled: AtomicBool,
-}
-
-impl KeySearchProgress {
-    /// Returns the number of records that were read.
-    pub fn records(&self) -> u64 {
-        self.0.records.load(Ordering::Relaxed)
-    }
-
-    /// Ends the search soon. Its result is then incomplete.
-    pub fn cancel(&self) {
-        self.0.is_cancelled.store(true, Ordering::Relaxed);
-    }
-}
-
-impl PartialEq for KeySearchProgress {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
-    }
-}
-
-impl Eq for KeySearchProgress {}
 
 /// Topic that is about to receive records.
 #[derive(Clone, Copy, Debug)]
@@ -88,7 +54,7 @@ pub async fn search(
         pattern: KeyPattern::infer(&[], 1, topic.stored_partitioner),
         ..TopicKeys::default()
     };
-    let reader = Reader { client, topic: topic.name, progress, bytes: 0 };
+    let reader = Reader::new(client, topic.name, progress.clone());
     let mut search = Search { reader, queries, keys, unread: BTreeMap::new(), failed: BTreeMap::new() };
 
     let outcome = timeout(client.patience(TIME_MAX), search.run()).await;
@@ -99,8 +65,7 @@ pub async fn search(
 /// Returns true if the key of a record has got a newer record since its placement.
 pub async fn is_outdated(client: &Client, record: &NewRecord, placement: &Placement) -> bool {
     let (Some(partition), Some(from)) = (placement.partition, placement.valid_until) else { return false };
-    let progress = KeySearchProgress::default();
-    let mut reader = Reader { client, topic: &record.topic, progress: &progress, bytes: 0 };
+    let mut reader = Reader::new(client, &record.topic, KeySearchProgress::default());
 
     let mut has_newer = false;
     let reading = async {
@@ -272,82 +237,4 @@ impl Search<'_> {
 
 fn wanted_keys(queries: &[KeyQuery]) -> BTreeSet<&[u8]> {
     queries.iter().map(|query| &query.key[..]).collect()
-}
-
-/// Sends the requests of a search, within its limits.
-struct Reader<'a> {
-    client: &'a Client,
-    topic: &'a Arc<str>,
-    progress: &'a KeySearchProgress,
-    /// Size of the batches that were read.
-    bytes: usize,
-}
-
-impl Reader<'_> {
-    fn partition(&self, id: PartitionId) -> TopicPartition {
-        TopicPartition::new(Arc::clone(self.topic), id)
-    }
-
-    /// Returns `None` if the cleanup policy cannot be read.
-    async fn is_compacted(&self) -> Option<bool> {
-        let configs =
-            self.client.describe_configs(&ConfigTarget::Topic(self.topic.to_string())).await.ok()?;
-        let policy = configs.into_iter().find(|entry| entry.name == "cleanup.policy")?.value?;
-        Some(list_items(&policy).any(|policy| policy == "compact"))
-    }
-
-    /// Returns an offset or a message for each partition. One without a leader fails at once.
-    async fn offsets(
-        &self,
-        ids: &[PartitionId],
-        spec: OffsetSpec,
-        isolation: IsolationLevel,
-    ) -> BTreeMap<PartitionId, Result<Offset, String>> {
-        let wanted: Vec<_> = ids.iter().map(|id| (self.partition(*id), spec)).collect();
-        let mut found = self.client.offsets_now(&wanted, isolation).await;
-
-        let mut offsets = BTreeMap::new();
-        for (partition, _) in wanted {
-            let offset = match found.remove(&partition) {
-                Some(Err(error)) => Err(with_causes(&error)),
-                Some(Ok(FoundOffset { offset: Some(offset), .. })) => Ok(offset),
-                _ => Err(format!("the broker has no offset for {partition}")),
-            };
-            offsets.insert(partition.partition, offset);
-        }
-        offsets
-    }
-
-    /// Calls `visit` for the records in these ranges, in the order of each partition.
-    async fn read(
-        &mut self,
-        ranges: BTreeMap<PartitionId, Range<Offset>>,
-        isolation: IsolationLevel,
-        mut visit: impl FnMut(&RecordRef<'_>),
-    ) -> Result<(), Gap> {
-        let failed = |error: Error| Gap::Failed(with_causes(&error));
-        let ranges = ranges.into_iter().filter(|(_, range)| !range.is_empty()).map(|(id, range)| {
-            OffsetRange { topic_partition: self.partition(id), from: range.start, until: Some(range.end) }
-        });
-        let mut consumer =
-            Consumer::new(self.client, ConsumerOptions { isolation, ..ConsumerOptions::default() });
-        consumer.assign(ranges.collect());
-
-        while let Some(chunk) = consumer.next().await.map_err(failed)? {
-            let SharedProgress { records, is_cancelled } = &*self.progress.0;
-            let is_over = self.progress.records() >= RECORDS_MAX || self.bytes >= BYTES_MAX;
-            if is_over || is_cancelled.load(Ordering::Relaxed) {
-                return Err(Gap::CutShort(self.progress.records()));
-            }
-
-            self.bytes += chunk.size();
-            for batch in &chunk.batches {
-                for record in batch.open().map_err(failed)?.records() {
-                    visit(&record.map_err(failed)?);
-                    records.fetch_add(1, Ordering::Relaxed);
-                }
-            }
-        }
-        Ok(())
-    }
 }

@@ -4,10 +4,12 @@
 //! plan: reads the topic and selects records ─► review and confirmation ─► send: reads exactly these records again
 //! ```
 //! `headers` finds the origin of a dead letter, and `route` turns it into a record for a permitted target.
+//! [`current`] leaves out the letters that would undo a later write.
 //! `progress` is the state that a group keeps, so that no record is sent twice. [`write`](mod@write) sends one record that
 //! the user has written or corrected. Both first look at the [keys](crate::keys) that the target already has.
 
 pub mod cause;
+pub mod current;
 pub mod headers;
 mod originals;
 pub mod plan;

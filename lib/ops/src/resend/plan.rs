@@ -14,13 +14,13 @@ use super::originals::Originals;
 use super::progress::{Mark, Progress};
 use super::route::{Router, key_source};
 use super::source::{Letter, Source};
-use super::tally::{Tally, describe_example};
+use super::tally::Tally;
 use super::{Destination, History, ResendRequest, Scope, headers};
 use crate::change::{Resend, ResendTarget, ResentKeys};
 use crate::denied;
 use crate::error::{Kind, OpsError};
 use crate::group::changeable::find_changeable_groups;
-use crate::keys::{self, Doubt, KeyQuery, KeySearchProgress, SearchedTopic, TopicKeys};
+use crate::keys::{self, Doubt, KeyQuery, KeySearchProgress, KeyWatch, SearchedTopic, TopicKeys};
 use crate::report::{Failure, successes};
 use crate::topic::partition_set::unknown_partition;
 use crate::topic::usage::known_readers;
@@ -29,7 +29,7 @@ use crate::topic::usage::known_readers;
 pub(super) const ALREADY_SENT: &str = "ALREADY_SENT";
 
 /// Maximum number of keys that are searched in one target, and of the records that are checked for them.
-const KEYS_MAX: usize = 10_000;
+pub(super) const KEYS_MAX: usize = 10_000;
 const CHECKED_RECORDS_MAX: usize = 500_000;
 
 /// Records that a run sends.
@@ -41,6 +41,8 @@ pub struct ResendPlan {
     pub(super) group: Option<String>,
     pub(super) partitions: BTreeMap<TopicPartition, PartitionPlan>,
     pub(super) router: Router,
+    /// Keys of the compacted targets. A record is sent only while its key is unchanged.
+    pub(super) watches: BTreeMap<Arc<str>, KeyWatch>,
     topic: Arc<str>,
     keys: BTreeMap<Arc<str>, SelectedKeys>,
 }
@@ -90,6 +92,7 @@ impl SelectedKeys {
 
         ResentKeys {
             topic: topic.to_owned(),
+            is_compacted: found.is_compacted(),
             doubtful: placements.filter(|(_, placement)| !placement.doubts.is_empty()).collect(),
             outdated,
             unchecked: if found.may_be_compacted() { self.unchecked } else { 0 },
@@ -120,7 +123,7 @@ impl PartitionPlan {
 
 /// Selects the records for which `matches` returns true. Its error is the reason why it cannot test a record. A dry run
 /// also predicts what the brokers would deny.
-pub async fn plan(
+pub(super) async fn plan(
     client: &Client,
     request: &ResendRequest,
     is_dry_run: bool,
@@ -134,7 +137,15 @@ pub async fn plan(
     let mut source = Source::new(client, partitions.iter().map(|part| read_plan(request, part)).collect());
     let router = Router::new(client, request, is_dry_run);
     let topic = Arc::clone(&request.topic);
-    let mut plan = ResendPlan { tally, group, partitions, router, topic, keys: BTreeMap::new() };
+    let mut plan = ResendPlan {
+        tally,
+        group,
+        partitions,
+        router,
+        watches: BTreeMap::new(),
+        topic,
+        keys: BTreeMap::new(),
+    };
 
     let mut remaining = match request.scope {
         Scope::Range { limit: Some(limit), .. } => usize::try_from(limit).unwrap_or(usize::MAX),
@@ -171,47 +182,6 @@ pub async fn plan(
         }
     }
     Ok(plan)
-}
-
-/// Returns the findings about the keys of all records that a request selects. It ignores the limit, so that current records
-/// can take the places of outdated ones.
-pub async fn check_keys(
-    client: &Client,
-    request: &ResendRequest,
-    matches: impl AsyncFnMut(&ConsumedRecord) -> Result<bool, Box<Failure>>,
-    stored_partitioner: impl Fn(&str) -> Option<Partitioner>,
-) -> Result<Vec<ResentKeys>, OpsError> {
-    let mut request = request.clone();
-    if let Scope::Range { limit, .. } = &mut request.scope {
-        *limit = None;
-    }
-
-    let is_dry_run = false;
-    plan(client, &request, is_dry_run, matches).await?.place_keys(client, stored_partitioner).await
-}
-
-/// Returns an error unless the findings show that no selected record is outdated.
-pub fn require_current(findings: &[ResentKeys]) -> Result<(), OpsError> {
-    for ResentKeys { topic, doubtful, outdated, unchecked } in findings {
-        let mut doubts = doubtful.iter().flat_map(|(_, placement)| &placement.doubts);
-        let (reason, hint) = if let Some(doubt) =
-            doubts.find(|doubt| matches!(doubt, Doubt::Incomplete(_) | Doubt::Unstable))
-        {
-            (
-                crate::review::keys::warning(doubt, false),
-                "repeat the command once that is resolved; without --exclude-outdated, it sends all records",
-            )
-        } else if *unchecked > 0 || !outdated.is_empty() {
-            let reason =
-                format!("one run can check only {KEYS_MAX} keys, and they must not change meanwhile");
-            (reason, "select fewer records with --partition, --offset or --until")
-        } else {
-            continue;
-        };
-        let message = format!("sent nothing, because records for \"{topic}\" may be outdated: {reason}");
-        return Err(OpsError::new(Kind::Refused, message).hint(hint));
-    }
-    Ok(())
 }
 
 /// Returns the selected partitions.
@@ -377,7 +347,7 @@ impl ResendPlan {
     }
 
     /// Reads the keys that the targets already have, and lets them decide about the partitions of the records.
-    async fn place_keys(
+    pub(super) async fn place_keys(
         &mut self,
         client: &Client,
         stored_partitioner: impl Fn(&str) -> Option<Partitioner>,
@@ -391,6 +361,9 @@ impl ResendPlan {
             let found = keys::search(client, topic, &queries, &KeySearchProgress::default()).await;
 
             results.push(selected.judge(&name, &found));
+            if found.may_be_compacted() {
+                self.watches.insert(Arc::clone(&name), KeyWatch::new(Arc::clone(&name), &found, &queries));
+            }
             self.router.keys.insert(name, found);
         }
         Ok(results)
@@ -398,7 +371,7 @@ impl ResendPlan {
 
     /// Completes the plan with the keys of its targets, and describes it for the review. `stored_partitioner` returns the
     /// one that the context stores for a topic.
-    pub async fn describe(
+    pub(super) async fn describe(
         &mut self,
         client: &Client,
         stored_partitioner: impl Fn(&str) -> Option<Partitioner>,
@@ -416,34 +389,8 @@ impl ResendPlan {
             group: self.group.clone(),
             targets,
             skipped: self.tally.records.get(&None).copied().unwrap_or(0),
-            examples: self.tally.examples.iter().map(describe_example).collect(),
+            examples: self.tally.describe_examples(),
             keys,
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::keys::{Gap, Placement, Reason};
-
-    #[test]
-    fn only_fully_checked_records_count_as_current() {
-        let is_current = |doubt| {
-            let placement = Placement {
-                partition: None,
-                reason: Reason::Source,
-                replaced: None,
-                is_policy_unknown: false,
-                doubts: vec![doubt],
-                valid_until: None,
-            };
-            let doubtful = vec![("0:0".to_owned(), placement)];
-            require_current(&[ResentKeys { topic: "t".into(), doubtful, outdated: Vec::new(), unchecked: 0 }])
-                .is_ok()
-        };
-        assert!(!is_current(Doubt::Unstable));
-        assert!(!is_current(Doubt::Incomplete(Gap::CutShort(5))));
-        assert!(is_current(Doubt::Guessed));
     }
 }

@@ -7,14 +7,14 @@
 //! achieve this: consumers read aborted records too, unless they use `read_committed`.
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::produce::Ack;
 use kr_client::{
-    Client, Error, ErrorClass, ErrorCode, Producer, ProducerOptions, ReadPlan, StartAt, StopBefore,
+    Client, Error, ErrorClass, ErrorCode, NewRecord, Producer, ProducerOptions, ReadPlan, StartAt, StopBefore,
 };
 
 use super::plan::{PartitionPlan, ResendPlan};
@@ -23,6 +23,7 @@ use super::route::{Routed, Router};
 use super::source::Source;
 use super::tally::Tally;
 use crate::report::Failure;
+use crate::review::keys::describe_gap;
 
 /// Name of the failure of a record that may have been sent.
 pub(super) const UNCONFIRMED: &str = "UNCONFIRMED";
@@ -133,6 +134,32 @@ impl Resender {
         Ok(())
     }
 
+    /// Removes the records whose key was written since the plan, or may have been. They fail in the tally.
+    async fn without_outdated(&mut self, mut round: Vec<Routed>) -> Vec<Routed> {
+        for (topic, watch) in &mut self.plan.watches {
+            let is_for_topic = |record: &&NewRecord| record.topic == *topic;
+            let records = round.iter().filter_map(|(_, record)| record.as_ref().filter(is_for_topic));
+            let partitions = BTreeSet::from_iter(records.filter_map(|record| record.partition));
+            let caught_up = watch.catch_up(&self.client, &Vec::from_iter(partitions)).await;
+
+            round.retain(|(letter, record)| {
+                let key = record.as_ref().filter(is_for_topic).and_then(|record| record.key.as_ref());
+                let reason = match (key, &caught_up) {
+                    (None, _) => return true,
+                    (Some(key), Ok(())) if watch.is_unchanged(key) => return true,
+                    (Some(_), Ok(())) => format!("its key was written to \"{topic}\" during this run"),
+                    (Some(_), Err(gap)) => {
+                        format!("cannot check \"{topic}\" for newer records: {}", describe_gap(gap))
+                    }
+                };
+                let failure = Failure::new("OUTDATED", &**topic, format!("not sent: {reason}"));
+                self.tally.fail(&letter.record, failure.hint("repeat the command to check it again"));
+                false
+            });
+        }
+        round
+    }
+
     /// Sends records of one partition, and adds their results to the tally. Stores the progress before and after.
     /// Fails only if the progress cannot be stored, or if someone else has changed it.
     async fn send_round(
@@ -140,6 +167,7 @@ impl Resender {
         partition: &TopicPartition,
         round: Vec<Routed>,
     ) -> Result<(), Box<Failure>> {
+        let round = self.without_outdated(round).await;
         if round.is_empty() {
             return Ok(());
         }
@@ -181,6 +209,9 @@ impl Resender {
             match outcome {
                 Ok(position) => {
                     self.latest = Some(position);
+                    if let Some((watch, offset)) = self.plan.watches.get_mut(&target).zip(position.offset) {
+                        watch.add_own(position.partition, offset);
+                    }
                     part.progress.set(letter.offsets, Mark::Done);
                     *self.tally.records.entry(Some(target)).or_default() += 1;
                 }
@@ -265,7 +296,7 @@ impl ProgressStore<'_> {
 
     async fn commit(&self, part: &mut PartitionPlan) -> Result<(), Box<Failure>> {
         let offsets = BTreeMap::from([(self.partition.clone(), part.progress.to_commit())]);
-        let results = self.client.set_group_offsets(self.group, &offsets).await;
+        let results = self.client.set_lasting_group_offsets(self.group, &offsets).await;
         results
             .and_then(|results| results.into_iter().try_for_each(|(_, result)| result))
             .map_err(|error| self.failure(&error))?;

@@ -61,13 +61,18 @@ fn excerpt(data: Option<&[u8]>) -> String {
 }
 
 /// Describes a record in a preview.
-pub(super) fn describe_example(record: &ConsumedRecord) -> String {
+fn describe_example(record: &ConsumedRecord) -> String {
     let key = excerpt(record.key.as_deref());
     let value = excerpt(record.value.as_deref());
     format!("{}:{} with key {key} and value {value}", record.partition, record.offset)
 }
 
 impl Tally {
+    /// Describes the records of the preview.
+    pub fn describe_examples(&self) -> Vec<String> {
+        self.examples.iter().map(describe_example).collect()
+    }
+
     /// Keeps a selected record for the preview, if it is among the first. It gets the key and value that are sent.
     pub(super) fn add_example(&mut self, record: &ConsumedRecord, sent: Option<&NewRecord>) {
         if self.examples.len() < EXAMPLES_MAX {

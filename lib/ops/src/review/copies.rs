@@ -1,6 +1,4 @@
 //! The step that copies records into topics, and the configs with which a target would change or delete them.
-//!
-//! `kr produce` shares the rules for misplaced keys and overdue records, through [`crate::written`].
 
 use kr_client::safety::Operation;
 use kr_text::count::counted;
@@ -108,26 +106,6 @@ pub fn describe_missed_tombstones(topic: &str, count: usize) -> String {
         "{topic} gets {} that compaction has already removed from the source",
         counted(count, "tombstone")
     )
-}
-
-/// Describes a target with more partitions than the source of the records, which keep their partitions.
-pub fn describe_misplaced_keys(topic: &str, partitions: i32, source_partitions: i32) -> Option<String> {
-    (partitions > source_partitions).then(|| {
-        format!(
-            "topic \"{topic}\" has {partitions} partitions, and its source {source_partitions}: producers will put the \
-             same keys into other partitions"
-        )
-    })
-}
-
-/// Describes a target whose retention is shorter than the age of the oldest record that it gets.
-pub(crate) fn describe_overdue_records(
-    topic: &str,
-    configs: &TopicConfigs,
-    oldest_ms: i64,
-    now_ms: i64,
-) -> Option<String> {
-    loss_by_age(configs, oldest_ms, now_ms).map(|loss| loss.describe(topic, configs))
 }
 
 /// Returns true if even the newest record of an archived topic is past the retention of its target.

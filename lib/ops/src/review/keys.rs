@@ -37,20 +37,34 @@ fn because(reason: Reason) -> String {
     match reason {
         Reason::Source => String::new(),
         Reason::Key => ", which has the key's newest record".to_owned(),
-        Reason::Stored(partitioner) => format!(", by the context's partitioner, {}", name(partitioner)),
+        Reason::Stored(partitioner) => {
+            format!(", by the context's partitioner, {}", partitioner_name(partitioner))
+        }
         Reason::Pattern(KeyPattern { partitioner, fit: Fit::NoKeys | Fit::Mixed }) => {
-            format!(", by the partitioner {}", name(partitioner))
+            format!(", by the partitioner {}", partitioner_name(partitioner))
         }
         Reason::Pattern(KeyPattern { partitioner, fit: Fit::Exact }) => {
-            format!("; the topic's keys fit the partitioner {}", name(partitioner))
+            format!("; the topic's keys fit the partitioner {}", partitioner_name(partitioner))
         }
         Reason::Pattern(KeyPattern { partitioner, fit: Fit::Grown(_) }) => {
-            format!("; the topic's keys fit the partitioner {}, and partitions were added", name(partitioner))
+            format!(
+                "; the topic's keys fit the partitioner {}, and partitions were added",
+                partitioner_name(partitioner)
+            )
         }
     }
 }
 
-fn name(partitioner: Partitioner) -> &'static str {
+/// Describes why a topic was not read completely.
+pub(crate) fn describe_gap(gap: &Gap) -> String {
+    match gap {
+        Gap::CutShort(records) => format!("the search stopped after {}", counted(*records, "record")),
+        Gap::Failed(reason) => reason.clone(),
+    }
+}
+
+/// Returns the name of a partitioner, with the clients that use it.
+pub(crate) fn partitioner_name(partitioner: Partitioner) -> &'static str {
     match partitioner {
         Partitioner::Murmur2 => "murmur2 (Java)",
         Partitioner::Consistent => "consistent (librdkafka)",

@@ -118,6 +118,14 @@ impl Step {
 }
 
 impl Review {
+    /// Creates the review of a stream of records, which has findings but no steps.
+    pub fn from_findings(action: String, findings: Vec<Finding>, overrides: &Overrides) -> Self {
+        let mut review = Self { action, ..Self::default() };
+        findings.into_iter().for_each(|finding| review.report([finding]));
+        review.refuse_mistakes(|mistake| overrides.contains(mistake));
+        review
+    }
+
     /// Returns an error with exit code 6 for the first refusal. Its hints have the other kinds, and the override of all.
     pub fn check(&self) -> Result<(), OpsError> {
         let Some(first) = self.refusals.first() else { return Ok(()) };

@@ -7,9 +7,8 @@ use std::borrow::Cow;
 use std::cmp::Ordering;
 
 use jiff::Timestamp;
-use kr_client::{BatchFacts, ConsumedRecord, RecordRef};
+use kr_client::RecordRef;
 use kr_schema::{Format, stored_time};
-use kr_wire::ids::{Offset, PartitionId};
 
 use super::lex::SyntaxError;
 use super::matches::{self, FilterMatch};
@@ -46,22 +45,6 @@ impl Filter {
         MissingPaths::of_condition(&self.expr)
     }
 
-    /// Returns true if the conditions on the value leave tombstones out.
-    pub fn rejects_tombstones(&self) -> bool {
-        let tombstone = ConsumedRecord {
-            topic: "".into(),
-            partition: PartitionId(0),
-            offset: Offset(0),
-            timestamp_ms: None,
-            batch: BatchFacts::default(),
-            key: None,
-            value: None,
-            headers: Vec::new(),
-        };
-        let subject = Subject { record: &tombstone.borrow(), decoded: &DecodedRecord::default() };
-        holds_for_value(&subject, &self.expr) == Some(false)
-    }
-
     /// Returns true if a record meets the condition, or might if it could be decoded.
     pub fn holds(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
         Subject { record, decoded }.holds(&self.expr).unwrap_or(true)
@@ -72,19 +55,6 @@ impl Filter {
         let mut found = Vec::new();
         matches::collect(&Subject { record, decoded }, &self.expr, &mut found);
         found
-    }
-}
-
-/// Evaluates only the conditions on the value. Returns `None` if there are none.
-fn holds_for_value(subject: &Subject<'_>, expr: &Expr) -> Option<bool> {
-    let of_part = |part| holds_for_value(subject, part);
-    match expr {
-        Expr::All(parts) => parts.iter().filter_map(of_part).reduce(|left, right| left && right),
-        Expr::Any(parts) => parts.iter().filter_map(of_part).reduce(|left, right| left || right),
-        Expr::Not(inner) => of_part(inner).map(|holds| !holds),
-        Expr::Compare(Operand::Value, ..) | Expr::Holds(Operand::Value) => subject.holds(expr),
-        _ if fields(expr).value => subject.holds(expr),
-        _ => None,
     }
 }
 
@@ -455,7 +425,8 @@ fn time_ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use kr_client::Header;
+    use kr_client::{BatchFacts, ConsumedRecord, Header};
+    use kr_wire::ids::{Offset, PartitionId};
     use proptest::prelude::*;
 
     use super::*;
@@ -474,22 +445,6 @@ mod tests {
             key: Some(Bytes::from_static(key.as_bytes())),
             value: Some(Bytes::from_static(value.as_bytes())),
             headers: vec![header("x", Some("red")), header("x", Some("green")), header("n", None)],
-        }
-    }
-
-    #[test]
-    fn only_conditions_on_the_value_reject_tombstones() {
-        let rejects = |expr| Filter::parse(expr, Timestamp::UNIX_EPOCH).unwrap().rejects_tombstones();
-        for expr in [
-            "value.a == 'x'",
-            "value != null",
-            "key == 'k' || value.a > 1",
-            "key != 'k' && value contains 'x'",
-        ] {
-            assert!(rejects(expr), "{expr}");
-        }
-        for expr in ["key != 'k'", "value.a != 'x'", "!(value.a == 1)", "value.a == 'x' || value == null"] {
-            assert!(!rejects(expr), "{expr}");
         }
     }
 

@@ -176,6 +176,22 @@ fn header_format(inner: &str) -> Result<Vec<Piece>, String> {
     if pieces.iter().all(is_of_header) { Ok(pieces) } else { Err(wrong()) }
 }
 
+/// Replaces the escapes of a format in a delimiter. The error is a message for the user.
+pub fn unescape(text: &str) -> Result<Vec<u8>, String> {
+    let mut bytes = Vec::new();
+    let mut chars = text.chars();
+    while let Some(c) = chars.next() {
+        match (c, chars.as_str().as_bytes()) {
+            ('\\', [b'0', b'0'..=b'7', b'0'..=b'7', ..]) => {
+                return Err("octal escapes are not supported: use two hex digits, as in \\x1e".to_owned());
+            }
+            ('\\', _) => bytes.push(escaped(&mut chars)?),
+            _ => bytes.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
+        }
+    }
+    Ok(bytes)
+}
+
 /// Parses the character after a backslash.
 fn escaped(chars: &mut std::str::Chars<'_>) -> Result<u8, String> {
     Ok(match chars.next() {

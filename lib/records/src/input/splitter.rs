@@ -15,9 +15,9 @@ use super::{
     READ_BYTES, find,
 };
 use crate::format::read::{Found, RecordReader};
+use crate::json::LineNotes;
 use crate::json_text;
 use crate::recipe::Recipe;
-use crate::schemas::FieldMarks;
 
 /// Length in bytes up to which the input of a record is read without asking for the [`LengthLimit`].
 pub(super) const ALWAYS_READ_BYTES: usize = 1 << 20;
@@ -26,7 +26,7 @@ pub(super) const ALWAYS_READ_BYTES: usize = 1 << 20;
 /// Each attempt starts at the beginning of the record.
 const REPARSE_BYTES: usize = 8 << 20;
 
-type Parsed = (NewRecord, FieldMarks);
+type Parsed = (NewRecord, LineNotes);
 
 /// Start of the buffer that can be split off.
 struct Chunk {
@@ -214,8 +214,8 @@ impl<'a> Splitter<'a> {
     fn input(&self, parsed: Result<Parsed, BadInput>, encoding: Option<OtherEncoding>, raw: Bytes) -> Input {
         let origin = self.origin(self.number);
         match parsed {
-            Ok((record, marks)) => Input { origin, record: Ok(record), marks, encoding, raw },
-            Err(error) => Input { origin, record: Err(error), marks: FieldMarks::default(), encoding, raw },
+            Ok((record, notes)) => Input { origin, record: Ok(record), notes, encoding, raw },
+            Err(error) => Input { origin, record: Err(error), notes: LineNotes::default(), encoding, raw },
         }
     }
 

@@ -1,0 +1,336 @@
+//! Checks that a record for a compacted topic goes to the partition that has its key, where it replaces the old value.
+//!
+//! A sample shows the partitioner of the topic's producers, and records without a partition follow it. All keys are read
+//! only for a tombstone, or if the sample or a record departs from that partitioner.
+
+use std::sync::Arc;
+
+use kr_client::produce::partitioner::Partitioner;
+use kr_client::{Client, NewRecord};
+use kr_wire::ids::PartitionId;
+
+use super::{IGNORE_PARTITION, KEYS_MIN, OutgoingRecord, Partitioning, RecordFinding, is_tombstone};
+use crate::finding::{Finding, Mistake};
+use crate::keys::{Gap, KeyLog, KeyPattern, LiveKeys, ReadLimit, Sample, fits};
+use crate::review::keys::{describe_gap, partitioner_name};
+
+/// Keys that a compacted topic had before the run.
+#[derive(Debug)]
+pub(super) struct CompactedTopic {
+    rule: PlacementRule,
+    log: KeyLog,
+    /// `None` until a record needs them.
+    live_keys: Option<Result<LiveKeys, Gap>>,
+    /// True if the topic cannot be read, or its mistake was reported.
+    is_settled: bool,
+}
+
+impl CompactedTopic {
+    /// Reads a sample. `is_compacted` is `None` if the cleanup policy is unknown.
+    pub async fn read(
+        client: &Client,
+        name: &Arc<str>,
+        partition_count: i32,
+        partitioning: Partitioning,
+        is_compacted: Option<bool>,
+    ) -> Self {
+        let mut log = KeyLog::locate(client, name, partition_count).await;
+        let sampled = log.sample(client).await;
+        let is_settled = sampled.is_err();
+        let (samples, live_keys) = sampled.map_err(|gap| log.gap = Some(gap)).unwrap_or_default();
+
+        let topic =
+            TopicFacts { name: Arc::clone(name), partition_count, is_policy_known: is_compacted.is_some() };
+        let rule = PlacementRule::new(topic, &samples, partitioning);
+        Self { rule, log, live_keys: live_keys.map(Ok), is_settled }
+    }
+
+    /// Returns the notes about the sample.
+    pub fn notes(&self) -> impl Iterator<Item = Finding> {
+        let PlacementRule { topic, partitioner, is_adopted, .. } = &self.rule;
+        let name = &topic.name;
+        let adoption = is_adopted.then(|| {
+            format!(
+                "the keys of \"{name}\" fit the partitioner {}, so kr uses it",
+                partitioner_name(*partitioner)
+            )
+        });
+        let gap = self.log.gap.as_ref().filter(|_| topic.is_policy_known);
+        let gap = gap.map(|gap| format!("cannot check where \"{name}\" has its keys: {}", describe_gap(gap)));
+        adoption.into_iter().chain(gap).map(Finding::note)
+    }
+
+    /// Selects the partitions of records, and finds the first one that misses its key.
+    pub async fn check(
+        &mut self,
+        client: &Client,
+        records: &mut [OutgoingRecord<'_>],
+    ) -> Option<RecordFinding> {
+        let mut first = None;
+        for (index, OutgoingRecord { record, .. }) in records.iter_mut().enumerate() {
+            if !self.is_settled {
+                first = self.check_record(client, record).await.map(|finding| (index, finding));
+                self.is_settled = first.is_some();
+            }
+            if self.rule.is_adopted {
+                record.partition = self.rule.partition(record);
+            }
+        }
+        first
+    }
+
+    async fn check_record(&mut self, client: &Client, record: &NewRecord) -> Option<Finding> {
+        let limit = self.rule.read_limit(record)?;
+        let live_keys = match &mut self.live_keys {
+            Some(live_keys) => live_keys,
+            unread => unread.insert(Box::pin(client.without_gaps(self.log.live_keys(client, limit))).await),
+        };
+        self.rule.check(record, live_keys)
+    }
+}
+
+#[derive(Debug)]
+struct TopicFacts {
+    name: Arc<str>,
+    partition_count: i32,
+    /// False if the topic may not be compacted.
+    is_policy_known: bool,
+}
+
+/// Partitioner of the run, and its agreement with the topic. Does no I/O.
+#[derive(Debug)]
+struct PlacementRule {
+    topic: TopicFacts,
+    partitioner: Partitioner,
+    /// True if the sample has replaced the default partitioner.
+    is_adopted: bool,
+    /// True if all keys of the sample are where the partitioner puts them.
+    fits_sample: bool,
+    /// True if the sample proves the partitioner, so that the partitions in the input must follow it, also for new keys.
+    binds_input: bool,
+    /// Partitioner that fits the sample best.
+    inferred: Partitioner,
+}
+
+impl PlacementRule {
+    fn new(topic: TopicFacts, samples: &[Sample], partitioning: Partitioning) -> Self {
+        let named = partitioning.named_partitioner;
+        let count = topic.partition_count;
+        let inferred = KeyPattern::infer(samples, count, None).partitioner;
+        let has_evidence = topic.is_policy_known && samples.len() >= KEYS_MIN;
+        let is_adopted = named.is_none() && has_evidence && inferred != Partitioner::default();
+
+        let partitioner = if is_adopted { inferred } else { named.unwrap_or_default() };
+        let fits_sample = samples.iter().all(|sample| fits(sample, partitioner, count));
+        let binds_input = has_evidence && fits_sample && !partitioning.has_fixed_partition;
+        Self { topic, partitioner, is_adopted, fits_sample, binds_input, inferred }
+    }
+
+    fn by_key(&self, record: &NewRecord) -> Option<PartitionId> {
+        self.partitioner.by_key(record.key.as_ref()?, self.topic.partition_count)
+    }
+
+    /// Returns the partition that a record goes to, or `None` if that is left to chance.
+    fn partition(&self, record: &NewRecord) -> Option<PartitionId> {
+        record.partition.or_else(|| self.by_key(record))
+    }
+
+    /// Returns true if both the sample and the record follow the partitioner.
+    fn is_regular(&self, record: &NewRecord) -> bool {
+        let is_random = self.partitioner == Partitioner::Random;
+        self.fits_sample
+            && !is_random
+            && (record.partition.is_none() || record.partition == self.by_key(record))
+    }
+
+    /// Returns the effort for finding the other records of a key, or `None` if they do not matter.
+    fn read_limit(&self, record: &NewRecord) -> Option<ReadLimit> {
+        record.key.as_ref()?;
+        if !self.topic.is_policy_known && !is_tombstone(record) {
+            return None;
+        }
+        if self.is_regular(record) {
+            // One key can be out of place, and a deletion that misses it is hard to notice.
+            return is_tombstone(record).then_some(ReadLimit::Precaution);
+        }
+        Some(ReadLimit::Search)
+    }
+
+    /// Returns the mistake of a record. A tombstone that passes is applied to the keys.
+    fn check(&self, record: &NewRecord, live_keys: &mut Result<LiveKeys, Gap>) -> Option<Finding> {
+        let key = record.key.as_ref()?;
+        let live_keys = match live_keys {
+            Ok(live_keys) => live_keys,
+            Err(gap) => return self.check_unsearched(record, gap),
+        };
+
+        let partition = self.partition(record);
+        let mut homes = live_keys.partitions(key);
+        let reaches_key = homes.clone().any(|home| Some(home) == partition);
+        // A key that is already split can be updated, and deleted in one partition after the other.
+        let may_leave_others = reaches_key && (record.partition.is_some() || !is_tombstone(record));
+        let missed = homes.find(|home| Some(*home) != partition).filter(|_| !may_leave_others);
+        drop(homes);
+
+        if let Some(home) = missed {
+            return Some(self.missed_key(record, home));
+        }
+        if !reaches_key
+            && !is_tombstone(record)
+            && let Some(finding) = self.check_new_key(record)
+        {
+            return Some(finding);
+        }
+        if is_tombstone(record) {
+            live_keys.apply(key, partition?, false);
+        }
+        None
+    }
+
+    /// Refuses a partition from the input in which later records of the topic's producers would miss the key.
+    fn check_new_key(&self, record: &NewRecord) -> Option<Finding> {
+        let (partition, expected) = record.partition.zip(self.by_key(record))?;
+        (self.binds_input && partition != expected).then(|| {
+            let text = format!(
+                "it names partition {partition}, but the producers of topic \"{}\" put its key into partition {expected}",
+                self.topic.name
+            );
+            Finding::mistake(Mistake::MisplacedKey, text).hint(IGNORE_PARTITION)
+        })
+    }
+
+    fn missed_key(&self, record: &NewRecord, home: PartitionId) -> Finding {
+        let effect = if is_tombstone(record) {
+            "this tombstone would not delete it"
+        } else {
+            "compaction would keep both values"
+        };
+        let destination = match self.partition(record) {
+            Some(partition) => format!("partition {partition}"),
+            None => "any partition".to_owned(),
+        };
+        let text = format!(
+            "it goes to {destination} of topic \"{}\", but its key has a value in partition {home}, so {effect}",
+            self.topic.name
+        );
+
+        let key = record.key.as_deref().unwrap_or_default();
+        let is_explained = self.inferred.by_key(key, self.topic.partition_count) == Some(home);
+        let hint = if self.binds_input && record.partition.is_some() {
+            IGNORE_PARTITION.to_owned()
+        } else if is_explained && self.inferred != self.partitioner {
+            format!(
+                "the topic's keys fit the partitioner {}; select it with --partitioner",
+                partitioner_name(self.inferred)
+            )
+        } else {
+            format!(
+                "send the records of this key with -p {home}; `kr consume -J` keeps the partitions of keys"
+            )
+        };
+        Finding::mistake(Mistake::MisplacedKey, text).hint(hint)
+    }
+
+    /// Judges a record by the sample alone.
+    fn check_unsearched(&self, record: &NewRecord, gap: &Gap) -> Option<Finding> {
+        let follows_custom_rule = !self.fits_sample && record.partition.is_some();
+        if self.is_regular(record) || follows_custom_rule {
+            return None;
+        }
+
+        let text = format!(
+            "topic \"{}\" places its keys in another way, so this record may miss the value of its key: {}",
+            self.topic.name,
+            describe_gap(gap)
+        );
+        let hint = "find the partition with `kr consume --key`, and name it with -p";
+        Some(Finding::mistake(Mistake::MisplacedKey, text).hint(hint))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const COUNT: i32 = 6;
+
+    fn samples(keys: usize, partitioner: Partitioner) -> Vec<Sample> {
+        let keys = (0..keys).map(|index| format!("key-{index}").into_bytes());
+        keys.map(|key| (key.clone(), partitioner.by_key(&key, COUNT).unwrap())).collect()
+    }
+
+    fn rule(samples: &[Sample], named: Option<Partitioner>) -> PlacementRule {
+        PlacementRule::new(
+            TopicFacts { name: "t".into(), partition_count: COUNT, is_policy_known: true },
+            samples,
+            Partitioning { named_partitioner: named, has_fixed_partition: false },
+        )
+    }
+
+    fn record(value: Option<&'static str>, partition: Option<PartitionId>) -> NewRecord {
+        let (key, value) = (Some("k".into()), value.map(Into::into));
+        NewRecord { topic: "t".into(), partition, key, value, headers: Vec::new(), timestamp_ms: None }
+    }
+
+    #[test]
+    fn partitioner_of_the_topic_is_adopted_only_with_evidence_and_without_a_named_one() {
+        let selected = |keys, named| rule(&samples(keys, Partitioner::Consistent), named).partitioner;
+        assert_eq!(selected(30, None), Partitioner::Consistent);
+        assert_eq!(selected(2, None), Partitioner::Murmur2);
+        assert_eq!(selected(30, Some(Partitioner::Murmur2)), Partitioner::Murmur2);
+    }
+
+    #[test]
+    fn values_for_a_regular_topic_need_no_search() {
+        let regular = rule(&samples(30, Partitioner::Murmur2), None);
+        assert_eq!(regular.read_limit(&record(Some("v"), None)), None);
+        assert_eq!(regular.read_limit(&record(None, None)), Some(ReadLimit::Precaution));
+
+        let irregular = rule(&samples(30, Partitioner::Fnv1a), Some(Partitioner::Murmur2));
+        assert_eq!(irregular.read_limit(&record(Some("v"), None)), Some(ReadLimit::Search));
+    }
+
+    #[test]
+    fn record_is_refused_if_it_leaves_a_value_of_its_key_behind() {
+        let rule = rule(&[], None);
+        let own = Partitioner::Murmur2.by_key(b"k", COUNT).unwrap();
+        let other = PartitionId((own.0 + 1) % COUNT);
+        // The results are those of a value and a tombstone, first by the partitioner and then with `other` as partition.
+        for (homes, expected) in [
+            (&[][..], [false, false, false, false]),
+            (&[own], [false, false, true, true]),
+            (&[other], [true, true, false, false]),
+            (&[own, other], [false, true, false, false]),
+        ] {
+            let is_refused = |(value, partition)| {
+                let mut live_keys = LiveKeys::default();
+                homes.iter().for_each(|home| live_keys.apply(b"k", *home, true));
+                rule.check(&record(value, partition), &mut Ok(live_keys)).is_some()
+            };
+            let records = [(Some("v"), None), (None, None), (Some("v"), Some(other)), (None, Some(other))];
+            assert_eq!(records.map(is_refused), expected, "{homes:?}");
+        }
+    }
+
+    #[test]
+    fn new_key_from_the_input_must_follow_a_proven_partitioner() {
+        let own = Partitioner::Consistent.by_key(b"k", COUNT).unwrap();
+        let is_refused = |keys, partition| {
+            let rule = rule(&samples(keys, Partitioner::Consistent), None);
+            rule.check(&record(Some("v"), Some(partition)), &mut Ok(LiveKeys::default())).is_some()
+        };
+        let other = PartitionId((own.0 + 1) % COUNT);
+        assert_eq!([is_refused(30, other), is_refused(30, own), is_refused(2, other)], [true, false, false]);
+    }
+
+    #[test]
+    fn topic_that_is_too_large_to_search_is_judged_by_its_sample() {
+        let is_refused = |named, partition| {
+            let rule = rule(&samples(30, Partitioner::Consistent), named);
+            rule.check(&record(None, partition), &mut Err(Gap::CutShort(5))).is_some()
+        };
+        assert!(!is_refused(None, None));
+        assert!(is_refused(Some(Partitioner::Murmur2), None));
+        assert!(!is_refused(Some(Partitioner::Murmur2), Some(PartitionId(0))));
+    }
+}
