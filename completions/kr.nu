@@ -2307,7 +2307,7 @@ module completions {
   ]
 
   def "nu-complete kr topic create unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic create output" [] {
@@ -2440,7 +2440,7 @@ module completions {
   ]
 
   def "nu-complete kr topic delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic delete output" [] {
@@ -2485,7 +2485,7 @@ module completions {
   ]
 
   def "nu-complete kr topic add-partitions unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic add-partitions output" [] {
@@ -2531,7 +2531,7 @@ module completions {
   }
 
   def "nu-complete kr topic set-rf unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic set-rf output" [] {
@@ -2635,7 +2635,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic config set output" [] {
@@ -2678,7 +2678,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic config unset output" [] {
@@ -2721,7 +2721,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config append unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic config append output" [] {
@@ -2764,7 +2764,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config subtract unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic config subtract output" [] {
@@ -2879,7 +2879,7 @@ module completions {
   ]
 
   def "nu-complete kr topic trim unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr topic trim output" [] {
@@ -3056,6 +3056,10 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
   }
 
+  def "nu-complete kr topic produce unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr topic produce value_type" [] {
     [ "short" "int" "long" "float" "double" ]
   }
@@ -3080,7 +3084,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key; a context can store another default [default: murmur2]
+    --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -3097,6 +3101,7 @@ module completions {
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --failed: path            # Save the input that is not written to this new file, to send it again; records of unknown outcome go to FILE.unknown
     --output(-o): string@"nu-complete kr topic produce output" # Output format of the summary
+    --unsafe: string@"nu-complete kr topic produce unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
@@ -3141,7 +3146,7 @@ module completions {
   }
 
   def "nu-complete kr topic consume output" [] {
-    [ "value" "json" ]
+    [ "value" "wide" "name" "json" "yaml" "csv" "tsv" ]
   }
 
   def "nu-complete kr topic consume value_type" [] {
@@ -3169,17 +3174,17 @@ module completions {
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets; -o applies only where it has none
-    --commit                  # Commit the offsets of the records that were read, including those that --key or --where leaves out
-    --no-start-commit         # Do not commit the start offset of a partition in which no record was read, like librdkafka
+    --commit                  # Commit the offsets of the records that were read; with --key or --where, this needs a confirmation
+    --yes(-y)                 # Commit the records that --key or --where leaves out without asking
     --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr topic consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
-    --partitioner: string@"nu-complete kr topic consume partitioner" # Partitioner of the --key; if given, only its partition is read, or all with random [default: murmur2]
+    --key: string             # Only print records with this key
+    --partitioner: string@"nu-complete kr topic consume partitioner" # Only search the partition that this partitioner selects for --key [default: the context's, or else all partitions]
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
-    --output: string@"nu-complete kr topic consume output" # Output format: value or json
+    --output: string@"nu-complete kr topic consume output" # Output format; also after -o
     --json-values             # In JSON output, embed keys and values that are JSON themselves
     --no-value                # Omit values
     --headers-only            # Omit keys and values
@@ -3474,7 +3479,7 @@ module completions {
   ]
 
   def "nu-complete kr group reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group reset output" [] {
@@ -3564,7 +3569,7 @@ module completions {
   }
 
   def "nu-complete kr group create unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group create output" [] {
@@ -3607,7 +3612,7 @@ module completions {
   ]
 
   def "nu-complete kr group clone unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group clone output" [] {
@@ -3649,7 +3654,7 @@ module completions {
   ]
 
   def "nu-complete kr group delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group delete output" [] {
@@ -3716,7 +3721,7 @@ module completions {
   ]
 
   def "nu-complete kr group offsets delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group offsets delete output" [] {
@@ -3779,7 +3784,7 @@ module completions {
   ]
 
   def "nu-complete kr group member remove unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group member remove output" [] {
@@ -3881,7 +3886,7 @@ module completions {
   ]
 
   def "nu-complete kr group internal-topics delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group internal-topics delete output" [] {
@@ -4033,7 +4038,7 @@ module completions {
   ]
 
   def "nu-complete kr group config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group config set output" [] {
@@ -4073,7 +4078,7 @@ module completions {
   ]
 
   def "nu-complete kr group config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr group config unset output" [] {
@@ -4270,7 +4275,7 @@ module completions {
   ]
 
   def "nu-complete kr partition leaders elect unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr partition leaders elect output" [] {
@@ -4315,7 +4320,7 @@ module completions {
   ]
 
   def "nu-complete kr partition elect unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr partition elect output" [] {
@@ -4493,7 +4498,7 @@ module completions {
   ]
 
   def "nu-complete kr offset reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr offset reset output" [] {
@@ -4579,7 +4584,7 @@ module completions {
   ]
 
   def "nu-complete kr offset import unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr offset import output" [] {
@@ -4622,7 +4627,7 @@ module completions {
   ]
 
   def "nu-complete kr offset delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr offset delete output" [] {
@@ -4854,7 +4859,7 @@ module completions {
   }
 
   def "nu-complete kr schema register unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr schema register output" [] {
@@ -4898,7 +4903,7 @@ module completions {
   ]
 
   def "nu-complete kr schema delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr schema delete output" [] {
@@ -4997,7 +5002,7 @@ module completions {
   }
 
   def "nu-complete kr schema compatibility set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr schema compatibility set output" [] {
@@ -5038,7 +5043,7 @@ module completions {
   ]
 
   def "nu-complete kr schema compatibility unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr schema compatibility unset output" [] {
@@ -5170,7 +5175,7 @@ module completions {
   ]
 
   def "nu-complete kr connect restart unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr connect restart output" [] {
@@ -5212,7 +5217,7 @@ module completions {
   ]
 
   def "nu-complete kr connect apply unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr connect apply output" [] {
@@ -5253,7 +5258,7 @@ module completions {
   ]
 
   def "nu-complete kr connect pause unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr connect pause output" [] {
@@ -5294,7 +5299,7 @@ module completions {
   ]
 
   def "nu-complete kr connect resume unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr connect resume output" [] {
@@ -5335,7 +5340,7 @@ module completions {
   ]
 
   def "nu-complete kr connect stop unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr connect stop output" [] {
@@ -5376,7 +5381,7 @@ module completions {
   ]
 
   def "nu-complete kr connect delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr connect delete output" [] {
@@ -5470,7 +5475,7 @@ module completions {
   ]
 
   def "nu-complete kr connect offset reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr connect offset reset output" [] {
@@ -5565,6 +5570,10 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
   }
 
+  def "nu-complete kr produce unsafe" [] {
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+  }
+
   def "nu-complete kr produce value_type" [] {
     [ "short" "int" "long" "float" "double" ]
   }
@@ -5589,7 +5598,7 @@ module completions {
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key; a context can store another default [default: murmur2]
+    --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
     --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
@@ -5606,6 +5615,7 @@ module completions {
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --failed: path            # Save the input that is not written to this new file, to send it again; records of unknown outcome go to FILE.unknown
     --output(-o): string@"nu-complete kr produce output" # Output format of the summary
+    --unsafe: string@"nu-complete kr produce unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
     --encode                  # Encode JSON values with the latest schema of TOPIC-value, and keys with that of TOPIC-key if it exists
     --value-schema: path      # Schema of the values: a file (.avsc, .proto, .json, .desc), an id, or SUBJECT[@VERSION]
     --key-schema: path        # Schema of the keys, in the same forms
@@ -5650,7 +5660,7 @@ module completions {
   }
 
   def "nu-complete kr consume output" [] {
-    [ "value" "json" ]
+    [ "value" "wide" "name" "json" "yaml" "csv" "tsv" ]
   }
 
   def "nu-complete kr consume value_type" [] {
@@ -5678,17 +5688,17 @@ module completions {
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets; -o applies only where it has none
-    --commit                  # Commit the offsets of the records that were read, including those that --key or --where leaves out
-    --no-start-commit         # Do not commit the start offset of a partition in which no record was read, like librdkafka
+    --commit                  # Commit the offsets of the records that were read; with --key or --where, this needs a confirmation
+    --yes(-y)                 # Commit the records that --key or --where leaves out without asking
     --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
-    --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the --key; if given, only its partition is read, or all with random [default: murmur2]
+    --key: string             # Only print records with this key
+    --partitioner: string@"nu-complete kr consume partitioner" # Only search the partition that this partitioner selects for --key [default: the context's, or else all partitions]
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
-    --output: string@"nu-complete kr consume output" # Output format: value or json
+    --output: string@"nu-complete kr consume output" # Output format; also after -o
     --json-values             # In JSON output, embed keys and values that are JSON themselves
     --no-value                # Omit values
     --headers-only            # Omit keys and values
@@ -5746,7 +5756,7 @@ module completions {
   }
 
   def "nu-complete kr tail output" [] {
-    [ "value" "json" ]
+    [ "value" "wide" "name" "json" "yaml" "csv" "tsv" ]
   }
 
   def "nu-complete kr tail value_type" [] {
@@ -5774,17 +5784,17 @@ module completions {
     --per-partition: string   # Stop reading each partition after N records
     --follow(-F)              # Keep running and print new records as they arrive
     --group(-g): string       # Join this consumer group and start at its committed offsets; -o applies only where it has none
-    --commit                  # Commit the offsets of the records that were read, including those that --key or --where leaves out
-    --no-start-commit         # Do not commit the start offset of a partition in which no record was read, like librdkafka
+    --commit                  # Commit the offsets of the records that were read; with --key or --where, this needs a confirmation
+    --yes(-y)                 # Commit the records that --key or --where leaves out without asking
     --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
     --share: string           # Join this share group, which gives each record to one of its members
     --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; in more than a million records, reads only the partition of the key
-    --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the --key; if given, only its partition is read, or all with random [default: murmur2]
+    --key: string             # Only print records with this key
+    --partitioner: string@"nu-complete kr tail partitioner" # Only search the partition that this partitioner selects for --key [default: the context's, or else all partitions]
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
-    --output: string@"nu-complete kr tail output" # Output format: value or json
+    --output: string@"nu-complete kr tail output" # Output format; also after -o
     --json-values             # In JSON output, embed keys and values that are JSON themselves
     --no-value                # Omit values
     --headers-only            # Omit keys and values
@@ -5834,7 +5844,7 @@ module completions {
   ]
 
   def "nu-complete kr resend unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr resend output" [] {
@@ -5853,7 +5863,7 @@ module completions {
     --skip                    # Mark the records as done without sending them
     --again                   # Include records that an earlier run has sent or skipped
     --unconfirmed             # Only select records that an interrupted run may have sent
-    --exclude-outdated        # Leave out records whose key was updated or deleted in a compacted target
+    --include-outdated        # Also send records that may replace a newer value, or bring back a deleted key, in a compacted target
     --group(-g): string       # Group that stores the progress
     --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
     --dry-run                 # Show what would change, without changing anything
@@ -5890,7 +5900,7 @@ module completions {
   }
 
   def "nu-complete kr copy unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr copy output" [] {
@@ -6092,7 +6102,7 @@ module completions {
   }
 
   def "nu-complete kr perf unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr perf output" [] {
@@ -6683,7 +6693,7 @@ module completions {
   ]
 
   def "nu-complete kr broker demote unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker demote output" [] {
@@ -6782,7 +6792,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker config set output" [] {
@@ -6823,7 +6833,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker config unset output" [] {
@@ -6863,7 +6873,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config append unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker config append output" [] {
@@ -6904,7 +6914,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config subtract unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker config subtract output" [] {
@@ -7035,7 +7045,7 @@ module completions {
   ]
 
   def "nu-complete kr broker logger set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker logger set output" [] {
@@ -7075,7 +7085,7 @@ module completions {
   ]
 
   def "nu-complete kr broker logger reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker logger reset output" [] {
@@ -7115,7 +7125,7 @@ module completions {
   ]
 
   def "nu-complete kr broker unregister unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr broker unregister output" [] {
@@ -7208,7 +7218,7 @@ module completions {
   ]
 
   def "nu-complete kr controller unregister unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr controller unregister output" [] {
@@ -7333,7 +7343,7 @@ module completions {
   ]
 
   def "nu-complete kr quorum add unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr quorum add output" [] {
@@ -7374,7 +7384,7 @@ module completions {
   ]
 
   def "nu-complete kr quorum remove unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr quorum remove output" [] {
@@ -7471,7 +7481,7 @@ module completions {
   ]
 
   def "nu-complete kr config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr config set output" [] {
@@ -7512,7 +7522,7 @@ module completions {
   ]
 
   def "nu-complete kr config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr config unset output" [] {
@@ -7552,7 +7562,7 @@ module completions {
   ]
 
   def "nu-complete kr config append unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr config append output" [] {
@@ -7593,7 +7603,7 @@ module completions {
   ]
 
   def "nu-complete kr config subtract unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr config subtract output" [] {
@@ -7977,7 +7987,7 @@ module completions {
   ]
 
   def "nu-complete kr reassign run unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr reassign run output" [] {
@@ -8054,7 +8064,7 @@ module completions {
   ]
 
   def "nu-complete kr reassign cancel unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr reassign cancel output" [] {
@@ -8150,7 +8160,7 @@ module completions {
   ]
 
   def "nu-complete kr throttle clear unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr throttle clear output" [] {
@@ -8289,7 +8299,7 @@ module completions {
   ]
 
   def "nu-complete kr logdir move unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr logdir move output" [] {
@@ -8456,7 +8466,7 @@ module completions {
   ]
 
   def "nu-complete kr txn hung unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr txn hung output" [] {
@@ -8498,7 +8508,7 @@ module completions {
   ]
 
   def "nu-complete kr txn abort unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr txn abort output" [] {
@@ -8538,7 +8548,7 @@ module completions {
   ]
 
   def "nu-complete kr txn terminate unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr txn terminate output" [] {
@@ -8632,7 +8642,7 @@ module completions {
   ]
 
   def "nu-complete kr feature upgrade unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr feature upgrade output" [] {
@@ -8672,7 +8682,7 @@ module completions {
   ]
 
   def "nu-complete kr feature downgrade unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr feature downgrade output" [] {
@@ -8898,7 +8908,7 @@ module completions {
   ]
 
   def "nu-complete kr client-metrics set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr client-metrics set output" [] {
@@ -8940,7 +8950,7 @@ module completions {
   ]
 
   def "nu-complete kr client-metrics delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr client-metrics delete output" [] {
@@ -10553,7 +10563,7 @@ module completions {
   ]
 
   def "nu-complete kr acl add unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr acl add output" [] {
@@ -10610,7 +10620,7 @@ module completions {
   }
 
   def "nu-complete kr acl remove unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr acl remove output" [] {
@@ -10867,7 +10877,7 @@ module completions {
   }
 
   def "nu-complete kr user set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr user set output" [] {
@@ -10914,7 +10924,7 @@ module completions {
   }
 
   def "nu-complete kr user delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr user delete output" [] {
@@ -10976,7 +10986,7 @@ module completions {
   ]
 
   def "nu-complete kr token create unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr token create output" [] {
@@ -11051,7 +11061,7 @@ module completions {
   ]
 
   def "nu-complete kr token renew unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr token renew output" [] {
@@ -11093,7 +11103,7 @@ module completions {
   ]
 
   def "nu-complete kr token expire unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr token expire output" [] {
@@ -11233,7 +11243,7 @@ module completions {
   ]
 
   def "nu-complete kr quota set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr quota set output" [] {
@@ -11278,7 +11288,7 @@ module completions {
   ]
 
   def "nu-complete kr quota unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr quota unset output" [] {
@@ -11439,7 +11449,7 @@ module completions {
   }
 
   def "nu-complete kr apply unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr apply output" [] {
@@ -11517,7 +11527,7 @@ module completions {
   ]
 
   def "nu-complete kr undo unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr undo output" [] {
@@ -11624,7 +11634,7 @@ module completions {
   ]
 
   def "nu-complete kr undo apply unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
   }
 
   def "nu-complete kr undo apply output" [] {
