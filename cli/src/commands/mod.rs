@@ -156,7 +156,7 @@ pub enum Command {
     ///
     /// Creates missing topics, copies their records, and translates the committed offsets. If you name
     /// only the source or only the target, the other side is the selected cluster. Repeat the command to
-    /// resume a copy or to copy new records. Exits with 3 if --verify finds a loss. To compare configs, use `kr diff`.
+    /// resume a copy or to copy new records. Exits with 3 if it finds a loss. To compare configs, use `kr diff`.
     Copy(Box<copy::CopyArgs>),
     /// Show the partition that a record key belongs to
     ///

@@ -9,7 +9,7 @@ use kr_client::RecordRef;
 use kr_client::admin::TopicPartition;
 use kr_ops::error::OpsError;
 use kr_records::filter::Filter;
-use kr_records::schemas::{Fields, RecordDecoder};
+use kr_records::schemas::{Fields, RecordDecoder, RecordField};
 use kr_wire::batch::Batch;
 use kr_wire::compression::Codec;
 
@@ -181,7 +181,9 @@ impl Converter {
         let is_listed =
             self.only.get(conversion.partition).is_none_or(|only| only.contains(&record.offset.0));
         let matches = self.selects(&record).await?;
-        let Some(keys) = self.copied_keys.get_mut(conversion.partition) else {
+        let Some((keys, (filter, decoder))) =
+            self.copied_keys.get_mut(conversion.partition).zip(self.filter.as_mut())
+        else {
             return Ok((matches && is_listed).then_some(record));
         };
 
@@ -189,12 +191,14 @@ impl Converter {
             keys.add_match(&record);
             return Ok(Some(record));
         }
+        // A record that is only too old for the tail, or after a point in time, says nothing against its key.
+        if matches || filter.excludes_any_content(&record, decoder.decode(&record, filter.fields())) {
+            return Ok(None);
+        }
         Ok(match keys.reject(&record) {
-            // The record is only too old for the tail.
-            _ if matches => None,
             Rejected::LeftOut => None,
             Rejected::AlreadyCopied if self.purpose == Purpose::Compare => Some(record),
-            Rejected::AlreadyCopied | Rejected::Tombstone => Some(RecordRef { value: None, ..record }),
+            Rejected::AlreadyCopied | Rejected::Tombstone => Some(as_tombstone(record)),
         })
     }
 
@@ -228,6 +232,15 @@ impl Converter {
         }
         Ok(filter.holds(record, decoder.decode(record, filter.fields())))
     }
+}
+
+/// Removes the content of a record that the filter rejects. Headers stay only if they have the schema id of the key.
+fn as_tombstone(mut record: RecordRef<'_>) -> RecordRef<'_> {
+    let needs_headers = RecordField::Key.frame(&record).is_some_and(|frame| frame.is_in_header());
+    if record.value.take().is_some() && !needs_headers {
+        record.headers = Default::default();
+    }
+    record
 }
 
 #[cfg(test)]
@@ -264,12 +277,16 @@ mod tests {
 
     /// Converts the words of a compacted source with the filter `value == 1`, for a target that has other words.
     async fn filtered(source: &str, target: &str, purpose: Purpose) -> String {
+        filtered_by("value == 1", source, target, purpose).await
+    }
+
+    async fn filtered_by(condition: &str, source: &str, target: &str, purpose: Purpose) -> String {
         let partition = partition_of("t", 0);
         let mut keys = CopiedKeys::default();
         for record in batch_of_words(target).stored.open().unwrap().records() {
             keys.add_from_target(&record.unwrap());
         }
-        let filter = Filter::parse("value == 1", jiff::Timestamp::UNIX_EPOCH).unwrap();
+        let filter = Filter::parse(condition, jiff::Timestamp::UNIX_EPOCH).unwrap();
         let mut converter = Converter {
             filter: Some((filter, RecordDecoder::new(DecoderOptions::default()))),
             copied_keys: [(partition.clone(), keys)].into(),
@@ -295,6 +312,22 @@ mod tests {
             ("a2 b- c2", "a1 b1", "a- b-"),
         ] {
             assert_eq!(filtered(source, target, Purpose::Produce).await, expected, "{source} | {target}");
+        }
+    }
+
+    #[tokio::test]
+    async fn record_outside_of_the_selected_positions_deletes_no_key() {
+        for (condition, expected) in [
+            ("offset < 2", "a1 b1"),
+            ("offset != 2", "a1 b1 b-"),
+            ("offset < 3 && value == 1", "a1 b1 a-"),
+            ("offset < 2 || value == 1", "a1 b1 a- b-"),
+        ] {
+            assert_eq!(
+                filtered_by(condition, "a1 b1 a2 b-", "z1", Purpose::Produce).await,
+                expected,
+                "{condition}"
+            );
         }
     }
 

@@ -131,3 +131,32 @@ fn filter_deletes_neither_keys_of_other_writers_nor_keys_of_a_topic_without_comp
     clusters.done(append);
     assert_eq!(clusters.values("users -c new --latest-per-key -f %k\\n"), "foreign");
 }
+
+#[test]
+fn deleted_key_stays_deleted_in_a_compacted_target_a_chain_and_an_appended_part() {
+    let clusters = Clusters::up("");
+    let live_keys = |topic: &str| clusters.values(&format!("{topic} -c old --latest-per-key -f %k\\n"));
+    let filter = "-c old --where value==1 --verify";
+    clusters.done("topic create events -c old -p 1");
+    clusters.done("topic create users -c old -p 1 -C cleanup.policy=compact,delete");
+    clusters.send("events -c old -K : -Z", "gone:1\nkept:1\ngone:");
+
+    clusters.done(&format!("copy events --as table -C cleanup.policy=compact --yes {filter}"));
+    assert_eq!(live_keys("table"), "kept");
+
+    clusters.send("users -c old -K :", "gone:1\nkept:1");
+    clusters.done(&format!("copy users --to-archive 1.kra {filter}"));
+    clusters.done(&format!("copy users --as parts --offset 0:2 {filter}"));
+    clusters.send("users -c old -K : -Z", "gone:");
+    // This removes the value of the deleted key, as compaction would.
+    clusters.done("topic trim users -c old --to offset:1 --yes");
+
+    clusters.done(&format!("copy users --to-archive 2.kra --previous 1.kra {filter}"));
+    for file in ["1.kra", "2.kra"] {
+        clusters.done(&format!("copy --from-archive {file} -c old --as restored"));
+    }
+    assert_eq!(live_keys("restored"), "kept");
+
+    clusters.done(&format!("copy users --as parts --offset 2 --append --yes {filter}"));
+    assert_eq!(live_keys("parts"), "kept");
+}

@@ -30,7 +30,7 @@ fn ids_are_rewritten_also_through_an_archive_and_plain_numbers_are_not() {
     }
     // The key is the number 2^24 + 2, which starts like schema id 1.
     clusters.write("raw.txt", b"\0\0\0\0\x01\0\0\x02:text");
-    clusters.done("produce orders raw.txt -c old -K :");
+    clusters.done("produce orders raw.txt -c old -K : --binary");
 
     let read = |topic: &str, cluster: &str| {
         clusters.done(&format!("consume {topic} -c {cluster} --decode -f %k|%v\\n"))

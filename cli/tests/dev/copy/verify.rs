@@ -53,7 +53,7 @@ fn quiet_topic_whose_copies_have_expired_in_the_source_is_no_loss() {
     for (topic, age, code) in [("quiet", "-10d", 0), ("trimmed", "-1d", 3)] {
         let copy = format!("copy {topic} --from old --to new --verify");
         clusters.done(&format!("topic create {topic} -c old -p 1"));
-        clusters.send(&format!("{topic} -c old -T {age}"), "1\n2\n3");
+        clusters.send(&format!("{topic} -c old -T {age} --unsafe=expired-record"), "1\n2\n3");
         clusters.done(&format!("topic trim {topic} -c old --to offset:1 --yes"));
         clusters.done(&copy);
         clusters.forget();

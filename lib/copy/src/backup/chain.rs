@@ -76,6 +76,8 @@ impl ArchiveCopy {
         let previous = previous::open(path, &self.source.contents, observer).await?;
         if self.earlier.is_none() {
             self.report_unreported(&previous);
+            // The files are restored in order, so this one must delete the keys of the previous one.
+            self.read_copied_keys(&previous).await?;
         }
 
         let known_ends = KnownEnds::between(&previous.runs.contents, &self.source.contents);

@@ -93,7 +93,7 @@ impl KeyComparison<'_> {
         let rules = self.rules;
         let is_copy = record.is_own || self.pairing.has_unmarked_copies;
         let has_expired = rules.keys_expire && self.precedes_source(record);
-        let may_be_unselected = rules.has_tail || rules.has_stop;
+        let may_be_unselected = rules.skips_records_of_keys || rules.has_stop;
         is_copy && rules.is_source_compacted && !has_expired && !may_be_unselected
     }
 

@@ -23,8 +23,8 @@ pub(crate) struct Rules {
     pub target_retention: Option<(Retention, i64)>,
     /// True if the user has left records out between those that are copied.
     pub is_filtered: bool,
-    /// True if only the newest records are selected, so that later runs do not see the keys of earlier ones.
-    pub has_tail: bool,
+    /// True if records are selected by position or time, so that later runs may not see the keys of earlier ones.
+    pub skips_records_of_keys: bool,
     /// True if the user has chosen the end.
     pub has_stop: bool,
     /// True if the user has allowed records from elsewhere.

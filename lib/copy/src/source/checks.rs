@@ -24,7 +24,8 @@ impl Source {
             is_source_compacted: is_compacted(&topic.effective_configs),
             keys_expire: offsets.start > 0 && (has_retention || !self.contents.selection.is_empty()),
             is_filtered: self.converter.filter.is_some() || self.selection.tail.is_some(),
-            has_tail: self.selection.tail.is_some(),
+            skips_records_of_keys: self.selection.tail.is_some()
+                || self.converter.filter.as_ref().is_some_and(|(filter, _)| filter.tests_position()),
             has_stop: self.selection.stop.is_some(),
             ..Rules::default()
         }

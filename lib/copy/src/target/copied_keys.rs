@@ -8,12 +8,30 @@ use kr_ops::report::Failure;
 use kr_wire::fetch::IsolationLevel;
 
 use super::ClusterCopy;
-use crate::contents::Ranges;
+use crate::contents::{Ranges, is_compacted};
+use crate::copied_keys::CopiedKeys;
 use crate::mapping::Mapping;
 use crate::reader::consumer_of;
 use crate::tally::Tally;
 
 impl ClusterCopy {
+    /// Lets the filter delete keys wherever the source or its target is compacted.
+    pub(super) fn track_copied_keys(&mut self) {
+        if self.source.converter.filter.is_none() {
+            return;
+        }
+
+        for partition in self.source.contents.ranges().into_keys() {
+            let target = self.topics.get(&*partition.topic);
+            let copied_keys = &mut self.source.converter.copied_keys;
+            if copied_keys.contains_key(&partition)
+                || target.is_some_and(|target| is_compacted(&target.configs))
+            {
+                copied_keys.insert(partition, CopiedKeys::new(self.options.appends));
+            }
+        }
+    }
+
     /// Reads the keys of the partitions that have records left to copy, and gives up those whose target cannot be read.
     pub(super) async fn read_copied_keys_to_continue(&mut self, logs: &Ranges) -> Result<(), OpsError> {
         let left = self.ranges();

@@ -169,6 +169,7 @@ impl ClusterCopy {
         };
         copy.seen_topics = copy.read_seen_topics()?;
         copy.plan_topics(observer).await?;
+        copy.track_copied_keys();
         copy.plan_schemas(registry, observer).await?;
         copy.plan_resume(observer).await?;
         copy.drop_topics_that_cannot_fit();

@@ -50,6 +50,16 @@ impl Filter {
         Subject { record, decoded }.holds(&self.expr).unwrap_or(true)
     }
 
+    /// Returns true if a record fails because of its key, position or time, whatever its value and headers are.
+    pub fn excludes_any_content(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
+        Subject { record, decoded }.holds_without_content(&self.expr) == Some(false)
+    }
+
+    /// Returns true if the condition tests offsets or timestamps.
+    pub fn tests_position(&self) -> bool {
+        has_operand(&self.expr, |operand| matches!(operand, Operand::Offset | Operand::Timestamp))
+    }
+
     /// Returns the parts of a record because of which it meets the condition.
     pub fn matches(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> Vec<FilterMatch<'_>> {
         let mut found = Vec::new();
@@ -72,6 +82,35 @@ fn fields(expr: &Expr) -> Fields<bool> {
         Expr::Compare(left, _, right) => of(left).or(of(right)),
         Expr::Matches(operand, _) | Expr::Holds(operand) => of(operand),
     }
+}
+
+fn has_operand(expr: &Expr, test: fn(&Operand) -> bool) -> bool {
+    match expr {
+        Expr::All(parts) | Expr::Any(parts) => parts.iter().any(|part| has_operand(part, test)),
+        Expr::Not(inner) => has_operand(inner, test),
+        Expr::Compare(left, _, right) => test(left) || test(right),
+        Expr::Matches(operand, _) | Expr::Holds(operand) => test(operand),
+    }
+}
+
+fn is_content(operand: &Operand) -> bool {
+    matches!(
+        operand,
+        Operand::Value | Operand::ValuePath(_) | Operand::Size | Operand::Header(_) | Operand::Headers
+    )
+}
+
+/// Returns the decisive result if a part has it, and the opposite if all parts have that.
+fn first_with(results: impl Iterator<Item = Option<bool>>, decisive: bool) -> Option<bool> {
+    let mut combined = Some(!decisive);
+    for result in results {
+        match result {
+            Some(found) if found == decisive => return Some(decisive),
+            Some(_) => {}
+            None => combined = None,
+        }
+    }
+    combined
 }
 
 /// Replaces comparisons with constants by prepared tests.
@@ -160,8 +199,8 @@ impl Subject<'_> {
     pub fn holds(&self, expr: &Expr) -> Option<bool> {
         let is_unknown = |field| self.decoded[field].failure().is_some() && fields(expr)[field];
         Some(match expr {
-            Expr::All(parts) => self.first_with(parts, false)?,
-            Expr::Any(parts) => self.first_with(parts, true)?,
+            Expr::All(parts) => first_with(parts.iter().map(|part| self.holds(part)), false)?,
+            Expr::Any(parts) => first_with(parts.iter().map(|part| self.holds(part)), true)?,
             Expr::Not(inner) => !self.holds(inner)?,
             _ if RecordField::BOTH.into_iter().any(is_unknown) => return None,
             Expr::Matches(operand, test) => self.any_of(operand, |found| found.passes(test)),
@@ -190,17 +229,16 @@ impl Subject<'_> {
         }
     }
 
-    /// Returns the decisive result if a part has it, and the opposite if all parts have that.
-    fn first_with(&self, parts: &[Expr], decisive: bool) -> Option<bool> {
-        let mut result = Some(!decisive);
-        for part in parts {
-            match self.holds(part) {
-                Some(found) if found == decisive => return Some(decisive),
-                Some(_) => {}
-                None => result = None,
-            }
+    /// Like [`Subject::holds`], but the conditions on the value and the headers are unknown.
+    fn holds_without_content(&self, expr: &Expr) -> Option<bool> {
+        let of_part = |part| self.holds_without_content(part);
+        match expr {
+            Expr::All(parts) => first_with(parts.iter().map(of_part), false),
+            Expr::Any(parts) => first_with(parts.iter().map(of_part), true),
+            Expr::Not(inner) => of_part(inner).map(|holds| !holds),
+            _ if has_operand(expr, is_content) => None,
+            _ => self.holds(expr),
         }
-        result
     }
 
     fn compare(&self, left: &Operand, comparison: Comparison, right: &Operand) -> bool {
