@@ -5,8 +5,6 @@ use kr_records::console::Formatter;
 use kr_records::format as record_format;
 use kr_records::rate::{Rate, parse_rate};
 
-use super::layout::RecordFormat;
-use super::{console, share};
 use crate::commands::prelude::*;
 use crate::declaration::{EverydayOptions, OwnProperties};
 use crate::inputs::record_options::partitioner::PartitionerArg;
@@ -96,7 +94,7 @@ pub struct ConsumeArgs {
     pub(in crate::commands) share: Option<String>,
     /// Acknowledgement of printed records in a share group
     #[arg(long, value_enum, value_name = "TYPE", default_value_t, requires = "share", help_heading = GROUPS)]
-    pub(in crate::commands) ack: share::Ack,
+    pub(in crate::commands) ack: Ack,
     /// Only print records that match, such as `key == "a" && value.amount > 10`
     #[arg(long = "where", value_name = "EXPR")]
     pub(in crate::commands) condition: Option<String>,
@@ -150,7 +148,7 @@ pub struct ConsumeArgs {
     #[command(flatten)]
     pub(in crate::commands) schemas: RecordSchemaArgs,
     #[command(flatten)]
-    pub(in crate::commands) habits: console::HabitArgs,
+    pub(in crate::commands) habits: HabitArgs,
 }
 
 /// Options that conflict with share groups: their leaders decide which records to deliver, and filtered records would
@@ -172,4 +170,69 @@ Examples:
 
 fn after_long_help() -> String {
     format!("{}\n\n{AFTER_HELP}", record_format::TOKENS)
+}
+
+/// Values of `--output`. They have the names of the other commands' formats.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(in crate::commands) enum RecordFormat {
+    /// The value and a line end
+    #[value(alias = "table")]
+    Value,
+    /// Topic, partition, offset, time, key and value, separated by tabs
+    Wide,
+    /// PARTITION:OFFSET, as `kr resend --record` takes it
+    Name,
+    /// Same as -J
+    #[value(alias = "jsonl")]
+    Json,
+    /// The fields of -J as a YAML list
+    Yaml,
+    /// The fields of -J as comma-separated values
+    Csv,
+    /// Same as csv, separated by tabs
+    Tsv,
+}
+
+/// Values of `--ack`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum Ack {
+    /// Accept the record, so that it is not delivered again
+    #[default]
+    Accept,
+    /// Release the record after this run; it is delivered again, up to the group's limit of attempts
+    Release,
+    /// Reject the record as unprocessable, so that it is not delivered again
+    Reject,
+}
+
+/// Options of other tools that have one certain meaning. Help does not show them.
+#[derive(Debug, Default, Args)]
+pub(in crate::commands) struct HabitArgs {
+    /// Same as --offset start
+    #[arg(long, hide = true, conflicts_with_all = ["tail", "share"])]
+    pub(super) from_beginning: bool,
+    /// Stop at the current end, as in kcat
+    #[arg(short = 'e', hide = true, conflicts_with = "follow")]
+    pub(super) stops_at_end: bool,
+    /// Consume, as in kcat
+    #[arg(short = 'C', hide = true)]
+    consumes: bool,
+    /// Print records as they arrive, as in kcat
+    #[arg(short = 'u', hide = true)]
+    is_unbuffered: bool,
+    /// Same as TOPIC with --regex
+    #[arg(long, hide = true, value_name = "PATTERN")]
+    pub(super) whitelist: Option<String>,
+    /// Same as the property isolation.level
+    #[arg(long, hide = true, value_name = "LEVEL", conflicts_with = "uncommitted")]
+    pub(super) isolation_level: Option<String>,
+    /// One of Kafka's own formatters
+    #[arg(long, hide = true, value_name = "CLASS")]
+    pub(super) formatter: Option<String>,
+    /// Same as the property key.deserializer
+    #[arg(long, hide = true, value_name = "CLASS")]
+    pub(super) key_deserializer: Option<String>,
+    /// Same as the property value.deserializer
+    #[arg(long, hide = true, value_name = "CLASS")]
+    pub(super) value_deserializer: Option<String>,
 }

@@ -7,8 +7,7 @@ use std::time::Duration;
 use kr_client::options::properties::Role;
 use kr_records::console::{Formatter, Properties};
 
-use super::ConsumeArgs;
-use super::share::Ack;
+use super::args::{Ack, ConsumeArgs, HabitArgs};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::console::ConsoleProperties;
 
@@ -19,38 +18,6 @@ const INTERNAL_FORMATTERS: [&str; 4] = [
     "TransactionLogMessageFormatter",
     "ShareGroupStateMessageFormatter",
 ];
-
-/// Options of other tools that have one certain meaning. Help does not show them.
-#[derive(Debug, Default, Args)]
-pub(in crate::commands) struct HabitArgs {
-    /// Same as --offset start
-    #[arg(long, hide = true, conflicts_with_all = ["tail", "share"])]
-    pub(super) from_beginning: bool,
-    /// Stop at the current end, as in kcat
-    #[arg(short = 'e', hide = true, conflicts_with = "follow")]
-    pub(super) stops_at_end: bool,
-    /// Consume, as in kcat
-    #[arg(short = 'C', hide = true)]
-    consumes: bool,
-    /// Print records as they arrive, as in kcat
-    #[arg(short = 'u', hide = true)]
-    is_unbuffered: bool,
-    /// Same as TOPIC with --regex
-    #[arg(long, hide = true, value_name = "PATTERN")]
-    whitelist: Option<String>,
-    /// Same as the property isolation.level
-    #[arg(long, hide = true, value_name = "LEVEL", conflicts_with = "uncommitted")]
-    isolation_level: Option<String>,
-    /// One of Kafka's own formatters
-    #[arg(long, hide = true, value_name = "CLASS")]
-    formatter: Option<String>,
-    /// Same as the property key.deserializer
-    #[arg(long, hide = true, value_name = "CLASS")]
-    key_deserializer: Option<String>,
-    /// Same as the property value.deserializer
-    #[arg(long, hide = true, value_name = "CLASS")]
-    value_deserializer: Option<String>,
-}
 
 /// Settings that follow from the properties and from the options of other tools.
 #[derive(Debug, Default)]

@@ -11,7 +11,8 @@ use kr_records::output::{DecodingPurpose, RecordOutput};
 use kr_records::schemas::{DecoderOptions, RecordDecoder, RecordField};
 use kr_registry::Registry;
 
-use super::request::{ConsumeRequest, Decoding};
+use super::layout::Decoding;
+use super::request::ConsumeRequest;
 use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::{DecodeFlags, note_unknown_binary};
 

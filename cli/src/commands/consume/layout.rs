@@ -5,34 +5,31 @@ use kr_records::format::write::{DataStyle, RecordWriter};
 use kr_records::json::JsonStyle;
 use kr_records::output::{OutputError, RecordLayout};
 
-use super::ConsumeArgs;
+use super::args::{ConsumeArgs, RecordFormat};
 use super::console::ConsoleSettings;
-use super::request::{ConsumeRequest, Decoding};
-use super::rows::Notation;
 use crate::commands::prelude::*;
 
 /// Format of `-f` without any option.
 const VALUES: &str = "%v\\n";
 
-/// Values of `--output`. They have the names of the other commands' formats.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(in crate::commands) enum RecordFormat {
-    /// The value and a line end
-    #[value(alias = "table")]
-    Value,
-    /// Topic, partition, offset, time, key and value, separated by tabs
-    Wide,
-    /// PARTITION:OFFSET, as `kr resend --record` takes it
-    Name,
-    /// Same as -J
-    #[value(alias = "jsonl")]
+/// Use of schemas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Decoding {
+    /// At a terminal, and where an option needs it.
+    Automatic,
+    /// `--decode`.
+    Requested,
+    /// `--raw`.
+    Raw,
+}
+
+/// Notation for the fields of records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Notation {
     Json,
-    /// The fields of -J as a YAML list
     Yaml,
-    /// The fields of -J as comma-separated values
-    Csv,
-    /// Same as csv, separated by tabs
-    Tsv,
+    /// Cells with this delimiter.
+    Separated(u8),
 }
 
 /// Text form of records.
@@ -143,29 +140,14 @@ impl Layout {
         Ok(Self::Fields(style, notation))
     }
 
-    /// Returns the layout for the output. `is_internal` is true if records of Kafka's internal topics are decoded.
-    pub fn record_layout(
-        &self,
-        request: &ConsumeRequest,
-        is_internal: bool,
-        for_terminal: bool,
-    ) -> Result<RecordLayout, CliError> {
-        if is_internal {
-            return self.internal_layout().filter(|_| !request.schemas.format().describes_data()).ok_or_else(
-                || {
-                    CliError::usage("--decode prints whole records of Kafka's internal topics").hint(
-                        "leave out -f, --truncate, --no-value, --headers-only and schemas; -J prints JSON",
-                    )
-                },
-            );
-        }
-
+    /// Returns the layout for the output.
+    pub fn record_layout(&self, decoding: Decoding, for_terminal: bool) -> Result<RecordLayout, CliError> {
         let (format, style) = match self {
             Self::Fields(style, _) => return Ok(RecordLayout::Json(*style)),
             Self::Console(formatter) => return Ok(RecordLayout::Console(formatter.clone())),
             Self::Text(format, style) => (format, *style),
         };
-        let decodes_headers = match request.decoding {
+        let decodes_headers = match decoding {
             Decoding::Automatic => for_terminal,
             Decoding::Requested => true,
             Decoding::Raw => false,
@@ -176,8 +158,8 @@ impl Layout {
         })
     }
 
-    /// Returns `None` for a layout that selects parts of a record, or has fixed columns.
-    fn internal_layout(&self) -> Option<RecordLayout> {
+    /// Returns the layout for decoded records of Kafka's internal topics, unless this one selects parts or has columns.
+    pub fn internal_layout(&self) -> Option<RecordLayout> {
         match self {
             Self::Text(format, style) => {
                 (format == VALUES && style.truncate.is_none()).then_some(RecordLayout::DecodedText)

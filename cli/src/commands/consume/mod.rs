@@ -27,7 +27,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use kr_client::ErrorClass;
-use kr_records::output::{RecordOutput, RecordSelection, WantedKey};
+use kr_records::output::{RecordLayout, RecordOutput, RecordSelection, WantedKey};
 use kr_records::rate::RateLimiter;
 
 pub use self::args::ConsumeArgs;
@@ -82,7 +82,11 @@ async fn start(
     context: &mut Context,
 ) -> Result<Run, CliError> {
     let is_internal = decoding::is_internal(request, topics);
-    let layout = request.layout.record_layout(request, is_internal, context.io.stdout_is_terminal)?;
+    let layout = if is_internal {
+        internal_layout(request)?
+    } else {
+        request.layout.record_layout(request.decoding, context.io.stdout_is_terminal)?
+    };
     let search = request.reader.search();
     let key = request.key().map(str::to_owned).zip(request.stored_key(topics, context)?);
     let selection = RecordSelection {
@@ -102,6 +106,13 @@ async fn start(
         decoding::prepare(request, topics, &mut output, context).await?;
     }
     Ok(Run::new(output, request))
+}
+
+fn internal_layout(request: &ConsumeRequest) -> Result<RecordLayout, CliError> {
+    request.layout.internal_layout().filter(|_| !request.schemas.format().describes_data()).ok_or_else(|| {
+        CliError::usage("--decode prints whole records of Kafka's internal topics")
+            .hint("leave out -f, --truncate, --no-value, --headers-only and schemas; -J prints JSON")
+    })
 }
 
 /// Returns the topics with these names, or those that match the patterns.

@@ -10,9 +10,8 @@ use kr_records::filter::Filter;
 use kr_records::rate::Rate;
 use kr_wire::fetch::IsolationLevel;
 
-use super::ConsumeArgs;
+use super::args::{Ack, ConsumeArgs};
 use super::console::ConsoleSettings;
-use super::share::Ack;
 use crate::commands::prelude::*;
 use crate::inputs::record_options::filter;
 use crate::inputs::record_options::window::{self, Window};

@@ -7,7 +7,7 @@ use kr_client::ConsumerOptions;
 
 use super::ConsumeArgs;
 use super::console::{self, ConsoleSettings};
-use super::layout::{self, Layout};
+use super::layout::{self, Decoding, Layout};
 use super::reader::{Reader, ReaderOptions, Search, Verb};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::number;
@@ -36,17 +36,6 @@ pub enum TopicNames {
     Exact(Vec<String>),
     /// Regular expressions that match whole names.
     Patterns(Vec<String>),
-}
-
-/// Use of schemas.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decoding {
-    /// At a terminal, and where an option needs it.
-    Automatic,
-    /// `--decode`.
-    Requested,
-    /// `--raw`.
-    Raw,
 }
 
 impl ConsumeRequest {

@@ -9,19 +9,10 @@ use kr_wire::fetch::IsolationLevel;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::layout::Layout;
+use super::layout::{Layout, Notation};
 use super::request::ConsumeRequest;
 use crate::error::CliError;
 use crate::output::render::csv_cell;
-
-/// Notation for the fields of records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Notation {
-    Json,
-    Yaml,
-    /// Cells with this delimiter.
-    Separated(u8),
-}
 
 /// Converter of the text that the output has collected.
 #[derive(Debug)]
@@ -97,6 +88,16 @@ fn columns(style: JsonStyle, isolation: Option<IsolationLevel>) -> Vec<&'static 
 
 /// Nested values and numbers keep their JSON, so that decimals keep their digits.
 fn cell(json: &RawValue) -> String {
+    #[derive(serde::Deserialize)]
+    struct Decoded<'a> {
+        #[serde(borrow)]
+        json: &'a RawValue,
+    }
+
+    // A cell needs the data of a decoded field, and not its schema.
+    let is_object = json.get().starts_with('{');
+    let decoded = is_object.then(|| serde_json::from_str::<Decoded<'_>>(json.get()).ok()).flatten();
+    let json = decoded.map_or(json, |decoded| decoded.json);
     match serde_json::from_str::<Option<String>>(json.get()) {
         Ok(text) => csv_cell(&text.into()),
         Err(_) => json.get().to_owned(),

@@ -14,6 +14,7 @@ use kr_text::causes::with_causes;
 use kr_text::shell::operand;
 use kr_wire::ids::Offset;
 
+use super::args::Ack;
 use super::layout::output_error;
 use super::reader::ShareReader;
 use super::request::ConsumeRequest;
@@ -26,18 +27,6 @@ const QUIET: Duration = Duration::from_secs(2);
 
 /// Config of a group: position at which it starts to read a partition.
 const OFFSET_RESET: &str = "share.auto.offset.reset";
-
-/// Values of `--ack`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum Ack {
-    /// Accept the record, so that it is not delivered again
-    #[default]
-    Accept,
-    /// Release the record after this run; it is delivered again, up to the group's limit of attempts
-    Release,
-    /// Reject the record as unprocessable, so that it is not delivered again
-    Reject,
-}
 
 impl From<Ack> for AcknowledgeType {
     fn from(ack: Ack) -> Self {
