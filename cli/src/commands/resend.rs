@@ -313,8 +313,7 @@ async fn decode_examples(records: &mut [ConsumedRecord], topic: &str, context: &
 /// Reports the records that are left out, and those that are sent only in part.
 fn report_omissions(tally: &Tally, context: &mut Context) {
     if tally.done_before > 0 {
-        let records = counted(tally.done_before, "record");
-        context.status(format!("left out {records}, already resent or skipped; --again includes them"));
+        context.status("left out the records that were already resent or skipped; --again includes them");
     }
     if tally.unmatched > 0 {
         context.status(format!("--where leaves out {}", counted(tally.unmatched, "record")));

@@ -88,7 +88,7 @@ fn group_that_commits_skips_nothing_between_two_runs() {
     let user = cluster(2);
     user.produce_with(&words("t -p 0"), 0..1);
     assert_eq!(run(&user, "consume t -g late --commit -o end"), "");
-    assert_eq!(run(&user, "consume t -g early --commit -n 1"), "0");
+    assert_eq!(run(&user, "consume t -g early --commit -n 1 -o start"), "0");
     assert_eq!(run(&user, "consume t -g viewer -o end"), "");
 
     user.produce_with(&words("t -p 1"), 1..2);

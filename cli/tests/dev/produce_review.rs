@@ -77,10 +77,10 @@ fn kept_partitions_need_a_topic_of_the_same_width() {
     write(&user, "custom -K : -p 0", &keyed(0..40, "v"));
     let lines = user.done(&words("consume source -J"));
     let of_other_cluster = lines.replace("\"source\"", "\"elsewhere\"");
-    let one_key = user.done(&words("consume source -J --key key-1"));
+    let few_keys: String = of_other_cluster.split_inclusive('\n').take(3).collect();
 
     for (topic, input) in
-        [("wide", &lines), ("narrow", &lines), ("wide", &of_other_cluster), ("wide", &one_key)]
+        [("wide", &lines), ("narrow", &lines), ("wide", &of_other_cluster), ("wide", &few_keys)]
     {
         refuse(&user, &format!("{topic} -J"), input, "--unsafe=misplaced-key");
     }
@@ -88,6 +88,32 @@ fn kept_partitions_need_a_topic_of_the_same_width() {
     write(&user, "same -J", &of_other_cluster);
     write(&user, "same -J", &user.done(&words("consume custom -J")));
     write(&user, "narrow -J --partitioner murmur2", &lines);
+}
+
+#[test]
+fn advice_keeps_the_partitioner_of_the_source() {
+    let (user, _) = start("--topic source:3 --topic wide:7 --topic narrow:2");
+    write(&user, "source -K : --partitioner consistent", &keyed(0..40, "v"));
+    for topic in ["wide", "narrow"] {
+        refuse(
+            &user,
+            &format!("{topic} -J"),
+            &user.done(&words("consume source -J")),
+            "--partitioner consistent",
+        );
+    }
+}
+
+#[test]
+fn keys_of_a_grown_topic_are_deleted_in_their_own_partitions() {
+    let (user, _) = start("");
+    user.done(&words("topic create table -p 3 -C cleanup.policy=compact"));
+    write(&user, "table -K :", &keyed(0..40, "v"));
+    user.done(&words("topic add-partitions table 7 --yes"));
+
+    refuse(&user, "table -K : -Z", &keyed(0..40, ""), "--unsafe=misplaced-key");
+    write(&user, "table -J", &user.done(&words("consume table -J")).replace("\"v\"", "null"));
+    assert_eq!(user.done(&words("consume table --latest-per-key")), "");
 }
 
 #[test]

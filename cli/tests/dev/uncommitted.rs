@@ -78,6 +78,6 @@ fn records_are_marked_even_if_their_marker_is_in_a_later_fetch() {
 
     let lines = user.home.path().join("lines");
     std::fs::write(&lines, user.done(&words("consume t --uncommitted -J"))).unwrap();
-    user.done(&["produce", "again", "-J", lines.to_str().unwrap()]);
+    user.done(&["produce", "again", "-J", "--unsafe=uncommitted-record", lines.to_str().unwrap()]);
     assert_eq!(user.done(&words("consume again -J")).lines().count(), 8);
 }

@@ -194,6 +194,12 @@ enum Source<'a> {
     Owned(std::slice::Iter<'a, Header>),
 }
 
+impl Default for HeaderRefs<'_> {
+    fn default() -> Self {
+        Self(Source::Owned([].iter()))
+    }
+}
+
 impl<'a> Iterator for HeaderRefs<'a> {
     type Item = (&'a [u8], Option<&'a [u8]>);
 

@@ -51,13 +51,15 @@ pub struct Inspector {
     advisor: SchemaAdvisor,
     /// Topic of the previous record.
     last_topic: Option<Arc<str>>,
+    /// False while the current input has had only blank lines.
+    has_seen_text: bool,
     reported: Vec<Sign>,
 }
 
 impl Inspector {
     /// Creates an inspector that has seen no record.
     pub fn new(options: InputOptions, advisor: SchemaAdvisor) -> Self {
-        Self { options, advisor, last_topic: None, reported: Vec::new() }
+        Self { options, advisor, last_topic: None, has_seen_text: false, reported: Vec::new() }
     }
 
     /// Returns the signs in these records, each with the index of its record.
@@ -78,6 +80,9 @@ impl Inspector {
     }
 
     fn find_misreadings(&mut self, input: &Input, record: &NewRecord, mut report: impl FnMut(Sign)) {
+        let value = record.value.as_deref().unwrap_or_default();
+        let is_first = input.origin.number == 1 || !self.has_seen_text;
+        self.has_seen_text = !is_first || !value.trim_ascii().is_empty();
         let has_unused_format = self.has_unused_format(&record.topic);
         let mut report_once = |sign: Sign| {
             if self.reported.iter().all(|known| discriminant(known) != discriminant(&sign)) {
@@ -86,8 +91,7 @@ impl Inspector {
             }
         };
 
-        let value = record.value.as_deref().unwrap_or_default();
-        if self.options.is_plain_text && input.origin.number == 1 && crate::json::is_line(value) {
+        if self.options.is_plain_text && is_first && crate::json::is_line(value) {
             report_once(Sign::JsonLine);
         }
         if self.options.reads_documents && value.trim_ascii() == b"{" {

@@ -246,7 +246,11 @@ impl<'de> Visitor<'de> for DataVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<DataIn, A::Error> {
-        let missing = || de::Error::custom("the object must have the field `base64` or `json`");
+        let missing = || {
+            de::Error::custom(
+                "the object must have the field `base64` or `json`; write other JSON as a string",
+            )
+        };
         let mut data = None;
         let mut mark = None;
         while let Some(name) = map.next_key::<String>()? {
@@ -285,8 +289,7 @@ struct HeaderIn {
 struct In {
     topic: Option<String>,
     partition: Option<Whole<i32>>,
-    #[serde(default, rename = "offset")]
-    _offset: de::IgnoredAny,
+    offset: Option<de::IgnoredAny>,
     #[serde(alias = "ts")]
     timestamp: Option<Whole<i64>>,
     #[serde(default, rename = "timestamp_type", alias = "tstype")]
@@ -398,6 +401,8 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<D
 pub struct LineNotes {
     /// Schemas of key and value.
     pub schemas: FieldMarks,
+    /// True if the line has an offset, so that a consumer has printed it.
+    pub was_consumed: bool,
     /// Topic that the line names, if the record goes to another one.
     pub source_topic: Option<Box<str>>,
     /// True if the record is marked as aborted or pending.
@@ -434,6 +439,7 @@ pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<(NewRecord, LineNot
     let notes = LineNotes {
         schemas: Fields { key: take_mark(&mut line.key), value: take_mark(&mut value) },
         source_topic: line.topic.filter(|source| **source != *topic).map(String::into_boxed_str),
+        was_consumed: line.offset.is_some(),
         is_uncommitted: line.transaction.is_some(),
     };
     let record = NewRecord {

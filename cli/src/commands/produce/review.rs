@@ -5,8 +5,9 @@
 use std::sync::Arc;
 
 use jiff::Timestamp;
+use kr_client::admin::AclOperation;
 use kr_ops::finding::{Finding, FindingType, Mistake};
-use kr_ops::produce::{OutgoingRecord, Partitioning, ProduceReview};
+use kr_ops::produce::{ConsumedFrom, OutgoingRecord, ProduceReview, ReviewOptions};
 use kr_ops::review::Review;
 use kr_records::input::{Cut, Input, Inputs, JsonLayout, Origin, OtherEncoding};
 use kr_records::inspector::{InputOptions, Inspector, Sign};
@@ -25,6 +26,7 @@ pub(super) struct Refusal {
 
 /// Review of one run.
 pub(super) struct BatchReview {
+    client: Client,
     inspector: Inspector,
     topics: ProduceReview,
     /// True if `-T` sets the timestamps.
@@ -46,14 +48,16 @@ impl BatchReview {
             unused_formats: has_unused_formats.then(|| formats.clone()),
             default_partitioner: args.partitioner.is_none().then_some(args.producer.partitioner),
         };
-        let partitioning = Partitioning {
+        let review_options = ReviewOptions {
             named_partitioner: args.named_partitioner,
             has_fixed_partition: args.partition.is_some(),
+            may_lack_null_option: !args.json && !args.empty_is_null,
         };
 
         Self {
+            client: client.clone(),
             inspector: Inspector::new(options, args.encoding.advisor(args.binary, context)),
-            topics: ProduceReview::new(client, partitioning),
+            topics: ProduceReview::new(client, review_options),
             has_fixed_timestamp: args.timestamp.is_some(),
             is_first_batch: true,
             overridden: Vec::new(),
@@ -88,6 +92,9 @@ impl BatchReview {
         let located = findings.into_iter().map(|(index, finding)| at_origin(finding, &batch[index].origin));
         let action = if is_first_batch { "write any record" } else { "write the rest" };
         let review = Review::from_findings(action.to_owned(), located.collect(), &overrides);
+        if is_first_batch && first_refused.is_some() {
+            self.check_permission(&batch).await.map_err(|error| Refusal { sendable, error })?;
+        }
         change::enforce(context, &review).map_err(|error| Refusal { sendable, error })?;
 
         for finding in review.all_findings() {
@@ -98,6 +105,14 @@ impl BatchReview {
         Ok(())
     }
 
+    /// Fails if the user may not write the first record, because correcting the input would not help then.
+    async fn check_permission(&self, batch: &[&mut Input]) -> Result<(), CliError> {
+        let Some(record) = batch.iter().find_map(|input| input.record.as_ref().ok()) else { return Ok(()) };
+        let denied =
+            kr_ops::denied::topics(&self.client, &[&record.topic], AclOperation::Write, "write to").await;
+        Ok(denied.into_iter().try_for_each(|(_, denial)| denial)?)
+    }
+
     async fn check_topics(&mut self, batch: &mut [&mut Input]) -> Vec<(usize, Finding)> {
         let mut indexes = Vec::new();
         let mut records = Vec::new();
@@ -106,7 +121,9 @@ impl BatchReview {
             // A value alone fits every topic.
             if record.key.is_some() || record.partition.is_some() || record.timestamp_ms.is_some() {
                 indexes.push(index);
-                records.push(OutgoingRecord { record, source_topic: notes.source_topic.as_deref() });
+                let origin =
+                    notes.was_consumed.then_some(ConsumedFrom { topic: notes.source_topic.as_deref() });
+                records.push(OutgoingRecord::new(record, origin));
             }
         }
 
@@ -135,76 +152,83 @@ fn at_origin(mut finding: Finding, origin: &Origin) -> Finding {
 
 /// Returns the mistake that a sign proves. Prints a warning for a sign that healthy input can have too.
 fn explain(sign: Sign, origin: &Origin, context: &mut Context) -> Option<Finding> {
-    let mut warn = |text: &str, hint: &str| {
-        context.warning(format!("{origin} {text}"));
-        context.hint(hint);
-        None
-    };
-    let mistake = |mistake, text: &str, hint: &str| Some(Finding::mistake(mistake, text).hint(hint));
-
-    match sign {
-        Sign::JsonLine => mistake(
-            Mistake::MisreadInput,
-            "it describes a whole record, but would become a value",
-            "to copy the records of `kr consume -J`, add -J",
-        ),
-        Sign::EndlessField(field) => mistake(
-            Mistake::MisreadInput,
-            &format!(
+    let mistake = match sign {
+        Sign::JsonLine => {
+            Finding::mistake(Mistake::MisreadInput, "it describes a whole record, but would become a value")
+                .hint("to copy the records of `kr consume -J`, add -J")
+        }
+        Sign::EndlessField(field) => {
+            let text = format!(
                 "nothing follows the {field} in -f, so it takes the rest of the input, with its line breaks"
-            ),
-            "for one record per line, end the format with \\n; --binary keeps the line breaks",
-        ),
-        Sign::UnusedFormat(topic) => mistake(
-            Mistake::MisreadInput,
-            &format!(
+            );
+            Finding::mistake(Mistake::MisreadInput, text)
+                .hint("for one record per line, end the format with \\n; --binary keeps the line breaks")
+        }
+        Sign::UnusedFormat(topic) => {
+            let text = format!(
                 "the context stores a format for \"{topic}\", which applies only to a topic on the command line"
-            ),
-            "name the topic, or add --binary to write the records unchanged",
-        ),
-        Sign::Uncommitted => mistake(
-            Mistake::UncommittedRecord,
-            "its transaction was aborted or still open, but consumers would read this copy",
-            "read the source without --uncommitted",
-        ),
-        Sign::Schema(SchemaWarning::NotEncoded(field, subject)) => mistake(
-            Mistake::MissingSchema,
-            &format!(
+            );
+            Finding::mistake(Mistake::MisreadInput, text)
+                .hint("name the topic, or add --binary to write the records unchanged")
+        }
+        Sign::Uncommitted => {
+            let text = "its transaction was aborted or still open, but consumers would read this copy";
+            Finding::mistake(Mistake::UncommittedRecord, text).hint("read the source without --uncommitted")
+        }
+        Sign::Schema(SchemaWarning::NotEncoded(field, subject)) => {
+            let text = format!(
                 "its {field} has no schema id, although subject \"{subject}\" exists, so deserializers would fail"
-            ),
-            "encode JSON with --encode, or add --binary to write the bytes unchanged",
-        ),
+            );
+            Finding::mistake(Mistake::MissingSchema, text)
+                .hint("encode JSON with --encode, or add --binary to write the bytes unchanged")
+        }
         Sign::Schema(SchemaWarning::KeyVersions { subject, versions }) => {
-            let numbers = Vec::from_iter(versions.iter().map(i32::to_string)).join(", ");
-            let option =
-                shell::option("--key-schema", &format!("{subject}@{}", versions.first().unwrap_or(&1)));
-            warn(
-                &format!(
-                    "is a tombstone, which deletes only keys with the same schema id, \
-                    but subject \"{subject}\" has the versions {numbers}"
-                ),
-                &format!(
-                    "send it again for each version that the key was written with, such as {option}; \
-                    `kr consume --decode -J` shows the ids of keys"
-                ),
-            )
+            warn_of_key_versions(&subject, &versions, origin, context);
+            return None;
         }
-        Sign::LoneBrace => warn(
-            "is only \"{\": the input is not plain JSON, so each line becomes a record",
-            "remove comments, single quotes and text around the documents, or use --file-per-record; \
-            --binary omits this warning",
-        ),
+        Sign::LoneBrace => {
+            warn_of_lone_brace(origin, context);
+            return None;
+        }
         Sign::Encoding(encoding) => {
-            let sign = match encoding {
-                OtherEncoding::InvalidBytes => "is not UTF-8",
-                OtherEncoding::NulBytes => "contains NUL bytes, like UTF-16",
-            };
-            warn(
-                &format!("{sign}: its bytes are written unchanged"),
-                "convert the text to UTF-8 first, for example with iconv; --binary omits this warning",
-            )
+            warn_of_encoding(encoding, origin, context);
+            return None;
         }
-    }
+    };
+    Some(mistake)
+}
+
+fn warn_of_key_versions(subject: &str, versions: &[i32], origin: &Origin, context: &mut Context) {
+    let numbers = Vec::from_iter(versions.iter().map(i32::to_string)).join(", ");
+    context.warning(format!(
+        "{origin} is a tombstone, which deletes only keys with the same schema id, \
+        but subject \"{subject}\" has the versions {numbers}"
+    ));
+
+    let option = shell::option("--key-schema", &format!("{subject}@{}", versions.first().unwrap_or(&1)));
+    context.hint(format!(
+        "send it again for each version that the key was written with, such as {option}; \
+        `kr consume --decode -J` shows the ids of keys"
+    ));
+}
+
+fn warn_of_lone_brace(origin: &Origin, context: &mut Context) {
+    context.warning(format!(
+        "{origin} is only \"{{\": the input is not plain JSON, so each line becomes a record"
+    ));
+    context.hint(
+        "remove comments, single quotes and text around the documents, or use --file-per-record; \
+        --binary omits this warning",
+    );
+}
+
+fn warn_of_encoding(encoding: OtherEncoding, origin: &Origin, context: &mut Context) {
+    let sign = match encoding {
+        OtherEncoding::InvalidBytes => "is not UTF-8",
+        OtherEncoding::NulBytes => "contains NUL bytes, like UTF-16",
+    };
+    context.warning(format!("{origin} {sign}: its bytes are written unchanged"));
+    context.hint("convert the text to UTF-8 first, for example with iconv; --binary omits this warning");
 }
 
 /// Refuses a header that is probably split at the wrong place.
@@ -221,10 +245,10 @@ pub(super) fn check_headers(headers: &[String], context: &mut Context) -> Result
 }
 
 /// Returns the KEY of a header that looks like `KEY:VALUE` with a `=` in its value, such as a URL or padded Base64. A name
-/// such as `ns:key` does not look like that.
+/// such as `ns:key` or `http://ns/key` does not look like that.
 fn name_with_value(header: &str) -> Option<&str> {
     let (key, value) = header.split_once('=')?;
     let (name, rest) = key.split_once(':')?;
-    let is_name = rest.chars().all(|c| c.is_alphanumeric() || "._-:".contains(c));
+    let is_name = rest.starts_with("//") || rest.chars().all(|c| c.is_alphanumeric() || "._-:".contains(c));
     (!is_name || value.trim_matches('=').is_empty()).then_some(name)
 }

@@ -9,6 +9,7 @@ use tempfile::TempDir;
 
 use super::case::{Case, Command, ConfigFile, CopyEnd, ExtraOption, FileKind, Trust};
 use super::clusters::{Clusters, SOURCE_TOPIC};
+use super::model::predict;
 use crate::pty::Terminal;
 use crate::{environment, text, words};
 
@@ -223,7 +224,7 @@ impl<'a> Invocation<'a> {
 
     fn command_words(&self) -> Vec<String> {
         let name = self.name;
-        let command = match self.case.command {
+        let mut command = match self.case.command {
             Command::CreateTopic => vec!["topic", "create", name],
             Command::DeleteTopic => vec!["topic", "delete", name],
             Command::RegisterSchema => vec!["schema", "register", name, "schema.avsc"],
@@ -236,6 +237,12 @@ impl<'a> Invocation<'a> {
             }
             Command::Tui => vec!["tui", "--no-record"],
         };
+        // Without both registries, a copy of records with schemas is refused.
+        if matches!(self.case.command, Command::CopyTo(_) | Command::CopyFrom(_))
+            && predict(self.case).schema_copy().is_none()
+        {
+            command.push("--no-schemas");
+        }
         command.into_iter().map(str::to_owned).collect()
     }
 

@@ -15,7 +15,10 @@ use super::placement::Gap;
 use super::reader::{KeySearchProgress, Reader};
 
 /// Number of offsets up to which the sample is the whole topic.
-const WHOLE_SAMPLE_OFFSETS: i64 = 1_000;
+const WHOLE_SAMPLE_OFFSETS: i64 = 5_000;
+
+/// Number of bytes after which a sample ends early.
+const SAMPLE_BYTES: usize = 8 << 20;
 
 /// Size of the sample of a larger topic. Any partition shows the partitioner, so a wide topic needs no more.
 const SAMPLED_PARTITIONS: usize = 3;
@@ -39,7 +42,7 @@ impl LiveKeys {
     }
 
     /// Returns the partitions that have a value for a key.
-    pub fn partitions(&self, key: &[u8]) -> impl Iterator<Item = PartitionId> + Clone {
+    pub fn partitions(&self, key: &[u8]) -> impl Iterator<Item = PartitionId> {
         let hash = hash(key);
         self.0.range((hash, PartitionId(0))..=(hash, PartitionId(i32::MAX))).map(|(_, partition)| *partition)
     }
@@ -103,6 +106,7 @@ impl KeyLog {
         let windows = if is_whole { vec![self.ranges.clone()] } else { self.both_ends().into() };
 
         let mut reader = Reader::new(client, &self.topic, KeySearchProgress::default());
+        reader.bytes_left = SAMPLE_BYTES;
         let mut samples = BTreeSet::new();
         let mut live = LiveKeys::default();
         for ranges in windows {
@@ -110,7 +114,10 @@ impl KeyLog {
                 live.add(record);
                 samples.extend(record.value.and(record.key).map(|key| (key.to_vec(), record.partition)));
             };
-            reader.read(ranges, IsolationLevel::ReadCommitted, visit).await?;
+            match reader.read(ranges, IsolationLevel::ReadCommitted, visit).await {
+                Err(Gap::CutShort(_)) => return Ok((Vec::from_iter(samples), None)),
+                read => read?,
+            }
         }
         Ok((Vec::from_iter(samples), is_whole.then_some(live)))
     }

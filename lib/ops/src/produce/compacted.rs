@@ -7,12 +7,19 @@ use std::sync::Arc;
 
 use kr_client::produce::partitioner::Partitioner;
 use kr_client::{Client, NewRecord};
+use kr_text::shell;
 use kr_wire::ids::PartitionId;
 
-use super::{IGNORE_PARTITION, KEYS_MIN, OutgoingRecord, Partitioning, RecordFinding, is_tombstone};
+use super::{IGNORE_PARTITION, OutgoingRecord, RecordFinding, ReviewOptions, is_tombstone, partitioner_hint};
 use crate::finding::{Finding, Mistake};
 use crate::keys::{Gap, KeyLog, KeyPattern, LiveKeys, ReadLimit, Sample, fits};
 use crate::review::keys::{describe_gap, partitioner_name};
+
+/// Number of keys below which too many fit a partitioner by chance.
+const KEYS_MIN: usize = 5;
+
+/// A topic still follows a partitioner if one of this many keys is elsewhere.
+const KEYS_PER_STRAY: usize = 20;
 
 /// Keys that a compacted topic had before the run.
 #[derive(Debug)]
@@ -31,7 +38,7 @@ impl CompactedTopic {
         client: &Client,
         name: &Arc<str>,
         partition_count: i32,
-        partitioning: Partitioning,
+        options: ReviewOptions,
         is_compacted: Option<bool>,
     ) -> Self {
         let mut log = KeyLog::locate(client, name, partition_count).await;
@@ -41,7 +48,7 @@ impl CompactedTopic {
 
         let topic =
             TopicFacts { name: Arc::clone(name), partition_count, is_policy_known: is_compacted.is_some() };
-        let rule = PlacementRule::new(topic, &samples, partitioning);
+        let rule = PlacementRule::new(topic, &samples, options);
         Self { rule, log, live_keys: live_keys.map(Ok), is_settled }
     }
 
@@ -67,26 +74,46 @@ impl CompactedTopic {
         records: &mut [OutgoingRecord<'_>],
     ) -> Option<RecordFinding> {
         let mut first = None;
-        for (index, OutgoingRecord { record, .. }) in records.iter_mut().enumerate() {
+        for (index, outgoing) in records.iter_mut().enumerate() {
             if !self.is_settled {
-                first = self.check_record(client, record).await.map(|finding| (index, finding));
+                first = self.check_record(client, outgoing).await.map(|finding| (index, finding));
                 self.is_settled = first.is_some();
             }
             if self.rule.is_adopted {
-                record.partition = self.rule.partition(record);
+                outgoing.record.partition = self.rule.partition(outgoing.record);
             }
         }
         first
     }
 
-    async fn check_record(&mut self, client: &Client, record: &NewRecord) -> Option<Finding> {
+    async fn check_record(&mut self, client: &Client, outgoing: &mut OutgoingRecord<'_>) -> Option<Finding> {
+        let record = &*outgoing.record;
+        if let Some(finding) = self.rule.check_serialization(record) {
+            return Some(finding);
+        }
+
         let limit = self.rule.read_limit(record)?;
         let live_keys = match &mut self.live_keys {
             Some(live_keys) => live_keys,
             unread => unread.insert(Box::pin(client.without_gaps(self.log.live_keys(client, limit))).await),
         };
-        self.rule.check(record, live_keys)
+        match live_keys {
+            Ok(live_keys) => {
+                outgoing.reaches_key = self.rule.reaches_key(record, live_keys);
+                self.rule.check(record, live_keys)
+            }
+            Err(gap) => self.rule.check_unsearched(record, gap),
+        }
     }
+}
+
+/// Agreement of the keys of a topic with the partitioner of the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Agreement {
+    All,
+    /// A few keys are elsewhere.
+    Most,
+    Few,
 }
 
 #[derive(Debug)]
@@ -104,26 +131,32 @@ struct PlacementRule {
     partitioner: Partitioner,
     /// True if the sample has replaced the default partitioner.
     is_adopted: bool,
-    /// True if all keys of the sample are where the partitioner puts them.
-    fits_sample: bool,
+    agreement: Agreement,
     /// True if the sample proves the partitioner, so that the partitions in the input must follow it, also for new keys.
     binds_input: bool,
     /// Partitioner that fits the sample best.
     inferred: Partitioner,
+    /// True if the sample shows that no key is text.
+    has_binary_keys: bool,
 }
 
 impl PlacementRule {
-    fn new(topic: TopicFacts, samples: &[Sample], partitioning: Partitioning) -> Self {
-        let named = partitioning.named_partitioner;
+    fn new(topic: TopicFacts, samples: &[Sample], options: ReviewOptions) -> Self {
+        let named = options.named_partitioner;
         let count = topic.partition_count;
         let inferred = KeyPattern::infer(samples, count, None).partitioner;
         let has_evidence = topic.is_policy_known && samples.len() >= KEYS_MIN;
         let is_adopted = named.is_none() && has_evidence && inferred != Partitioner::default();
 
         let partitioner = if is_adopted { inferred } else { named.unwrap_or_default() };
-        let fits_sample = samples.iter().all(|sample| fits(sample, partitioner, count));
-        let binds_input = has_evidence && fits_sample && !partitioning.has_fixed_partition;
-        Self { topic, partitioner, is_adopted, fits_sample, binds_input, inferred }
+        let agreement = match samples.iter().filter(|sample| !fits(sample, partitioner, count)).count() {
+            0 => Agreement::All,
+            strays if strays * KEYS_PER_STRAY <= samples.len() => Agreement::Most,
+            _ => Agreement::Few,
+        };
+        let binds_input = has_evidence && agreement == Agreement::All && !options.has_fixed_partition;
+        let has_binary_keys = has_evidence && samples.iter().all(|(key, _)| key.contains(&0));
+        Self { topic, partitioner, is_adopted, agreement, binds_input, inferred, has_binary_keys }
     }
 
     fn by_key(&self, record: &NewRecord) -> Option<PartitionId> {
@@ -135,44 +168,54 @@ impl PlacementRule {
         record.partition.or_else(|| self.by_key(record))
     }
 
-    /// Returns true if both the sample and the record follow the partitioner.
-    fn is_regular(&self, record: &NewRecord) -> bool {
-        let is_random = self.partitioner == Partitioner::Random;
-        self.fits_sample
-            && !is_random
+    /// Returns true if a record goes where the partitioner puts its key.
+    fn follows_partitioner(&self, record: &NewRecord) -> bool {
+        self.partitioner != Partitioner::Random
             && (record.partition.is_none() || record.partition == self.by_key(record))
     }
 
     /// Returns the effort for finding the other records of a key, or `None` if they do not matter.
     fn read_limit(&self, record: &NewRecord) -> Option<ReadLimit> {
-        record.key.as_ref()?;
-        if !self.topic.is_policy_known && !is_tombstone(record) {
+        let is_checked = self.topic.is_policy_known || is_tombstone(record);
+        if record.key.is_none() || self.topic.partition_count == 1 || !is_checked {
             return None;
         }
-        if self.is_regular(record) {
+
+        match self.agreement {
+            _ if !self.follows_partitioner(record) => Some(ReadLimit::Search),
             // One key can be out of place, and a deletion that misses it is hard to notice.
-            return is_tombstone(record).then_some(ReadLimit::Precaution);
+            Agreement::All => is_tombstone(record).then_some(ReadLimit::Precaution),
+            Agreement::Most => Some(ReadLimit::Precaution),
+            Agreement::Few => Some(ReadLimit::Search),
         }
-        Some(ReadLimit::Search)
     }
 
-    /// Returns the mistake of a record. A tombstone that passes is applied to the keys.
-    fn check(&self, record: &NewRecord, live_keys: &mut Result<LiveKeys, Gap>) -> Option<Finding> {
-        let key = record.key.as_ref()?;
-        let live_keys = match live_keys {
-            Ok(live_keys) => live_keys,
-            Err(gap) => return self.check_unsearched(record, gap),
-        };
+    /// Refuses a key of text among binary ones, such as numbers and keys with a schema id, because it equals none of them.
+    fn check_serialization(&self, record: &NewRecord) -> Option<Finding> {
+        let key = record.key.as_deref().filter(|key| self.has_binary_keys && !key.is_empty())?;
+        let is_text = str::from_utf8(key).is_ok_and(|text| !text.contains(char::is_control));
+        is_text.then(|| {
+            let text = format!("its key is text, but the keys of topic \"{}\" are binary", self.topic.name);
+            Finding::mistake(Mistake::MisreadInput, text)
+                .hint("name the type of the keys, as in --key-type long, or encode them with --encode")
+        })
+    }
 
+    fn reaches_key(&self, record: &NewRecord, live_keys: &LiveKeys) -> bool {
         let partition = self.partition(record);
-        let mut homes = live_keys.partitions(key);
-        let reaches_key = homes.clone().any(|home| Some(home) == partition);
+        record.key.as_ref().is_some_and(|key| live_keys.partitions(key).any(|home| Some(home) == partition))
+    }
+
+    /// Returns the mistake of a record, or else applies the record to the keys.
+    fn check(&mut self, record: &NewRecord, live_keys: &mut LiveKeys) -> Option<Finding> {
+        let key = record.key.as_ref()?;
+        let partition = self.partition(record);
+        let reaches_key = self.reaches_key(record, live_keys);
+
         // A key that is already split can be updated, and deleted in one partition after the other.
         let may_leave_others = reaches_key && (record.partition.is_some() || !is_tombstone(record));
-        let missed = homes.find(|home| Some(*home) != partition).filter(|_| !may_leave_others);
-        drop(homes);
-
-        if let Some(home) = missed {
+        let other_home = live_keys.partitions(key).find(|home| Some(*home) != partition);
+        if !may_leave_others && let Some(home) = other_home {
             return Some(self.missed_key(record, home));
         }
         if !reaches_key
@@ -181,8 +224,10 @@ impl PlacementRule {
         {
             return Some(finding);
         }
-        if is_tombstone(record) {
-            live_keys.apply(key, partition?, false);
+
+        live_keys.apply(key, partition?, !is_tombstone(record));
+        if self.agreement == Agreement::All && !self.follows_partitioner(record) {
+            self.agreement = Agreement::Most;
         }
         None
     }
@@ -219,22 +264,21 @@ impl PlacementRule {
         let hint = if self.binds_input && record.partition.is_some() {
             IGNORE_PARTITION.to_owned()
         } else if is_explained && self.inferred != self.partitioner {
-            format!(
-                "the topic's keys fit the partitioner {}; select it with --partitioner",
-                partitioner_name(self.inferred)
-            )
+            partitioner_hint(self.inferred)
         } else {
-            format!(
-                "send the records of this key with -p {home}; `kr consume -J` keeps the partitions of keys"
-            )
+            format!("send the records of this key with -p {home}")
         };
         Finding::mistake(Mistake::MisplacedKey, text).hint(hint)
     }
 
     /// Judges a record by the sample alone.
     fn check_unsearched(&self, record: &NewRecord, gap: &Gap) -> Option<Finding> {
-        let follows_custom_rule = !self.fits_sample && record.partition.is_some();
-        if self.is_regular(record) || follows_custom_rule {
+        let is_trusted = match self.agreement {
+            Agreement::All | Agreement::Most => self.follows_partitioner(record),
+            // The user may know the rule that the topic follows.
+            Agreement::Few => record.partition.is_some(),
+        };
+        if is_trusted {
             return None;
         }
 
@@ -243,7 +287,10 @@ impl PlacementRule {
             self.topic.name,
             describe_gap(gap)
         );
-        let hint = "find the partition with `kr consume --key`, and name it with -p";
+        let hint = format!(
+            "find the partition of a key with `kr consume {} --key KEY -o wide`, and name it with -p",
+            shell::operand(&self.topic.name)
+        );
         Some(Finding::mistake(Mistake::MisplacedKey, text).hint(hint))
     }
 }
@@ -263,7 +310,7 @@ mod tests {
         PlacementRule::new(
             TopicFacts { name: "t".into(), partition_count: COUNT, is_policy_known: true },
             samples,
-            Partitioning { named_partitioner: named, has_fixed_partition: false },
+            ReviewOptions { named_partitioner: named, ..ReviewOptions::default() },
         )
     }
 
@@ -292,7 +339,6 @@ mod tests {
 
     #[test]
     fn record_is_refused_if_it_leaves_a_value_of_its_key_behind() {
-        let rule = rule(&[], None);
         let own = Partitioner::Murmur2.by_key(b"k", COUNT).unwrap();
         let other = PartitionId((own.0 + 1) % COUNT);
         // The results are those of a value and a tombstone, first by the partitioner and then with `other` as partition.
@@ -305,7 +351,7 @@ mod tests {
             let is_refused = |(value, partition)| {
                 let mut live_keys = LiveKeys::default();
                 homes.iter().for_each(|home| live_keys.apply(b"k", *home, true));
-                rule.check(&record(value, partition), &mut Ok(live_keys)).is_some()
+                rule(&[], None).check(&record(value, partition), &mut live_keys).is_some()
             };
             let records = [(Some("v"), None), (None, None), (Some("v"), Some(other)), (None, Some(other))];
             assert_eq!(records.map(is_refused), expected, "{homes:?}");
@@ -316,18 +362,50 @@ mod tests {
     fn new_key_from_the_input_must_follow_a_proven_partitioner() {
         let own = Partitioner::Consistent.by_key(b"k", COUNT).unwrap();
         let is_refused = |keys, partition| {
-            let rule = rule(&samples(keys, Partitioner::Consistent), None);
-            rule.check(&record(Some("v"), Some(partition)), &mut Ok(LiveKeys::default())).is_some()
+            let mut rule = rule(&samples(keys, Partitioner::Consistent), None);
+            rule.check(&record(Some("v"), Some(partition)), &mut LiveKeys::default()).is_some()
         };
         let other = PartitionId((own.0 + 1) % COUNT);
         assert_eq!([is_refused(30, other), is_refused(30, own), is_refused(2, other)], [true, false, false]);
     }
 
     #[test]
+    fn value_of_the_same_run_counts_as_an_earlier_record() {
+        let other = PartitionId((Partitioner::Murmur2.by_key(b"k", COUNT).unwrap().0 + 1) % COUNT);
+        let mut rule = rule(&[], None);
+        let mut live_keys = LiveKeys::default();
+        assert_eq!(rule.check(&record(Some("v"), Some(other)), &mut live_keys), None);
+
+        let later = record(Some("w"), None);
+        assert!(rule.read_limit(&later).is_some() && rule.check(&later, &mut live_keys).is_some());
+    }
+
+    #[test]
+    fn one_stray_key_does_not_block_a_topic_that_is_too_large_to_search() {
+        let mut samples = samples(100, Partitioner::Murmur2);
+        samples[0].1 = PartitionId((samples[0].1.0 + 1) % COUNT);
+        assert_eq!(rule(&samples, None).check_unsearched(&record(None, None), &Gap::CutShort(5)), None);
+    }
+
+    #[test]
+    fn key_of_text_is_refused_only_among_binary_keys() {
+        let numbers =
+            Vec::from_iter((0..10_i64).map(|number| (number.to_be_bytes().to_vec(), PartitionId(0))));
+        let is_refused = |samples: &[Sample], key: &'static [u8]| {
+            let record = NewRecord { key: Some(key.into()), ..record(None, None) };
+            rule(samples, None).check_serialization(&record).is_some()
+        };
+        assert!(is_refused(&numbers, b"123"));
+        assert!(
+            !is_refused(&numbers, b"\0\0\0\x7b") && !is_refused(&samples(10, Partitioner::Murmur2), b"123")
+        );
+    }
+
+    #[test]
     fn topic_that_is_too_large_to_search_is_judged_by_its_sample() {
         let is_refused = |named, partition| {
             let rule = rule(&samples(30, Partitioner::Consistent), named);
-            rule.check(&record(None, partition), &mut Err(Gap::CutShort(5))).is_some()
+            rule.check_unsearched(&record(None, partition), &Gap::CutShort(5)).is_some()
         };
         assert!(!is_refused(None, None));
         assert!(is_refused(Some(Partitioner::Murmur2), None));

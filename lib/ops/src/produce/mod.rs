@@ -20,45 +20,70 @@ use self::kept::KeptPartitions;
 use crate::finding::{Finding, Mistake};
 use crate::topic::retention::{Retention, TopicConfigs, has_policy};
 
-/// Number of keys below which too many fit a partitioner by chance.
-const KEYS_MIN: usize = 5;
-
 /// Advice for partitions in the input that do not fit.
 const IGNORE_PARTITION: &str = "to let the keys select the partitions, add --ignore partition";
+
+/// Returns the advice to select a partitioner.
+fn partitioner_hint(partitioner: Partitioner) -> String {
+    let name = match partitioner {
+        Partitioner::Murmur2 => "murmur2",
+        Partitioner::Consistent => "consistent",
+        Partitioner::Fnv1a => "fnv1a",
+        Partitioner::Random => "random",
+    };
+    format!("to place the keys as their producers do, use --partitioner {name}")
+}
 
 /// Record that is about to be sent.
 #[derive(Debug)]
 pub struct OutgoingRecord<'a> {
-    /// The record. The review may select its partition.
-    pub record: &'a mut NewRecord,
-    /// Other topic from which it was read, according to the input.
-    pub source_topic: Option<&'a str>,
+    record: &'a mut NewRecord,
+    /// Absent unless the input shows that a consumer has printed it.
+    origin: Option<ConsumedFrom<'a>>,
+    /// True once its partition is known to have a value for its key.
+    reaches_key: bool,
+}
+
+impl<'a> OutgoingRecord<'a> {
+    /// Prepares a record for the review, which may select its partition.
+    pub fn new(record: &'a mut NewRecord, origin: Option<ConsumedFrom<'a>>) -> Self {
+        Self { record, origin, reaches_key: false }
+    }
+}
+
+/// Origin of a record that a consumer has printed.
+#[derive(Clone, Copy, Debug)]
+pub struct ConsumedFrom<'a> {
+    /// Name of its topic, unless that is the name of the target. It may be in another cluster.
+    pub topic: Option<&'a str>,
 }
 
 /// Finding about a record, with the index of that record in its batch.
 pub type RecordFinding = (usize, Finding);
 
-/// Options that select the partitions of records.
+/// Options of a run that the review depends on.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Partitioning {
+pub struct ReviewOptions {
     /// Partitioner that an option or the context names.
     pub named_partitioner: Option<Partitioner>,
     /// True if an option names one partition for all records.
     pub has_fixed_partition: bool,
+    /// True if an empty value may be meant as a tombstone.
+    pub may_lack_null_option: bool,
 }
 
 /// Review of one run. It reports each kind of mistake once for each topic.
 #[derive(Debug)]
 pub struct ProduceReview {
     client: Client,
-    partitioning: Partitioning,
+    options: ReviewOptions,
     topics: BTreeMap<Arc<str>, TopicReview>,
 }
 
 impl ProduceReview {
     /// Creates a review that knows no topic yet.
-    pub fn new(client: &Client, partitioning: Partitioning) -> Self {
-        Self { client: client.clone(), partitioning, topics: BTreeMap::new() }
+    pub fn new(client: &Client, options: ReviewOptions) -> Self {
+        Self { client: client.clone(), options, topics: BTreeMap::new() }
     }
 
     /// Reads the configs of a topic ahead of its first batch, so that the caller can do other work meanwhile.
@@ -76,7 +101,7 @@ impl ProduceReview {
             let name = &records[0].record.topic;
             let topic = self.topics.entry(Arc::clone(name)).or_insert_with(|| TopicReview::new(name));
 
-            let checking = topic.check(&self.client, self.partitioning, records, now_ms);
+            let checking = topic.check(&self.client, self.options, records, now_ms);
             let found = Box::pin(checking).await;
             findings.extend(found.into_iter().map(|(index, finding)| (start + index, finding)));
             start += records.len();
@@ -94,6 +119,7 @@ struct TopicReview {
     /// Zero if the topic cannot be described. The producer then reports the error.
     partition_count: Option<i32>,
     has_reported_age: bool,
+    has_reported_empty_value: bool,
     kept: KeptPartitions,
     compacted: Option<CompactedTopic>,
 }
@@ -105,6 +131,7 @@ impl TopicReview {
             configs: None,
             partition_count: None,
             has_reported_age: false,
+            has_reported_empty_value: false,
             kept: KeptPartitions::default(),
             compacted: None,
         }
@@ -113,7 +140,7 @@ impl TopicReview {
     async fn check(
         &mut self,
         client: &Client,
-        partitioning: Partitioning,
+        options: ReviewOptions,
         records: &mut [OutgoingRecord<'_>],
         now_ms: i64,
     ) -> Vec<RecordFinding> {
@@ -124,11 +151,16 @@ impl TopicReview {
         }
 
         let count = self.partition_count(client).await;
-        if count > 0 && !partitioning.has_fixed_partition {
-            findings.extend(self.kept.check(client, records, count).await);
+        if count == 0 {
+            return findings;
         }
-        if count > 1 && records.iter().any(|outgoing| outgoing.record.key.is_some()) {
-            findings.extend(self.check_keys(client, partitioning, records, count).await);
+
+        if records.iter().any(|outgoing| outgoing.record.key.is_some()) {
+            findings.extend(self.check_empty_values(client, options, records).await);
+            findings.extend(self.check_keys(client, options, records, count).await);
+        }
+        if !options.has_fixed_partition {
+            findings.extend(self.kept.check(client, records, count).await);
         }
         findings
     }
@@ -160,16 +192,38 @@ impl TopicReview {
         Some((index, finding))
     }
 
+    /// Points out the first empty value for a compacted topic.
+    async fn check_empty_values(
+        &mut self,
+        client: &Client,
+        options: ReviewOptions,
+        records: &[OutgoingRecord<'_>],
+    ) -> Option<RecordFinding> {
+        if !options.may_lack_null_option || self.has_reported_empty_value {
+            return None;
+        }
+
+        let index = records.iter().position(|outgoing| outgoing.record.value.as_deref() == Some(b""))?;
+        self.has_reported_empty_value = true;
+        let is_compacted = has_policy(self.configs(client).await, "compact") == Some(true);
+        is_compacted
+            .then(|| (index, Finding::note("an empty value does not delete its key; -Z writes tombstones")))
+    }
+
     /// Checks the keys of a compacted topic. If its policy is unknown, only tombstones suggest that it is one.
     async fn check_keys(
         &mut self,
         client: &Client,
-        partitioning: Partitioning,
+        options: ReviewOptions,
         records: &mut [OutgoingRecord<'_>],
         count: i32,
     ) -> Vec<RecordFinding> {
+        let has_tombstones = records.iter().any(|outgoing| is_tombstone(outgoing.record));
+        if count == 1 && !has_tombstones {
+            return Vec::new();
+        }
         let is_compacted = has_policy(self.configs(client).await, "compact");
-        if !is_compacted.unwrap_or_else(|| records.iter().any(|outgoing| is_tombstone(outgoing.record))) {
+        if !is_compacted.unwrap_or(has_tombstones) {
             return Vec::new();
         }
 
@@ -177,7 +231,7 @@ impl TopicReview {
         let topic = match &mut self.compacted {
             Some(topic) => topic,
             unread => {
-                let reading = CompactedTopic::read(client, &self.name, count, partitioning, is_compacted);
+                let reading = CompactedTopic::read(client, &self.name, count, options, is_compacted);
                 let topic = client.without_gaps(reading).await;
                 findings.extend(topic.notes().map(|note| (0, note)));
                 unread.insert(topic)
