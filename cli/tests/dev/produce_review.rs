@@ -71,6 +71,31 @@ fn uncommitted_record_is_not_copied_as_a_committed_one() {
 }
 
 #[test]
+fn table_of_records_and_path_as_key_are_misread_input() {
+    let (user, _) = start("--topic source:1 --topic target:1");
+    write(&user, "source", "topic,partition,comment\na,0,b\n");
+
+    for format in ["csv", "tsv"] {
+        let table = user.command(&words(&format!("consume source -o {format}"))).output().unwrap();
+        refuse(&user, "target", &text(&table.stdout), "--unsafe=misread-input");
+    }
+
+    let output = user.command(&words("produce target -k %{value.id}")).output().unwrap();
+    assert_eq!(output.status.code(), Some(6), "{output:?}");
+    write(&user, "target -k 100%", "a\n");
+}
+
+#[test]
+fn missing_keys_get_the_options_that_set_them() {
+    let (user, _) = start("");
+    user.item(&words("topic create users -p 1 -C cleanup.policy=compact"));
+
+    assert!(produce(&user, "users", "a\n").2.contains("add -K :"));
+    assert!(produce(&user, "users -k a -Z", "").2.contains("echo |"));
+    assert!(!produce(&user, "users -k a -Z", "\n").2.contains("hint"));
+}
+
+#[test]
 fn kept_partitions_need_a_topic_of_the_same_width() {
     let (user, _) = start("--topic source:3 --topic custom:3 --topic same:3 --topic wide:7 --topic narrow:2");
     write(&user, "source -K :", &keyed(0..40, "v"));

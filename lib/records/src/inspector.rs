@@ -7,6 +7,7 @@ use kr_client::NewRecord;
 use kr_client::produce::partitioner::Partitioner;
 
 use crate::input::{Input, OtherEncoding};
+use crate::json::POSITION_FIELDS;
 use crate::schemas::{RecordField, SchemaAdvisor, SchemaWarning};
 use crate::topic_format::TopicFormats;
 
@@ -19,6 +20,8 @@ pub enum Sign {
     Schema(SchemaWarning),
     /// It is the first of its input, and its value is a whole line of `kr consume -J`.
     JsonLine,
+    /// It is the first of its input, and its value is the heading of `kr consume -o csv` or `-o tsv`.
+    TableHeading,
     /// Its value is only `{`, so it is probably the first line of a document.
     LoneBrace,
     /// This field ends the format, and has taken several lines.
@@ -94,6 +97,9 @@ impl Inspector {
         if self.options.is_plain_text && is_first && crate::json::is_line(value) {
             report_once(Sign::JsonLine);
         }
+        if self.options.is_plain_text && is_first && is_table_heading(value) {
+            report_once(Sign::TableHeading);
+        }
         if self.options.reads_documents && value.trim_ascii() == b"{" {
             report_once(Sign::LoneBrace);
         }
@@ -118,6 +124,11 @@ impl Inspector {
         let partitioners = format.partitioner.zip(self.options.default_partitioner);
         format.describes_data() || partitioners.is_some_and(|(stored, used)| stored != used)
     }
+}
+
+fn is_table_heading(value: &[u8]) -> bool {
+    let columns = value.split(|byte| b",\t".contains(byte));
+    columns.take(POSITION_FIELDS.len()).eq(POSITION_FIELDS.map(str::as_bytes))
 }
 
 fn has_line_break(record: &NewRecord, field: RecordField) -> bool {

@@ -35,6 +35,9 @@ use kr_text::whole::Whole;
 use crate::number::NumberType;
 use crate::schemas::{Decoded, DecodedRecord, FieldMark, FieldMarks, Fields, Outcome};
 
+/// First fields of each printed record, and so the first columns of its CSV.
+pub const POSITION_FIELDS: [&str; 5] = ["topic", "partition", "offset", "timestamp", "timestamp_type"];
+
 /// Selection of the fields to write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct JsonStyle {

@@ -78,7 +78,7 @@ impl RowWriter {
 }
 
 fn columns(style: JsonStyle, isolation: Option<IsolationLevel>) -> Vec<&'static str> {
-    let mut columns = vec!["topic", "partition", "offset", "timestamp", "timestamp_type"];
+    let mut columns = kr_records::json::POSITION_FIELDS.to_vec();
     columns.extend(style.fields().key.then_some("key"));
     columns.extend(style.fields().value.then_some("value"));
     columns.push("headers");

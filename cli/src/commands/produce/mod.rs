@@ -385,7 +385,7 @@ pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, C
     let cut = args.cut()?;
     let topic = args.topic(&cut)?;
     let mut rules = InputRules { recipe: args.recipe(topic.clone())?, cut, keeps_raw: args.failed.is_some() };
-    review::check_headers(&args.headers, context)?;
+    review::check_options(&args, context)?;
     let mut deliveries = Deliveries::new(failed::create(&args, &rules)?, args.txn.is_some());
 
     let connected = tokio::select! {

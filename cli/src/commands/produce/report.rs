@@ -107,7 +107,24 @@ pub(super) async fn print(
     for hint in stop.iter().flat_map(|error| error.hints.iter().skip(1)) {
         context.hint(hint);
     }
+    if let Some(hint) = key_hint(&deliveries, stop.is_some(), args) {
+        context.hint(hint);
+    }
     Ok(exit)
+}
+
+/// Returns the options that give records their keys, if the result shows that they were missing.
+fn key_hint(deliveries: &Deliveries, has_stopped: bool, args: &ProduceArgs) -> Option<&'static str> {
+    let is_invalid = |record: &FailedRecord| matches!(&record.cause, RecordFailure::Rejected(_, error) if error.code() == Some(ErrorCode::INVALID_RECORD));
+    if args.has_only_values() && deliveries.failures.iter().any(is_invalid) {
+        return Some(
+            "for a compacted topic, write lines as KEY:VALUE, and add -K :; with -Z, the line KEY: deletes a key",
+        );
+    }
+
+    let was_empty = !has_stopped && deliveries.written.is_empty() && deliveries.failures.is_empty();
+    (was_empty && args.key.is_some() && args.empty_is_null)
+        .then_some("a tombstone needs an empty line as its input: `echo | kr produce TOPIC -k KEY -Z`")
 }
 
 /// Returns the failures that concern no single record: the error that stopped the command, a transaction with an unknown

@@ -157,6 +157,11 @@ fn explain(sign: Sign, origin: &Origin, context: &mut Context) -> Option<Finding
             Finding::mistake(Mistake::MisreadInput, "it describes a whole record, but would become a value")
                 .hint("to copy the records of `kr consume -J`, add -J")
         }
+        Sign::TableHeading => {
+            let text = "it is the heading of a table of records, whose rows would become values";
+            Finding::mistake(Mistake::MisreadInput, text)
+                .hint("to copy records, print them with `kr consume -J`, and read them with -J")
+        }
         Sign::EndlessField(field) => {
             let text = format!(
                 "nothing follows the {field} in -f, so it takes the rest of the input, with its line breaks"
@@ -231,15 +236,23 @@ fn warn_of_encoding(encoding: OtherEncoding, origin: &Origin, context: &mut Cont
     context.hint("convert the text to UTF-8 first, for example with iconv; --binary omits this warning");
 }
 
-/// Refuses a header that is probably split at the wrong place.
-pub(super) fn check_headers(headers: &[String], context: &mut Context) -> Result<(), CliError> {
-    let mistake = |name: &str| {
+/// Refuses a key or a header that would not be what its option seems to say.
+pub(super) fn check_options(args: &ProduceArgs, context: &mut Context) -> Result<(), CliError> {
+    let split_header = |name: &str| {
         let text = format!(
             "-H {name}:... is split at its first =, so the text before that becomes the header's key"
         );
         Finding::mistake(Mistake::MisreadInput, text).hint(format!("write -H {name}=VALUE"))
     };
-    let findings = headers.iter().filter_map(|header| name_with_value(header)).map(mistake).collect();
+    let literal_path = |option: &String| {
+        Finding::mistake(Mistake::MisreadInput, format!("every record would get the text {option}"))
+            .hint("-k and -H take no paths; put a field before each line with `jq -r '.id + \"\\t\" + tojson'`, and add -K '\\t'")
+    };
+
+    let split = args.headers.iter().filter_map(|header| name_with_value(header)).map(split_header);
+    let paths =
+        args.key.iter().chain(&args.headers).filter(|text| text.contains("%{value")).map(literal_path);
+    let findings = split.chain(paths).collect();
     let review = Review::from_findings("write any record".to_owned(), findings, &context.change.overrides);
     change::enforce(context, &review)
 }
