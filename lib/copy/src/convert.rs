@@ -191,8 +191,12 @@ impl Converter {
             keys.add_match(&record);
             return Ok(Some(record));
         }
-        // A record that is only too old for the tail, or after a point in time, says nothing against its key.
-        if matches || filter.excludes_any_content(&record, decoder.decode(&record, filter.fields())) {
+        // A record that is only too old for the tail, or after a point in time, says nothing against its key. A tombstone
+        // does, also if a relative time has passed it since the previous run.
+        let timestamp_ms = if record.value.is_none() { Some(i64::MAX) } else { record.timestamp_ms };
+        let decoded = decoder.decode(&record, filter.fields());
+        let is_excluded = |record| filter.excludes_any_content(record, decoded);
+        if matches || is_excluded(&record) && is_excluded(&RecordRef { timestamp_ms, ..record.clone() }) {
             return Ok(None);
         }
         Ok(match keys.reject(&record) {

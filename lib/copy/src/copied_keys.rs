@@ -34,22 +34,27 @@ pub(crate) struct CopiedKeys {
     in_target: HashMap<u64, Version>,
     /// Target offset before which those records have been read.
     pub target_end: i64,
-    /// True if the target may have the keys from another copy, so that every tombstone of the source is needed.
-    keeps_tombstones: bool,
+    /// Keys whose last value in the target is from elsewhere, but matches the filter, as in an earlier part of the source.
+    matching_in_target: HashSet<u64>,
     /// Keys that have matched in the current read of the source.
     matched: HashSet<u64>,
 }
 
 impl CopiedKeys {
-    /// Starts without keys. `appends` is true if the target may have records from elsewhere.
-    pub fn new(appends: bool) -> Self {
-        Self { keeps_tombstones: appends, ..Self::default() }
-    }
-
     /// Adds the next record of the target.
     pub fn add_from_target(&mut self, record: &RecordRef<'_>) {
         if let Some(key) = hash(record, RecordField::Key) {
             self.in_target.insert(key, version(record));
+        }
+    }
+
+    /// Adds the next record of another writer in the target.
+    pub fn add_foreign(&mut self, record: &RecordRef<'_>, matches: bool) {
+        let Some(key) = hash(record, RecordField::Key) else { return };
+        if matches && record.value.is_some() {
+            self.matching_in_target.insert(key);
+        } else {
+            self.matching_in_target.remove(&key);
         }
     }
 
@@ -70,7 +75,7 @@ impl CopiedKeys {
             Some(last) if *last == version(record) => Rejected::AlreadyCopied,
             Some(_) => Rejected::Tombstone,
             None if self.matched.contains(&key) => Rejected::Tombstone,
-            None if self.keeps_tombstones && record.value.is_none() => Rejected::Tombstone,
+            None if record.value.is_none() && self.matching_in_target.contains(&key) => Rejected::Tombstone,
             None => Rejected::LeftOut,
         }
     }

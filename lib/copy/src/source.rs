@@ -493,7 +493,7 @@ impl Source {
         }
         for partition in self.contents.ranges().into_keys() {
             if is_compacted(&self.contents.topics[&*partition.topic].effective_configs) {
-                self.converter.copied_keys.insert(partition, CopiedKeys::new(false));
+                self.converter.copied_keys.insert(partition, CopiedKeys::default());
             }
         }
     }

@@ -160,3 +160,22 @@ fn deleted_key_stays_deleted_in_a_compacted_target_a_chain_and_an_appended_part(
     clusters.done(&format!("copy users --as parts --offset 2 --append --yes {filter}"));
     assert_eq!(live_keys("parts"), "kept");
 }
+
+#[test]
+fn tombstone_deletes_a_copied_key_however_old_it_is_but_no_value_that_the_filter_rejects() {
+    let clusters = Clusters::up("");
+    let live_keys = |topic: &str| clusters.values(&format!("{topic} -c old --latest-per-key -f %k\\n"));
+    clusters.done("topic create users merged -c old -p 1 -C cleanup.policy=compact");
+
+    let recent = r#"copy users -c old --as recent --where timestamp>"-1h" --yes --verify"#;
+    clusters.send("users -c old -K :", "gone:1\nkept:1");
+    clusters.done(recent);
+    clusters.send("users -c old -K : -Z -T -2h", "gone:");
+    clusters.done(recent);
+    assert_eq!(live_keys("recent"), "kept");
+
+    clusters.send("users -c old -K : -Z", "foreign:");
+    clusters.send("merged -c old -K :", "foreign:2");
+    clusters.done("copy users -c old --as merged --append --where value==1 --yes --verify");
+    assert_eq!(live_keys("merged"), "foreign kept");
+}

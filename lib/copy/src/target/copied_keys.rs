@@ -1,7 +1,7 @@
 //! Reads the keys that earlier runs of a filtered copy have written to a cluster. [`crate::copied_keys`] explains why.
 
 use kr_client::admin::TopicPartition;
-use kr_client::{Chunk, Error, ReadEvent};
+use kr_client::{Chunk, ReadEvent};
 use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::report::Failure;
@@ -9,7 +9,6 @@ use kr_wire::fetch::IsolationLevel;
 
 use super::ClusterCopy;
 use crate::contents::{Ranges, is_compacted};
-use crate::copied_keys::CopiedKeys;
 use crate::mapping::Mapping;
 use crate::reader::consumer_of;
 use crate::tally::Tally;
@@ -23,11 +22,8 @@ impl ClusterCopy {
 
         for partition in self.source.contents.ranges().into_keys() {
             let target = self.topics.get(&*partition.topic);
-            let copied_keys = &mut self.source.converter.copied_keys;
-            if copied_keys.contains_key(&partition)
-                || target.is_some_and(|target| is_compacted(&target.configs))
-            {
-                copied_keys.insert(partition, CopiedKeys::new(self.options.appends));
+            if target.is_some_and(|target| is_compacted(&target.configs)) {
+                self.source.converter.copied_keys.entry(partition).or_default();
             }
         }
     }
@@ -73,7 +69,7 @@ impl ClusterCopy {
             match event {
                 ReadEvent::Records(chunk) => {
                     let source = sources[&chunk.topic_partition];
-                    self.add_copied_keys(source, &chunk, noted.get(source))?;
+                    self.add_copied_keys(source, &chunk, noted.get(source)).await?;
                 }
                 ReadEvent::Lost { topic_partition, error } => {
                     let hint = "--where on a compacted topic must read the target, to delete keys that no longer match";
@@ -88,21 +84,25 @@ impl ClusterCopy {
         Ok(())
     }
 
-    /// Adds the keys of records in the target of a source partition. Those of other writers are never deleted.
-    fn add_copied_keys(
+    /// Adds the keys of records in the target of a source partition.
+    async fn add_copied_keys(
         &mut self,
         source: &TopicPartition,
         chunk: &Chunk,
         noted: Option<&Mapping>,
-    ) -> Result<(), Error> {
+    ) -> Result<(), OpsError> {
         for batch in &chunk.batches {
             for record in batch.open()?.records() {
                 let record = record?;
                 let is_own = !self.options.appends
                     || self.is_copied(source, record.batch.producer_id, record.offset.0)
                     || noted.is_some_and(|noted| noted.has_target(record.offset.0));
-                if is_own && let Some(keys) = self.source.converter.copied_keys.get_mut(source) {
-                    keys.add_from_target(&record);
+                let converter = &mut self.source.converter;
+                let matches = !is_own && converter.selects(&record).await?;
+                match converter.copied_keys.get_mut(source) {
+                    Some(keys) if is_own => keys.add_from_target(&record),
+                    Some(keys) => keys.add_foreign(&record, matches),
+                    None => {}
                 }
             }
         }
