@@ -11,7 +11,7 @@ use kr_ops::produce::{ConsumedFrom, OutgoingRecord, ProduceReview, ReviewOptions
 use kr_ops::review::Review;
 use kr_records::input::{Cut, Input, Inputs, JsonLayout, Origin, OtherEncoding};
 use kr_records::inspector::{InputOptions, Inspector, Sign};
-use kr_records::schemas::SchemaWarning;
+use kr_records::schemas::{RecordField, SchemaWarning};
 use kr_text::shell;
 
 use super::ProduceArgs;
@@ -51,6 +51,7 @@ impl BatchReview {
         let review_options = ReviewOptions {
             named_partitioner: args.named_partitioner,
             has_fixed_partition: args.partition.is_some(),
+            has_typed_keys: args.binary || !args.encoding.is_plain(RecordField::Key),
             may_lack_null_option: !args.json && !args.empty_is_null,
         };
 

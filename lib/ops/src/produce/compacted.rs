@@ -10,13 +10,18 @@ use kr_client::{Client, NewRecord};
 use kr_text::shell;
 use kr_wire::ids::PartitionId;
 
-use super::{IGNORE_PARTITION, OutgoingRecord, RecordFinding, ReviewOptions, is_tombstone, partitioner_hint};
+use super::{
+    IGNORE_PARTITION, OutgoingRecord, RecordFinding, ReviewOptions, is_tombstone, odds, partitioner_hint,
+};
 use crate::finding::{Finding, Mistake};
-use crate::keys::{Gap, KeyLog, KeyPattern, LiveKeys, ReadLimit, Sample, fits};
+use crate::keys::{Fit, Gap, KeyLog, KeyPattern, LiveKeys, ReadLimit, Sample, fits};
 use crate::review::keys::{describe_gap, partitioner_name};
 
 /// Number of keys below which too many fit a partitioner by chance.
 const KEYS_MIN: usize = 5;
+
+/// Odds against a fit by chance from which another partitioner replaces the default.
+const ADOPTION_ODDS: u64 = 1_000;
 
 /// A topic still follows a partitioner if one of this many keys is elsewhere.
 const KEYS_PER_STRAY: usize = 20;
@@ -116,6 +121,16 @@ enum Agreement {
     Few,
 }
 
+impl Agreement {
+    fn of(samples: &[Sample], partitioner: Partitioner, count: i32) -> Self {
+        match samples.iter().filter(|sample| !fits(sample, partitioner, count)).count() {
+            0 => Self::All,
+            strays if strays * KEYS_PER_STRAY <= samples.len() => Self::Most,
+            _ => Self::Few,
+        }
+    }
+}
+
 #[derive(Debug)]
 struct TopicFacts {
     name: Arc<str>,
@@ -136,7 +151,7 @@ struct PlacementRule {
     binds_input: bool,
     /// Partitioner that fits the sample best.
     inferred: Partitioner,
-    /// True if the sample shows that no key is text.
+    /// True if the sample shows that no key is text, and no option says how the keys are written.
     has_binary_keys: bool,
 }
 
@@ -144,18 +159,23 @@ impl PlacementRule {
     fn new(topic: TopicFacts, samples: &[Sample], options: ReviewOptions) -> Self {
         let named = options.named_partitioner;
         let count = topic.partition_count;
-        let inferred = KeyPattern::infer(samples, count, None).partitioner;
+        let KeyPattern { partitioner: inferred, fit } = KeyPattern::infer(samples, count, None);
         let has_evidence = topic.is_policy_known && samples.len() >= KEYS_MIN;
-        let is_adopted = named.is_none() && has_evidence && inferred != Partitioner::default();
+        // With two partitions, half of any keys fit each partitioner.
+        let is_proven = match fit {
+            Fit::Grown(_) => true,
+            _ => {
+                Agreement::of(samples, inferred, count) != Agreement::Few
+                    && odds(count, samples.len()) >= ADOPTION_ODDS
+            }
+        };
+        let is_adopted = named.is_none() && has_evidence && is_proven && inferred != Partitioner::default();
 
         let partitioner = if is_adopted { inferred } else { named.unwrap_or_default() };
-        let agreement = match samples.iter().filter(|sample| !fits(sample, partitioner, count)).count() {
-            0 => Agreement::All,
-            strays if strays * KEYS_PER_STRAY <= samples.len() => Agreement::Most,
-            _ => Agreement::Few,
-        };
+        let agreement = Agreement::of(samples, partitioner, count);
         let binds_input = has_evidence && agreement == Agreement::All && !options.has_fixed_partition;
-        let has_binary_keys = has_evidence && samples.iter().all(|(key, _)| key.contains(&0));
+        let has_binary_keys =
+            has_evidence && !options.has_typed_keys && samples.iter().all(|(key, _)| key.contains(&0));
         Self { topic, partitioner, is_adopted, agreement, binds_input, inferred, has_binary_keys }
     }
 
@@ -325,6 +345,16 @@ mod tests {
         assert_eq!(selected(30, None), Partitioner::Consistent);
         assert_eq!(selected(2, None), Partitioner::Murmur2);
         assert_eq!(selected(30, Some(Partitioner::Murmur2)), Partitioner::Murmur2);
+    }
+
+    #[test]
+    fn keys_of_a_topic_that_had_one_partition_prove_no_partitioner() {
+        for (keys, set) in [10, 300].into_iter().flat_map(|keys| (0..20).map(move |set| (keys, set))) {
+            let samples = (0..keys).map(|key| (format!("{set}-user-{key}").into_bytes(), PartitionId(0)));
+            let topic = TopicFacts { name: "t".into(), partition_count: 2, is_policy_known: true };
+            let rule = PlacementRule::new(topic, &Vec::from_iter(samples), ReviewOptions::default());
+            assert!(!rule.is_adopted, "{keys} keys of set {set}");
+        }
     }
 
     #[test]

@@ -9,9 +9,9 @@ use kr_client::Client;
 use kr_client::produce::partitioner::Partitioner;
 use kr_wire::ids::PartitionId;
 
-use super::{IGNORE_PARTITION, OutgoingRecord, RecordFinding, partitioner_hint, read_partition_count};
+use super::{IGNORE_PARTITION, OutgoingRecord, RecordFinding, odds, partitioner_hint, read_partition_count};
 use crate::finding::{Finding, Mistake};
-use crate::keys::{KEY_PARTITIONERS, Sample, fits};
+use crate::keys::{Fit, KEY_PARTITIONERS, KeyPattern, Sample, fits};
 
 /// Number of keys after which the input has shown how its partitions were chosen.
 const KEYS_MAX: usize = 1_000;
@@ -97,14 +97,16 @@ impl KeptPartitions {
         let matched_default = self.matches_default();
         if let Some(index) = self.first_unexplained(records, count) {
             let source = read_source(client, &records[index], count).await;
-            return Some((index, self.judge(records, source)?));
+            return Some((index, self.judge(records, source, count)?));
         }
 
         // A few keys often fit another partitioner by chance.
         let (index, ..) =
             placed_keys(records).next().filter(|_| matched_default && !self.matches_default())?;
-        let is_misplaced = matches!(read_source(client, &records[index], count).await, Source::OtherWidth);
-        is_misplaced.then(|| (index, explain(&samples(records).take(KEYS_MAX).collect())))
+        let keys: BTreeSet<Sample> = samples(records).take(KEYS_MAX).collect();
+        let is_misplaced = odds(count, keys.len()) < PROOF_ODDS
+            && matches!(read_source(client, &records[index], count).await, Source::OtherWidth);
+        is_misplaced.then(|| (index, explain(&keys)))
     }
 
     fn matches_default(&self) -> bool {
@@ -130,7 +132,7 @@ impl KeptPartitions {
     }
 
     /// Adds the keys of unexplained records. Returns their explanation if they were placed for another topic.
-    fn judge(&mut self, records: &[OutgoingRecord<'_>], source: Source) -> Option<Explanation> {
+    fn judge(&mut self, records: &[OutgoingRecord<'_>], source: Source, count: i32) -> Option<Explanation> {
         let Self::Unexplained(known) = self else { return None };
         for sample in samples(records) {
             if known.len() == KEYS_MAX {
@@ -139,7 +141,7 @@ impl KeptPartitions {
             known.insert(sample);
         }
 
-        let explanation = explain(known);
+        let explanation = explain_grown(known, count).unwrap_or_else(|| explain(known));
         let is_mistake = match (explanation, source) {
             // A name does not prove an identity, so the keys count first.
             (Explanation::Proven(_), _) | (_, Source::OtherWidth) => true,
@@ -188,11 +190,18 @@ fn samples(records: &[OutgoingRecord<'_>]) -> impl Iterator<Item = Sample> {
     placed_keys(records).map(|(_, key, partition)| (key.to_vec(), partition))
 }
 
+/// Returns the partitioner of a source that has grown, but not to `count` partitions.
+fn explain_grown(samples: &BTreeSet<Sample>, count: i32) -> Option<Explanation> {
+    let width = samples.iter().map(|(_, partition)| partition.0).max()?.saturating_add(1);
+    let pattern = KeyPattern::infer(&Vec::from_iter(samples.iter().cloned()), width, None);
+    (width != count && matches!(pattern.fit, Fit::Grown(_)))
+        .then_some(Explanation::Proven(pattern.partitioner))
+}
+
 fn explain(samples: &BTreeSet<Sample>) -> Explanation {
     let Some(highest) = samples.iter().map(|(_, partition)| partition.0).max() else {
         return Explanation::Custom;
     };
-    let keys = u32::try_from(samples.len()).unwrap_or(u32::MAX);
 
     let mut explanation = Explanation::Custom;
     for count in highest.saturating_add(1)..=SOURCE_PARTITIONS_MAX.max(highest.saturating_mul(2)) {
@@ -201,7 +210,7 @@ fn explain(samples: &BTreeSet<Sample>) -> Explanation {
         let Some(partitioner) = KEY_PARTITIONERS.into_iter().find(explains) else { continue };
 
         // One key fits some of the many counts anyway, so only the others are evidence.
-        if u64::from(count.unsigned_abs()).saturating_pow(keys - 1) >= PROOF_ODDS {
+        if odds(count, samples.len() - 1) >= PROOF_ODDS {
             return Explanation::Proven(partitioner);
         }
         explanation = Explanation::Possible;
@@ -239,7 +248,7 @@ mod tests {
             let mut records: Vec<NewRecord> = all.by_ref().take(*size).collect();
             let batch = Vec::from_iter(records.iter_mut().map(|record| OutgoingRecord::new(record, None)));
             kept.first_unexplained(&batch, count)?;
-            kept.judge(&batch, source)
+            kept.judge(&batch, source, count)
         };
         batches.iter().map(result).collect()
     }
@@ -270,6 +279,16 @@ mod tests {
         assert_eq!(
             refused(30, &|key| Some(PartitionId(i32::from(key.len() > 5)))),
             [false, false, false, true]
+        );
+    }
+
+    #[test]
+    fn keys_of_a_grown_source_fit_only_its_present_width() {
+        let place = |key: &[u8]| Partitioner::Murmur2.by_key(key, if key.len() > 6 { 6 } else { 3 });
+        assert_eq!(judge(&[200], 6, Source::UnknownWidth, place), [None]);
+        assert_eq!(
+            judge(&[200], 12, Source::UnknownWidth, place),
+            [Some(Explanation::Proven(Partitioner::Murmur2))]
         );
     }
 

@@ -34,6 +34,11 @@ fn partitioner_hint(partitioner: Partitioner) -> String {
     format!("to place the keys as their producers do, use --partitioner {name}")
 }
 
+/// Returns the odds against keys that all fit a partitioner by chance, in a topic with `count` partitions.
+fn odds(count: i32, keys: usize) -> u64 {
+    u64::from(count.unsigned_abs()).saturating_pow(u32::try_from(keys).unwrap_or(u32::MAX))
+}
+
 /// Record that is about to be sent.
 #[derive(Debug)]
 pub struct OutgoingRecord<'a> {
@@ -68,6 +73,8 @@ pub struct ReviewOptions {
     pub named_partitioner: Option<Partitioner>,
     /// True if an option names one partition for all records.
     pub has_fixed_partition: bool,
+    /// True if an option says how the keys become bytes.
+    pub has_typed_keys: bool,
     /// True if an empty value may be meant as a tombstone.
     pub may_lack_null_option: bool,
 }
