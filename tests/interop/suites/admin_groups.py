@@ -29,7 +29,7 @@ class GroupTests:
         return self.kr("group", "reset", group, *words, "--yes")
 
     def test_offsets_reset_by_position_and_time(self):
-        self.create("reset", 2, 3)
+        self.create("reset", 2, 3, "-C", "retention.ms=-1")
         base = 1_700_000_000_000
         for partition, count in ((0, 10), (1, 20)):
             lines = (

@@ -76,8 +76,8 @@ class RecordTests:
         self.assertEqual({key: partition[key] for key in sample}, {row["key"]: row["partition"] for row in rows})
 
     def test_json_lines_round_trip(self):
-        self.create("origin", 2, 3)
-        self.create("copy", 2, 3)
+        self.create("origin", 2, 3, "-C", "retention.ms=-1")
+        self.create("copy", 2, 3, "-C", "retention.ms=-1")
         self.fill("origin", ["plain", "ümläut", ""], "-H", "a=1", "-H", "a=2", "-k", "key")
         self.kr("produce", "origin", "-p", 1, "--file-per-record", stdin=bytes(range(256)))
         self.kr("produce", "origin", "-Z", "-K", ":", "-T", "1700000000000", stdin=b"tombstone:\n")

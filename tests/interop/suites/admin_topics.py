@@ -156,7 +156,7 @@ class TopicTests:
         self.agree(lambda: self.their_configs("undone"), lambda: self.our_configs("undone"), before)
 
     def test_offsets_by_position_and_time(self):
-        self.create("timed", 2, 3)
+        self.create("timed", 2, 3, "-C", "retention.ms=-1")
         base = 1_700_000_000_000
         for partition in (0, 1):
             lines = (

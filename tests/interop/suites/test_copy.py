@@ -123,7 +123,7 @@ class Backup(unittest.TestCase):
     def test_simultaneous_runs_write_each_record_once_after_the_broker_has_forgotten_the_copy(self):
         copy = ("copy", "events", "--from", self.old.bootstrap, "--to", self.new.bootstrap)
         self.old.admin("topic", "create", "events", "-p", "1")
-        self.old.admin("produce", "events", "-J", stdin=b'{"value":"old","timestamp":1000}')
+        self.old.admin("produce", "events", "-T", "-2d", stdin=b"old")
         self.kr(*copy)
         producers = ("topic", "producers", "events", "-o", "json")
         until("the producer has expired", lambda: not json.loads(self.new.admin(*producers).stdout)["items"])

@@ -174,7 +174,7 @@ fn after_long_help() -> String {
 
 /// Values of `--output`. They have the names of the other commands' formats.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(in crate::commands) enum RecordFormat {
+pub(crate) enum RecordFormat {
     /// The value and a line end
     #[value(alias = "table")]
     Value,

@@ -43,7 +43,7 @@ pub enum Layout {
 }
 
 /// Splits the values of `-o` into the position and the output format, which may also be in `--output`.
-pub(super) fn split_positions(args: &ConsumeArgs) -> Result<(Option<&str>, Option<RecordFormat>), CliError> {
+pub(crate) fn split_positions(args: &ConsumeArgs) -> Result<(Option<&str>, Option<RecordFormat>), CliError> {
     let mut position = None;
     let mut output = args.output;
     for text in &args.offset {

@@ -31,6 +31,7 @@ use kr_records::output::{RecordLayout, RecordOutput, RecordSelection, WantedKey}
 use kr_records::rate::RateLimiter;
 
 pub use self::args::ConsumeArgs;
+pub(crate) use self::layout::split_positions;
 use self::partitions::SizedTopic;
 use self::reader::{Reader, Verb};
 use self::request::{ConsumeRequest, TopicNames};

@@ -18,10 +18,11 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{ArgMatches, Command};
+use clap::{ArgMatches, Command, FromArgMatches as _};
 use kr_client::options::properties;
 
 use crate::args::GlobalArgs;
+use crate::commands::consume::{ConsumeArgs, split_positions};
 use crate::inputs::record_options::console::is_console_property;
 use crate::parse::tree::{self, Parsed};
 use crate::process::environment::Environment;
@@ -183,7 +184,7 @@ impl Guess {
             Ok((_, matches)) if files_to_produce(matches).iter().any(|file| !file.exists()) => {
                 self.notes.push(VALUES_ON_STDIN.to_owned());
             }
-            Ok((cli, _)) if has_foreign_value(&cli.global) => {}
+            Ok((cli, matches)) if has_foreign_value(&cli.global) || has_contradictory_offsets(matches) => {}
             Ok((cli, _)) if is_guess(&parsed) || has_unknown_property(&cli.global) => self.lines.push(shown),
             Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => {
                 self.lines.push(shown);
@@ -230,6 +231,12 @@ fn parse(words: &[String]) -> Parsed {
 fn has_unknown_property(global: &GlobalArgs) -> bool {
     let mut keys = global.properties.iter().filter_map(|pair| pair.split('=').next());
     keys.any(|key| properties::find(key).is_none() && !is_console_property(key))
+}
+
+fn has_contradictory_offsets(matches: &ArgMatches) -> bool {
+    let (command, arguments) = crate::args::innermost(matches);
+    command == "consume"
+        && ConsumeArgs::from_arg_matches(arguments).is_ok_and(|args| split_positions(&args).is_err())
 }
 
 fn files_to_produce(matches: &ArgMatches) -> Vec<PathBuf> {
