@@ -9142,6 +9142,69 @@ module completions {
     folder?: path             # Folder to create or update [default with --sample: sample-migration]
   ]
 
+  def "nu-complete kr migrate plan output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Print the steps of the migration for this cluster, in order
+  export extern "kr migrate plan" [
+    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
+    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
+    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
+    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
+    --zk-tls-cert: path       # Client certificate, if it is not in the key file
+    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
+    --zk-in-flight: string    # Maximum number of concurrent requests
+    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
+    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
+    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
+    --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
+    --report: string          # Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script, FILE.yml as a playbook for Ansible
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --files: string           # Directory that `kr migrate config --out` wrote
+    --output(-o): string@"nu-complete kr migrate plan output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
+  ]
+
   def "nu-complete kr migrate status output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -9258,81 +9321,6 @@ module completions {
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
-  def "nu-complete kr migrate check fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate check phase" [] {
-    [ "zookeeper" "controllers" "brokers" "dual-write" "final" "later" "prepare" "migrate" "kraft" "finalize" ]
-  }
-
-  def "nu-complete kr migrate check output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Run the checks of the dry run, with a choice of checks and of the severity that fails
-  export extern "kr migrate check" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --sample                  # Use a built-in sample cluster in place of your own
-    --fail-on: string@"nu-complete kr migrate check fail_on" # Exit with code 3 if a finding has at least this severity
-    --phase: string@"nu-complete kr migrate check phase" # Only run checks that matter up to this phase
-    --only: string            # Only run these checks
-    --skip: string            # Skip these checks
-    --report: string          # Also write a report: FILE.md as Markdown, FILE.xml for JUnit
-    --list                    # List the checks without running them
-    --output(-o): string@"nu-complete kr migrate check output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-    ...more_files: string     # Further files of nodes, if DIR is such a file
-  ]
-
   def "nu-complete kr migrate rehearse output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -9400,38 +9388,95 @@ module completions {
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
+  def "nu-complete kr migrate check fail_on" [] {
+    [ "info" "warning" "error" "blocker" ]
+  }
+
+  def "nu-complete kr migrate check phase" [] {
+    [ "zookeeper" "controllers" "brokers" "dual-write" "final" "later" ]
+  }
+
+  def "nu-complete kr migrate check output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Run the checks of the dry run, with a choice of checks and of the severity that fails
+  export extern "kr migrate check" [
+    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
+    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
+    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
+    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
+    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
+    --zk-tls-cert: path       # Client certificate, if it is not in the key file
+    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
+    --zk-in-flight: string    # Maximum number of concurrent requests
+    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
+    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
+    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
+    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
+    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --sample                  # Use a built-in sample cluster in place of your own
+    --fail-on: string@"nu-complete kr migrate check fail_on" # Exit with code 3 if a finding has at least this severity [default: error; blocker with --only]
+    --phase: string@"nu-complete kr migrate check phase" # Only run checks that matter up to this phase
+    --only: string            # Only run these checks
+    --skip: string            # Skip these checks
+    --report: string          # Also write a report: FILE.md as Markdown, FILE.xml for JUnit
+    --list                    # List the checks without running them
+    --output(-o): string@"nu-complete kr migrate check output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
+    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
+    --quiet(-q)               # Print only errors and warnings to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
+    ...more_files: string     # Further files of nodes, if DIR is such a file
+  ]
+
+  def "nu-complete kr migrate gate gate" [] {
+    [ "controllers" "brokers" "dual-write" "finalize" "clean-up" "rollback-hybrid" "rollback-handover" "rollback-zookeeper" ]
+  }
+
+  def "nu-complete kr migrate gate fail_on" [] {
+    [ "info" "warning" "error" "blocker" ]
+  }
+
+  def "nu-complete kr migrate gate output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
   # Check whether it is safe to start the next phase of the migration
   export extern "kr migrate gate" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr migrate gate controllers fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate controllers output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether the controllers can be started
-  export extern "kr migrate gate controllers" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
@@ -9458,11 +9503,11 @@ module completions {
     --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
     --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
     --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate controllers fail_on" # Close the gate if a finding has at least this severity
+    --fail-on: string@"nu-complete kr migrate gate fail_on" # Close the gate if a finding has at least this severity [default: error until the migration begins, then blocker]
     --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
     --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
     --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate controllers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr migrate gate output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -9486,475 +9531,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate gate brokers fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate brokers output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether brokers can restart in migration mode
-  export extern "kr migrate gate brokers" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate brokers fail_on" # Close the gate if a finding has at least this severity
-    --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
-    --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate brokers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate gate dual-write fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate dual-write output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether brokers can restart in KRaft mode
-  export extern "kr migrate gate dual-write" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate dual-write fail_on" # Close the gate if a finding has at least this severity
-    --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
-    --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate dual-write output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate gate finalize fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate finalize output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether it is safe to finalize the migration, after which there is no way back
-  export extern "kr migrate gate finalize" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate finalize fail_on" # Close the gate if a finding has at least this severity
-    --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
-    --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate finalize output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate gate clean-up fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate clean-up output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether /controller and /migration can be deleted after the migration
-  export extern "kr migrate gate clean-up" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate clean-up fail_on" # Close the gate if a finding has at least this severity
-    --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
-    --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate clean-up output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate gate rollback-hybrid fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate rollback-hybrid output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether KRaft brokers can go back to migration mode
-  export extern "kr migrate gate rollback-hybrid" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate rollback-hybrid fail_on" # Close the gate if a finding has at least this severity
-    --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
-    --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate rollback-hybrid output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate gate rollback-handover fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate rollback-handover output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether the controllers can stop, so that a broker takes over
-  export extern "kr migrate gate rollback-handover" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate rollback-handover fail_on" # Close the gate if a finding has at least this severity
-    --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
-    --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate rollback-handover output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate gate rollback-zookeeper fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate gate rollback-zookeeper output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether brokers can go back to ZooKeeper mode
-  export extern "kr migrate gate rollback-zookeeper" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --fail-on: string@"nu-complete kr migrate gate rollback-zookeeper fail_on" # Close the gate if a finding has at least this severity
-    --node: string            # Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
-    --without: string         # Roll back without these lost nodes, such as broker-3,controller-3001
-    --unsafe                  # Continue although ZooKeeper lacks changes of the controllers: a rollback loses them
-    --output(-o): string@"nu-complete kr migrate gate rollback-zookeeper output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
+    gate: string@"nu-complete kr migrate gate gate" # Step to check
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
 
@@ -10057,69 +9634,6 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
-  def "nu-complete kr migrate plan output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Print the steps of the migration for this cluster, in order
-  export extern "kr migrate plan" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
-    --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
-    --report: string          # Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script, FILE.yml as a playbook for Ansible
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --logs: string            # server.log file of a node, or a pattern; may be repeated
-    --files: string           # Directory that `kr migrate config --out` wrote
-    --output(-o): string@"nu-complete kr migrate plan output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
   # Print the steps back to ZooKeeper
   export extern "kr migrate rollback" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -10143,7 +9657,7 @@ module completions {
   ]
 
   def "nu-complete kr migrate rollback plan from" [] {
-    [ "controllers" "brokers" "dual-write" "final" "migrate" "kraft" "finalize" ]
+    [ "controllers" "brokers" "dual-write" "final" ]
   }
 
   def "nu-complete kr migrate rollback plan output" [] {
@@ -10172,7 +9686,7 @@ module completions {
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
-    --logs: string            # Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
+    --logs: string            # Logs of the brokers: estimate times from the restarts in them
     --report: string          # Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script, FILE.yml as a playbook for Ansible
     --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --files: string           # Directory that `kr migrate config --out` wrote
@@ -10246,177 +9760,6 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
-  def "nu-complete kr migrate brief output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Print a one-page summary for decision makers: verdict, duration, risks and rollback
-  export extern "kr migrate brief" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
-    --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
-    --logs: string            # server.log file of a node, or a pattern; may be repeated
-    --files: string           # Directory that `kr migrate config --out` wrote
-    --output(-o): string@"nu-complete kr migrate brief output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate nightly fail_on" [] {
-    [ "info" "warning" "error" "blocker" ]
-  }
-
-  def "nu-complete kr migrate nightly output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Export ZooKeeper, run the checks and show what changed since the last run
-  export extern "kr migrate nightly" [
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-version: string # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties of brokers and planned controllers or their directories, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*'
-    --jaas: string            # JAAS file of the brokers, or ID=FILE for that of one broker; may be repeated [default: the file of --zk-jaas]
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --fs: path                # Log directories of a broker or controller on this machine
-    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
-    --logs: string            # server.log and kafka-request.log files of nodes
-    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
-    --certificates: string    # PEM certificates of planned controllers
-    --release: string         # Kafka release that all nodes run, such as 3.9.2 or 3.9
-    --installed: string       # Fresh copy of the file on a node's machine, to compare the values that brokers hide; may be repeated
-    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
-    --dir: path               # Directory for the results of all runs
-    --fail-on: string@"nu-complete kr migrate nightly fail_on" # Exit with code 3 if a finding has at least this severity
-    --output(-o): string@"nu-complete kr migrate nightly output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
-  def "nu-complete kr migrate watch form" [] {
-    [ "lines" "jsonl" ]
-  }
-
-  # Print every change of the migration as it happens
-  export extern "kr migrate watch" [
-    --interval: string        # Time between two checks
-    --for: string             # Stop after this time
-    --output(-o): string@"nu-complete kr migrate watch form" # Output format
-    --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
-    --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
-    --zk-jaas: path           # Use the Client section of this broker's JAAS file: a password or Kerberos
-    --zk-auth: string         # Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
-    --zk-tls-ca: path         # Certificate authorities of the servers; enables TLS
-    --zk-tls-cert: path       # Client certificate, if it is not in the key file
-    --zk-tls-key: path        # Client key: PEM, PKCS12 or JKS
-    --zk-in-flight: string    # Maximum number of concurrent requests
-    --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
-    --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
-    --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
-  ]
-
   # Export the content of ZooKeeper to one document
   export extern "kr migrate export" [
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
@@ -10431,42 +9774,6 @@ module completions {
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --out: path               # File to write, readable only by you; compressed if it ends with .gz [default: standard output]
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr migrate recovery output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Measure how long a cluster has no controller or leader after a failure, with ZooKeeper and with KRaft
-  export extern "kr migrate recovery" [
-    --kafka: path             # Directory of a Kafka 3.9 distribution: also measure it with ZooKeeper and with KRaft
-    --rounds: string          # Number of times that each kind of node is killed
-    --partitions: string      # Number of partitions in each cluster, with three replicas each
-    --port: string            # First port for the nodes of Kafka; the others follow
-    --output(-o): string@"nu-complete kr migrate recovery output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]

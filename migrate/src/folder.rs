@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use std::path::Path;
 
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
@@ -12,6 +13,7 @@ use kr_maps::CollectMap;
 use ring::digest::{SHA256, digest};
 
 use crate::checks::{registered, some};
+use crate::compose::lacks_phase;
 use crate::config::{FLAG, File, Files, Stage};
 use crate::model::Model;
 
@@ -123,6 +125,16 @@ pub fn changed_by_cluster(now: &Files, recorded: &Fingerprints) -> Option<Sympto
     let symptom = Symptom::of("ZooKeeper", evidence)
         .with_sentence("The current data in ZooKeeper would change {files}");
     (!changed.is_empty()).then(|| symptom.with_value("files", some(&changed)))
+}
+
+/// Reports a Compose file that still describes the time before a migration that is under way.
+pub fn file_without_phase(model: &Model, sources: &[Properties], folder: &Path) -> Option<Symptom> {
+    const FIX: &str =
+        "copy compose.yml from the folder of the current phase over it; `kr migrate status` names the phase";
+    let file = &sources.first()?.service()?.document.path;
+    let is_outdated = model.is_led_by_kraft() && !has_begun(sources, None) && lacks_phase(file, folder);
+    let evidence = "would take the brokers back to ZooKeeper mode";
+    is_outdated.then(|| Symptom::of(file.display().to_string(), evidence).with_fix(FIX))
 }
 
 /// Returns a blocker for each broker that runs or has replicas, but has no files: the copy would wait for it forever.

@@ -103,19 +103,23 @@ impl FromStr for Phase {
     }
 }
 
-/// Step of a migration that a check belongs to, with the name of release 0.1.
+/// Step of a migration that a check belongs to. It has the name of the phase that it leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
     /// Software, health and backup
+    #[serde(rename = "zookeeper")]
     Prepare,
     /// Set up the controllers
     Controllers,
     /// Restart the brokers in migration mode; the metadata is copied
+    #[serde(rename = "brokers")]
     Migrate,
     /// Restart the brokers in KRaft mode
+    #[serde(rename = "dual-write")]
     Kraft,
     /// End the migration mode of the controllers; no way back after this step
+    #[serde(rename = "final")]
     Finalize,
     /// Clean up after the migration
     Later,

@@ -33,8 +33,8 @@ const DEV_HEADINGS: &[(&str, &str)] = &[
     ("Apache Kafka", "export"),
 ];
 
-/// Headings in the list of the verbs of `kr migrate`.
-const MIGRATE_HEADINGS: &[(&str, &str)] = &[("Migration, in this order", "dry-run"), ("Advanced", "check")];
+/// Verbs of `kr migrate` that its help names in one line, because operators do not need them.
+const VERBS_FOR_SCRIPTS: [&str; 6] = ["check", "gate", "verify", "config", "rollback", "export"];
 
 /// Stands for the blanks in an example while clap wraps the help, so that the example can be pasted.
 const NO_BREAK_SPACE: &str = "\u{a0}";
@@ -92,6 +92,10 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
         }
         _ => opening.insert(0, about),
     }
+    let unlisted: &[&str] = if path == ["migrate"] { &VERBS_FOR_SCRIPTS } else { &[] };
+    if !unlisted.is_empty() {
+        closing.insert(0, format!("For scripts and Kubernetes: {}", unlisted.join(", ")));
+    }
     closing.push(footer(command, if is_long { &[] } else { &rare }));
 
     // Of the global options, `-b` and `-c` are added to the copy of the command, unless it already has them.
@@ -103,6 +107,7 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
 
     let mut shown = with_shared_options_last(command.clone().args(globals))
         .mut_args(|arg| if is_hidden(&arg) { arg.hide(true) } else { compact(arg, is_long) })
+        .mut_subcommands(|inner| if unlisted.contains(&inner.get_name()) { inner.hide(true) } else { inner })
         .mut_args(|arg| if is_rare(&arg) { listed_last(arg) } else { arg })
         .bin_name(format!("kr {}", path.join(" ")).trim_end())
         .disable_help_flag(true)
@@ -246,7 +251,6 @@ fn with_headings(path: &str, page: String) -> String {
     let headings = match path {
         "" => TOP_HEADINGS,
         "dev" => DEV_HEADINGS,
-        "migrate" => MIGRATE_HEADINGS,
         _ => &[],
     };
     headings.iter().fold(page, |page, (heading, first)| {

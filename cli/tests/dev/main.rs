@@ -43,7 +43,6 @@ mod pty;
 mod quorum;
 mod random_plans;
 mod recipes;
-mod recovery;
 mod regex;
 mod rehearse;
 mod rejected_retries;

@@ -52,7 +52,7 @@ fn dry_run_writes_a_checkpoint_on_request() {
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
     let out = directory.path().join("dry-run.checkpoint").display().to_string();
     let ran = migrate("dry-run", "shapes", &["--out", &out]);
-    assert_eq!(ran.code, 0, "{}", ran.page());
+    assert_eq!(ran.code, 3, "{}", ran.page());
     let ran = kr(&["migrate", "check", "--metadata-dir", &out, "--only", "V03"]);
     assert_eq!(
         (ran.code, ran.stdout.as_str()),

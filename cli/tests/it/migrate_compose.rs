@@ -32,6 +32,22 @@ fn upgrade(cluster: &Offline) {
 }
 
 #[test]
+fn old_file_in_the_middle_of_a_migration_does_not_replace_the_files_of_the_phases() {
+    let cluster = Offline::with_image("confluentinc/cp-kafka:7.9.2");
+    cluster.prepare(&[]);
+    let mut export: serde_json::Value = serde_json::from_str(&cluster.read("zk.json")).unwrap();
+    export["/controller"]["data"] = r#"{"version":2,"brokerid":3001,"kraftControllerEpoch":1}"#.into();
+    fs::write(cluster.path("zk.json"), export.to_string()).unwrap();
+
+    let refused = kr(&["migrate", "prepare", &cluster.path("m")]);
+    assert!(refused.code == 3 && refused.stderr.contains("back to ZooKeeper mode"), "{}", refused.page());
+
+    fs::write(cluster.path("compose.yml"), cluster.read("m/F-dual-write/compose.yml") + "# mine\n").unwrap();
+    let ran = kr(&["migrate", "prepare", &cluster.path("m")]);
+    assert!(cluster.read("m/A-zookeeper/compose.yml").ends_with("# mine\n"), "{}", ran.page());
+}
+
+#[test]
 fn broker_gets_a_named_volume_like_its_controller() {
     let cluster = project(&PROJECT.replace("    volumes: ['data:/var/lib/kafka/data']\n", ""));
     assert_eq!(cluster.prepare(&[])["verdict"], "not_ready");

@@ -211,7 +211,7 @@ fn rollback_plan_starts_at_the_current_phase() {
     for part in ["Stops controllers 3001 and 3002", "sh rollback.sh 2", "--report rollback.sh"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
     }
-    let ran = migrate(&["rollback", "plan"], brokers.path(), &["--from", "finalize"]);
+    let ran = migrate(&["rollback", "plan"], brokers.path(), &["--from", "final"]);
     assert_eq!(ran.code, 3, "{}", ran.page());
     assert_eq!(migrate(&["rollback", "plan"], brokers.path(), &[]).code, 2);
 }
@@ -276,44 +276,19 @@ fn brief_contains_the_verdict_and_rollback_options() {
     };
     fs::write(&log, line("10:00:00", "shutting down") + &line("10:10:00", "started")).expect("a file");
     let (data, log) = (zookeeper.path().display().to_string(), log.display().to_string());
-    let ran = migrate(&["brief"], brokers.path(), &["--zk-data", &data, "--logs", &log, "-o", "json"]);
-    assert_eq!(ran.code, 3, "{}", ran.page());
-    let document: Value = serde_json::from_str(&ran.stdout).expect("a document");
-    let brief = &document["items"][0];
-    assert_eq!((&brief["is_ready"], &brief["is_measured"]), (&false.into(), &true.into()), "{brief}");
-    assert!(
-        brief["blockers"].as_array().expect("a list").iter().any(|risk| risk["check"] == "T01"),
-        "{brief}"
+    let folder = brokers.path().join("m");
+    let ran = migrate(
+        &["prepare", &folder.display().to_string()],
+        brokers.path(),
+        &["--zk-data", &data, "--logs", &log],
     );
-    // Three brokers restart once in this phase, for ten minutes each.
-    let phases = brief["phases"].as_array().expect("a list");
-    let dual_write = phases.iter().find(|phase| phase["phase"] == "F dual-write").expect("it exists");
-    assert_eq!(dual_write["minutes"], 30, "{brief}");
-}
+    assert_eq!(ran.code, 3, "{}", ran.page());
 
-#[test]
-fn nightly_run_is_compared_with_the_previous_one() {
-    let (nights, zookeeper) = (tempfile::tempdir().expect("a directory"), recorded("shapes"));
-    let (dir, data) = (nights.path().display().to_string(), zookeeper.path().display().to_string());
-    let run = || kr(&["migrate", "nightly", "--zk-data", &data, "--dir", &dir, "-o", "json"]);
-    let news = |ran: &Ran| {
-        let document: Value = serde_json::from_str(&ran.stdout).unwrap_or_else(|_| panic!("{}", ran.page()));
-        let changes = document["items"].as_array().expect("a list").clone();
-        changes.iter().map(|change| change["news"].as_str().expect("a word").to_owned()).collect::<Vec<_>>()
-    };
-    let first = news(&run());
-    assert!(!first.is_empty() && first.iter().all(|news| news == "new"), "{first:?}");
-    let night = fs::read_dir(nights.path()).expect("it exists").next().expect("a folder").expect("it").path();
-    for file in ["zookeeper.json.gz", "check.xml", "check.md"] {
-        assert!(night.join(file).is_file(), "{file}");
-    }
-    // An earlier run with a finding that no longer exists.
-    let gone = r#"[{"check":"T01","severity":"blocker","subject":"gone","evidence":"no topic id"}]"#;
-    fs::write(night.join("findings.json"), gone).expect("a file");
-    fs::rename(&night, nights.path().join("2020-01-01T000000Z")).expect("it moves");
-    let second = news(&run());
-    assert_eq!(second.iter().filter(|news| *news == "gone").count(), 1, "{second:?}");
-    assert_eq!(second.len(), first.len() + 1);
+    let brief = fs::read_to_string(folder.join("brief.txt")).expect("it was written");
+    assert!(brief.contains("NOT READY") && brief.contains("based on measured restarts"), "{brief}");
+    // Three brokers restart once in this phase, for ten minutes each.
+    let dual_write = brief.lines().find(|line| line.starts_with("3. ")).expect("it exists");
+    assert!(dual_write.contains(" 30 "), "{brief}");
 }
 
 #[test]

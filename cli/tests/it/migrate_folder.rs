@@ -13,7 +13,7 @@ use super::{Ran, has_word};
 const PREPARE: &str =
     "prepare m --properties brokers/* --zk-dump zk.json --voters 7@127.0.0.1:7,8@127.0.0.1:8,9@127.0.0.1:9";
 /// Commands that judge a cluster before its migration.
-const COMMANDS: [&str; 6] = ["prepare", "check", "status", "gate controllers", "dry-run", "brief"];
+const COMMANDS: [&str; 5] = ["prepare", "check", "status", "gate controllers", "dry-run"];
 const CHANGED: &str = "log.retention.hours=1\n";
 
 /// Two brokers with a replicated topic, as an export and a directory for each broker. No test connects to them.
@@ -158,14 +158,15 @@ fn every_command_reports_a_blocker_in_the_file_of_any_phase() {
         }
         assert!(team.read("m/brief.txt").contains("NOT READY"));
         team.append("waivers.toml", "[[waiver]]\nid = \"B30\"\nreason = \"accepted\"\n");
-        assert_eq!(team.run("check m --waivers waivers.toml").code, 0);
+        // The edit also makes the phases differ, which is an error.
+        assert_eq!(team.run("check m --waivers waivers.toml --fail-on blocker").code, 0);
     }
 }
 
 #[test]
 fn files_that_would_be_generated_are_judged_without_a_folder() {
     let team = Team::without_protocol_version();
-    for command in ["check", "brief"] {
+    for command in ["check", "dry-run"] {
         let ran =
             team.run(&format!("{command} --properties brokers/* --zk-dump zk.json --release 3.8.1 -o json"));
         assert!(ran.code == 3 && ran.stdout.contains("\"V01\""), "{}", ran.page());
@@ -298,7 +299,7 @@ fn moved_folder_keeps_its_inputs_and_needs_new_scripts() {
     team.run(&format!("{PREPARE} --waivers m/waivers.toml"));
     fs::rename(team.path("m"), team.path("moved")).expect("the folder can be renamed");
     let ran = team.run("check moved");
-    assert!(ran.code == 0 && ran.stderr.contains("out of date: plan.sh"), "{}", ran.page());
+    assert!(ran.code == 3 && ran.stderr.contains("out of date: plan.sh"), "{}", ran.page());
     assert_eq!(team.run("prepare moved").code, 0);
     assert!(!team.read("moved/plan.sh").contains(&format!("{}/m/", real_path(&team.path("")))));
 }
@@ -392,7 +393,7 @@ fn edit_of_one_phase_closes_the_gate() {
             page.lines().any(|row| row.contains("Found: ") && row.contains("B33")) && page.contains(file),
             "{page}"
         );
-        assert_eq!((team.run("prepare m").code, team.run("dry-run m").code), (3, 0));
+        assert_eq!((team.run("prepare m").code, team.run("dry-run m").code), (3, 3));
     }
 }
 

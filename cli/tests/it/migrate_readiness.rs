@@ -39,7 +39,7 @@ impl Offline {
         Self { directory, settings_file }
     }
 
-    fn with_image(image: &str) -> Self {
+    pub(super) fn with_image(image: &str) -> Self {
         let variables = "KAFKA_BROKER_ID: 1, KAFKA_ZOOKEEPER_CONNECT: 'zk:2181', KAFKA_LOG_DIRS: /data, \
             KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://north:9092'";
         Self::with(
@@ -124,7 +124,7 @@ fn release_comes_from_the_option_before_the_image() {
 }
 
 #[test]
-fn only_a_known_image_gets_overrides_and_a_checked_deployment() {
+fn only_a_known_image_gets_compose_files_and_a_checked_deployment() {
     for (image, deployment) in [("confluentinc/cp-kafka:7.9.2", "compose"), ("apache/kafka:3.9.2", "unknown")]
     {
         let cluster = Offline::with_image(image);
@@ -170,7 +170,7 @@ fn controller_must_not_share_a_file_or_a_service_with_the_broker_on_its_host() {
 #[test]
 fn hosts_come_from_zookeeper_and_invented_ones_are_never_ready() {
     let item = Offline::with("server.properties", BROKER).prepare(&["--release=3.9.2"]);
-    assert_eq!(item["voters"], "3001@north:9093,3002@north:9094,3003@north:9095");
+    assert_eq!(item["voters"], "3001@north:9093");
 
     let containers = Offline::with_image("apache/kafka:3.9.2");
     assert_eq!(containers.prepare(&[])["obstacle"], "unknown_hosts");
@@ -255,13 +255,11 @@ fn ready_cluster_with_older_protocol_gets_no_upgrade_route() {
 }
 
 #[test]
-fn watch_and_rollback_plan_take_the_folder() {
+fn rollback_plan_takes_the_folder() {
     let cluster = Offline::with("server.properties", BROKER);
     cluster.prepare(&[VOTERS, "--release=3.9.2"]);
     let folder = cluster.path("m");
 
-    let watch = kr(&["migrate", "watch", &folder, "--for=1ms"]);
-    assert!(watch.code == 0 && watch.stdout.contains("phase"), "{}", watch.page());
     let plan = kr(&["migrate", "rollback", "plan", &folder, "--from=dual-write"]);
     assert!(plan.code == 0 && plan.stdout.contains("3003"), "{}", plan.page());
 }

@@ -32,44 +32,24 @@ fn script(directory: &Path, line: &str) -> String {
 }
 
 #[test]
-fn folders_of_release_0_1_exist_beside_the_new_ones() {
+fn folders_of_release_0_1_are_read() {
     let cluster = cluster();
     let (directory, out) = (cluster.path(), cluster.path().join("m"));
     migrate(directory, "config --out @/m");
     let folders = [
-        ("1-controllers", "B-controllers", "controller-7"),
-        ("2-migrate", "C-brokers", "broker-1"),
-        ("3-kraft", "F-dual-write", "broker-1"),
-        ("5-finalize", "G-final", "controller-7"),
-        ("rollback", "A-zookeeper", "broker-1"),
+        ("1-controllers", "B-controllers"),
+        ("2-migrate", "C-brokers"),
+        ("3-kraft", "F-dual-write"),
+        ("5-finalize", "G-final"),
+        ("rollback", "A-zookeeper"),
     ];
-    for (old, new, node) in folders {
-        let read =
-            |folder| fs::read(out.join(format!("{folder}/{node}.properties"))).expect("the file exists");
-        assert_eq!(read(old), read(new));
-    }
     assert!(script(directory, "plan").contains("m/F-dual-write/broker-1.properties"));
-    // A pattern that matches both names of a file reads it once.
-    let checked = kr(&[
-        "migrate",
-        "check",
-        "--only",
-        "F07",
-        "--properties",
-        &format!("{}/*ontrollers/*", out.display()),
-    ]);
-    assert!(
-        checked.stdout.contains("B-controllers") && !checked.stdout.contains("1-controllers"),
-        "{}",
-        checked.page()
-    );
 
-    for (old, new, _) in folders {
-        fs::remove_file(out.join(old)).expect("it is a link");
+    for (old, new) in folders {
         fs::rename(out.join(new), out.join(old)).expect("the folder can be renamed");
     }
     assert!(script(directory, "plan").contains("m/3-kraft/broker-1.properties"));
-    assert!(script(directory, "rollback plan --from kraft").contains("m/rollback/broker-1.properties"));
+    assert!(script(directory, "rollback plan --from dual-write").contains("m/rollback/broker-1.properties"));
 }
 
 #[test]
@@ -99,7 +79,7 @@ fn script_refers_to_credentials_and_contains_no_secret() {
     }
     let credentials = "--command-config @/client --controller-config @/client --zk-jaas @/jaas \
         --password-encoder-secret file:@/secret";
-    for command in ["plan --waivers @/waivers.toml", "rollback plan --from kraft"] {
+    for command in ["plan --waivers @/waivers.toml", "rollback plan --from dual-write"] {
         let script = script(cluster.path(), &format!("{command} {credentials}"));
         let value = |name: &str| script.lines().find(|line| line.starts_with(name)).unwrap_or_default();
         assert!(

@@ -116,8 +116,6 @@ fn phase_is_read_from_the_log_during_a_zookeeper_outage() {
     let ran = run(&["status", "--wait", "copy", "--timeout", "50ms", "--interval", "20ms"]);
     assert_eq!(ran.code, 3, "{}", ran.page());
     assert!(ran.stderr.contains("is in phase D copy, but cannot read ZooKeeper"), "{}", ran.page());
-    let ran = run(&["watch", "--for", "50ms", "--interval", "20ms"]);
-    assert!(ran.code == 0 && ran.stdout.contains("stuck O02: cannot read ZooKeeper"), "{}", ran.page());
     assert_eq!(run(&["gate", "finalize"]).code, 4);
 }
 
@@ -128,16 +126,6 @@ fn gate_is_closed_if_a_check_could_not_run() {
     for part in ["needs the metadata log", "NO-GO", "a rollback to ZooKeeper"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
     }
-}
-
-#[test]
-fn watch_starts_with_the_current_phase() {
-    let recorded = Recorded::of("phases", "phases");
-    let ran = recorded.kr(&["watch", "--for", "0s"], true);
-    assert!(ran.code == 0 && ran.stdout.contains("phase: G final"), "{}", ran.page());
-    let ran = recorded.kr(&["watch", "--for", "0s", "-o", "jsonl"], true);
-    let row: Value = serde_json::from_str(ran.stdout.lines().next().expect("a line")).expect("an object");
-    assert_eq!((&row["event"], &row["phase"]), (&"phase".into(), &"G".into()));
 }
 
 /// In Kafka 3.9, only the leading controller describes the quorum.
@@ -240,10 +228,8 @@ fn lasting_warning_is_printed_once_while_polling() {
         (seen.header.api_key == 55).then(|| respond(seen, refused.into()))
     });
     let source = ["--controllers", &cluster.bootstrap()[0], "--interval", "20ms"];
-    for verb in [&["status", "--wait", "hybrid", "--timeout", "1s"][..], &["watch", "--for", "1s"]] {
-        let ran = kr(&[&["migrate"], verb, &source].concat());
-        assert_eq!(ran.stderr.matches("the controllers report no leader").count(), 1, "{}", ran.page());
-    }
+    let ran = kr(&[&["migrate", "status", "--wait", "hybrid", "--timeout", "1s"][..], &source].concat());
+    assert_eq!(ran.stderr.matches("the controllers report no leader").count(), 1, "{}", ran.page());
 }
 
 #[test]

@@ -52,7 +52,7 @@ fn released_options_are_accepted() {
     root.build();
     let mut lost = Vec::new();
     let lines = entries(":");
-    assert!(lines.len() > 250, "only {} commands were read", lines.len());
+    assert!(lines.len() > 200, "only {} commands were read", lines.len());
     for (line, listed) in lines {
         let command = find(&root, line);
         let refused = options(listed).into_iter().filter(|option| !accepts(command, line, option));

@@ -5,11 +5,10 @@ use kr::parse::tree::{self, Leaf};
 use kr::syntax::vocabulary::{DELETE, OPTIONS, long_names};
 
 /// Options that look like another spelling of a word, but mean something else.
-const OTHER_MEANINGS: [(&str, &str); 5] = [
+const OTHER_MEANINGS: [(&str, &str); 4] = [
     ("perf", "partitions"),
     ("topic create", "partitions"),
     ("key partition", "partitions"),
-    ("migrate recovery", "partitions"),
     ("topic list", "count"),
 ];
 

@@ -83,13 +83,18 @@ pub struct ParseReleaseError(String);
 impl FromStr for Release {
     type Err = ParseReleaseError;
 
-    /// Parses `3.9.2`, with an optional vendor suffix: `3.9.2-ccs`.
+    /// Parses `3.9.2`, with an optional vendor suffix: `3.9.2-ccs`. Releases before 1.0 have a fourth number, which is dropped.
     fn from_str(text: &str) -> Result<Self, ParseReleaseError> {
         let digits = text.trim().split(['-', '_', ' ']).next().unwrap_or_default();
         let mut numbers = digits.split('.').map(|number| number.parse().ok());
         match (numbers.next(), numbers.next(), numbers.next(), numbers.next()) {
             (Some(Some(major)), Some(Some(minor)), Some(Some(patch)), None) => {
                 Ok(Self { major, minor, patch })
+            }
+            (Some(Some(0)), Some(Some(minor)), Some(Some(patch)), Some(Some(_)))
+                if numbers.next().is_none() =>
+            {
+                Ok(Self { major: 0, minor, patch })
             }
             _ => Err(ParseReleaseError(text.to_owned())),
         }

@@ -40,6 +40,11 @@ impl SettingsFile {
         Ok(file)
     }
 
+    /// Returns the Compose file, if it was read as one that has services.
+    pub fn compose_document(&self) -> Option<&ComposeDocument> {
+        Some(&self.services.as_ref()?.first()?.document)
+    }
+
     /// Returns the content as text. Bytes that are not UTF-8 are ISO 8859-1.
     ///
     /// # Errors

@@ -28,15 +28,6 @@ pub enum Error {
     /// The nodes did not start. Contains the last output of their script.
     #[error("cannot start the nodes of Kafka")]
     NotStarted(String),
-    /// The cluster did not reach the expected state.
-    #[error("{0}")]
-    Unhealthy(String),
-    /// A request failed.
-    #[error(transparent)]
-    Client(#[from] kr_client::Error),
-    /// The cluster of `kr dev` did not become ready.
-    #[error(transparent)]
-    DevCluster(#[from] kr_devcluster::UpError),
     /// Another operation failed.
     #[error("{message}")]
     Failed {

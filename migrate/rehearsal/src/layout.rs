@@ -1,6 +1,5 @@
 //! Directories, ports and shell scripts of Apache Kafka on one machine.
 
-use kr_migrate::config::{Files, Stage};
 use kr_text::shell::quoted;
 
 /// Address of every node.
@@ -82,26 +81,6 @@ pub(crate) fn start_with_zookeeper(brokers: &[i32], conditions: &str) -> String 
     let start = |id: &i32| format!("put broker-{id} - before/broker-{id}.properties\nstart broker-{id}\n");
     let nodes: String = brokers.iter().map(start).collect();
     format!("{PREAMBLE}start_zookeeper\n{nodes}wait_for_brokers {conditions}\n")
-}
-
-/// Returns the script that starts a new KRaft cluster with the files that nodes have at the end of a migration.
-pub(crate) fn start_with_kraft(files: &Files, cluster_id: &str) -> String {
-    let mut text = PREAMBLE.to_owned();
-    for file in files.files.iter().filter(|file| matches!(file.stage, Stage::Kraft | Stage::Finalize)) {
-        let role = if file.is_controller { "controller" } else { "broker" };
-        let node = format!("{role}-{}", file.id);
-        let path = file.path();
-        let version = &files.version;
-        text.push_str(&format!(
-            "put {node} - migration/{path}\nformat {node} - {cluster_id} {version}\nstart {node}\n"
-        ));
-    }
-    text + "wait_for_brokers --for quorum\n"
-}
-
-/// Returns the script that starts the node whose name is its argument.
-pub(crate) fn start_node() -> String {
-    format!("{PREAMBLE}start \"$1\"\n")
 }
 
 #[cfg(test)]

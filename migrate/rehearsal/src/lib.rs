@@ -1,5 +1,5 @@
-//! Runs a copy of a cluster on this machine: [`migration`] rehearses every phase with Apache Kafka, [`embedded`] prepares
-//! the result for `kr dev`, and [`recovery`] measures outages after a node is killed.
+//! Runs a copy of a cluster on this machine: [`migration`] rehearses every phase with Apache Kafka, and [`embedded`]
+//! prepares the result for `kr dev`.
 //!
 //! A copy never contacts the original. `stand_ins` replaces all addresses, Java gets no name server, and `isolation`
 //! adds a network namespace where that is possible. The files and scripts come from `kr_migrate`, which also judges the
@@ -13,7 +13,6 @@ mod layout;
 mod log_errors;
 pub mod migration;
 mod processes;
-pub mod recovery;
 mod stand_ins;
 
 pub use error::Error;

@@ -9,7 +9,6 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use kr_migrate::config::Files;
-use kr_migrate::runbook::link_old_folders;
 use kr_migrate::source::zk_files::write;
 use kr_migrate::tree::Tree;
 use kr_os::private_file::{ExistingFile, create_private_dir, open_private};
@@ -99,9 +98,7 @@ impl Directory {
     /// Writes the files of all phases.
     pub(crate) fn write_phase_files(&self, files: &Files) -> Result<(), Error> {
         let mut files = files.files.iter();
-        files
-            .try_for_each(|file| self.write(&format!("migration/{}", file.path()), file.properties.text()))?;
-        link_old_folders(&self.join("migration")).map_err(self.failed())
+        files.try_for_each(|file| self.write(&format!("migration/{}", file.path()), file.properties.text()))
     }
 
     /// Writes the settings and the data of ZooKeeper.
@@ -211,14 +208,6 @@ impl Processes {
         let began = Instant::now();
         let failure = self.failure_of(script, argument).await.map_err(self.directory.failed())?;
         Ok(StepResult { duration: began.elapsed(), failure })
-    }
-
-    /// Kills a node, such as `broker-1`, without a shutdown.
-    pub(crate) fn kill(&self, node: &str) -> Result<(), Error> {
-        self.directory.write(&format!("{node}/stopping"), "")?;
-        let killed = kr_text::file::read(&self.directory.join(node).join("pid"))
-            .and_then(|text| process::kill(text.trim().parse().map_err(|_| io::ErrorKind::InvalidData)?));
-        killed.map_err(Error::failed(format!("cannot kill {node}")))
     }
 
     async fn failure_of(&mut self, script: &str, argument: &str) -> io::Result<Option<String>> {

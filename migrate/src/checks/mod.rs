@@ -54,7 +54,8 @@ pub(crate) use mark::{MAX_IDLE_MS, Mark};
 pub use restarts::STOPPED_BY_RESTART;
 pub use software::ReleaseEvidence;
 pub(crate) use software::{Software, has_old_protocol};
-pub use verdict::{ABOUT_RELEASE, SOLVED_BY_ROUTE, Skipped, Verdict, version_in_use};
+pub use verdict::{ABOUT_RELEASE, SOLVED_BY_ROUTE, Skipped, Threshold, Verdict, version_in_use};
+pub use versions::FORMAT_ENDS;
 pub use waiver::Waiver;
 
 /// Groups of checks by their letter, in the order in which they are shown.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_kafka::acl::ResourceType;
 use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 
@@ -13,6 +14,7 @@ use crate::config::rights::{
     ALLOW_EVERYONE, ClusterAcls, SUPER_USERS, allows_everyone, broker_admits, has_authorizer, is_super_user,
     may_be_super_user, super_users,
 };
+use crate::folder::has_begun;
 use crate::timeline::Step::Controllers;
 
 use Severity::{Blocker, Error, Warning};
@@ -20,6 +22,7 @@ use Severity::{Blocker, Error, Warning};
 const NEEDS: &[Input] = &[Input::ControllerProperties];
 const DECLARE: &str = "specify the JAAS file with --jaas, make the keystore readable here, or add \
     kr.node.principal=User:NAME to the node's file; then generate the files again";
+const AUTHENTICATE_LATER: &str = "use mTLS or SASL on the controller listener, and then remove User:ANONYMOUS from the controllers' super.users";
 const MAP: &str = "add a rule for it to ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules, or end the rules \
     with DEFAULT";
 
@@ -68,15 +71,30 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         id: "S09",
-        severity: Warning,
+        severity: Blocker,
         title: "anonymous clients gain permissions: brokers forward their changes of topics and ACLs to the controllers",
-        fix: "use mTLS or SASL on the controller listener, or let only nodes reach listeners without authentication",
+        fix: "give the brokers an inter-broker listener with SASL or mTLS, and put its user into super.users; the controllers \
+            then authenticate in the same way, and clients can keep their listener",
         rule: Rule {
             step: Controllers,
             needs: NEEDS,
             reference: "KIP-590",
             judge: anonymous_super_user,
             problem: "Anonymous clients could change topics and ACLs, because the controllers trust them.",
+            sentence: "{evidence}",
+        },
+    },
+    Check {
+        id: "S14",
+        severity: Error,
+        title: "every client could delete every topic: KRaft also accepts the permission Delete on the cluster",
+        fix: "add ACLs on the cluster resource for the nodes, the administrators and the clients that need them",
+        rule: Rule {
+            step: Controllers,
+            needs: &[Input::ZooKeeper, Input::Properties],
+            reference: "ControllerApis.handleDeleteTopics",
+            judge: open_cluster,
+            problem: "With KRaft, every client could delete topics that ACLs protect today.",
             sentence: "{evidence}",
         },
     },
@@ -288,6 +306,20 @@ fn different_rights(facts: &Facts<'_>) -> Vec<Symptom> {
     differing(&nodes, SUPER_USERS).into_iter().chain(differing(facts.properties, ALLOW_EVERYONE)).collect()
 }
 
+fn open_cluster(facts: &Facts<'_>) -> Vec<Symptom> {
+    let model = facts.model();
+    let is_open =
+        facts.broker_files().any(|node| has_authorizer(node) && allows_everyone(node) == Some(true))
+            && ClusterAcls::of(model).is_some_and(|acls| acls.is_empty());
+    let protects_topics = model.acls.iter().any(|node| {
+        node.resource_type == ResourceType::Topic.to_wire()
+            && node.entries.as_ref().is_ok_and(|entries| !entries.bindings.is_empty())
+    });
+
+    let evidence = format!("the cluster resource has no ACL, and {ALLOW_EVERYONE} is true");
+    Vec::from_iter((is_open && protects_topics).then(|| Symptom::of(ALLOW_EVERYONE, evidence)))
+}
+
 fn anonymous_super_user(facts: &Facts<'_>) -> Vec<Symptom> {
     let nodes_where = |nodes: &mut dyn Iterator<Item = &Properties>, is_super| -> Vec<String> {
         let nodes =
@@ -300,8 +332,10 @@ fn anonymous_super_user(facts: &Facts<'_>) -> Vec<Symptom> {
         return Vec::new();
     }
 
-    vec![Symptom::of(
-        SUPER_USERS,
-        format!("{ANONYMOUS} is a super user on the controllers, but not on the brokers"),
-    )]
+    let evidence = format!("{ANONYMOUS} is a super user on the controllers, but not on the brokers");
+    // Stopping halfway would not take the permissions back.
+    let is_under_way =
+        facts.metadata_log.is_some() || has_begun(facts.sources, facts.zookeeper.map(|(_, model)| model));
+    let symptom = Symptom::of(SUPER_USERS, evidence);
+    vec![if is_under_way { symptom.at(Warning).with_fix(AUTHENTICATE_LATER) } else { symptom }]
 }

@@ -83,6 +83,8 @@ pub(crate) struct Software {
     pub(crate) line: Option<(u16, u16)>,
     /// Oldest `inter.broker.protocol.version` of the brokers in ZooKeeper mode.
     pub(crate) protocol: Option<String>,
+    /// Oldest release that an input names.
+    oldest: Option<Release>,
     /// True for Confluent Platform.
     pub(crate) is_confluent: bool,
 }
@@ -109,9 +111,22 @@ impl Software {
         let configured = facts.broker_files().filter_map(|file| file.get(PROTOCOL_VERSION));
         Self {
             line,
+            oldest: named().min(),
             protocol: oldest(reported.collect()).or_else(|| oldest(configured.collect())),
             is_confluent: named().any(|release| confluent::apache_release(release).is_some())
                 || facts.properties.iter().any(confluent::is_server),
+        }
+    }
+
+    /// Returns the protocol version of the release, as Kafka spells it. Before 1.0, it has three parts.
+    pub(crate) fn default_protocol(&self) -> Option<String> {
+        match self.line? {
+            (0, minor @ (9 | 11)) => Some(format!("0.{minor}.0")),
+            (0, _) => self
+                .oldest
+                .filter(|release| Some(release.line()) == self.line)
+                .map(|release| release.to_string()),
+            (major, minor) => Some(format!("{major}.{minor}")),
         }
     }
 

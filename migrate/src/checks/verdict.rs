@@ -57,6 +57,20 @@ pub struct Verdict {
     pub has_all_phases: bool,
 }
 
+/// Selection of the findings that make a command fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Threshold {
+    /// Lowest severity.
+    pub severity: Severity,
+    /// Last step whose findings count.
+    pub last_step: Step,
+}
+
+impl Threshold {
+    /// Findings for which a cluster is NOT READY.
+    pub const NOT_READY: Self = Self { severity: Severity::Error, last_step: Step::Finalize };
+}
+
 /// Identity of a finding that is the same in all phases.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Problem {
@@ -235,6 +249,11 @@ impl Verdict {
     /// Returns the open findings with at least this severity that matter up to and including a step.
     pub fn at_least(&self, severity: Severity, last: Step) -> impl Iterator<Item = &Finding> {
         self.open().filter(move |finding| finding.severity() >= severity && finding.check.rule.step <= last)
+    }
+
+    /// Returns the open findings that reach a threshold.
+    pub fn reaching(&self, threshold: Threshold) -> impl Iterator<Item = &Finding> {
+        self.at_least(threshold.severity, threshold.last_step)
     }
 
     /// Returns the open findings that block the migration up to and including a step.

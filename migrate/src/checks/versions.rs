@@ -7,7 +7,7 @@ use kr_kafka::finding::{Severity, Symptom};
 use kr_kafka::properties::Properties;
 use kr_kafka::release::Release;
 
-use super::{Check, Facts, Input, Rule, releases, some};
+use super::{Check, Facts, Input, Rule, Software, releases, some};
 use crate::source::kafka::{KafkaNode, Mode};
 use crate::source::log_facts::LogFacts;
 use crate::timeline::Step;
@@ -19,6 +19,9 @@ const LAST: Release = Release::new(3, 9, 0);
 const TOO_LOW: &str = "controllers migrate only with 3.6 to 3.9";
 /// Broker setting for the protocol version.
 const PROTOCOL: &str = "inter.broker.protocol.version";
+
+/// Number of the check for a message format that the upgrade before the migration ends.
+pub const FORMAT_ENDS: &str = "V14";
 
 pub(super) const CHECKS: &[Check] = &[
     Check {
@@ -74,6 +77,20 @@ pub(super) const CHECKS: &[Check] = &[
             reference: "KIP-724",
             judge: message_format,
             problem: "An old message format setting has no effect, and Kafka 4.0 no longer has it.",
+            sentence: "{subject} sets {evidence}",
+        },
+    },
+    Check {
+        id: FORMAT_ENDS,
+        severity: Severity::Warning,
+        title: "raising the protocol version ends an old message format",
+        fix: "first upgrade consumers that are older than Kafka 0.11: brokers must convert each record for them",
+        rule: Rule {
+            step: Step::Prepare,
+            needs: &[Input::ZooKeeperOrProperties],
+            reference: "KIP-724",
+            judge: format_in_use,
+            problem: "Raising the protocol version ends an old message format, which old consumers may need.",
             sentence: "{subject} sets {evidence}",
         },
     },
@@ -199,18 +216,36 @@ fn transactions(facts: &Facts<'_>) -> Vec<Symptom> {
     low.map(|level| Symptom::of(METADATA_VERSION, name(level))).into_iter().collect()
 }
 
+/// Returns true if the brokers still obey the settings for the message format.
+fn obeys_format(facts: &Facts<'_>) -> bool {
+    Software::of(facts).protocol_line().is_some_and(|line| line < (3, 0))
+}
+
 fn message_format(facts: &Facts<'_>) -> Vec<Symptom> {
+    if obeys_format(facts) { Vec::new() } else { format_settings(facts, |_| true) }
+}
+
+fn format_in_use(facts: &Facts<'_>) -> Vec<Symptom> {
+    let is_old = |version: &str| ["0.8", "0.9", "0.10"].iter().any(|line| version.trim().starts_with(line));
+    let found = if obeys_format(facts) { format_settings(facts, is_old) } else { Vec::new() };
+    found.into_iter().map(|symptom| Symptom { advice: None, ..symptom }).collect()
+}
+
+fn format_settings(facts: &Facts<'_>, is_selected: fn(&str) -> bool) -> Vec<Symptom> {
     let topics = facts.zookeeper.iter().flat_map(|(_, model)| &model.configs.topics);
     let topics = topics.filter_map(|(topic, config)| {
-        let version = config.as_ref().ok()?.get("message.format.version")?;
+        let version =
+            config.as_ref().ok()?.get("message.format.version").filter(|version| is_selected(version))?;
         let symptom = Symptom::of(topic, format!("message.format.version={version}"));
         let advice = "remove it with `kr topic config unset -b BROKER {subject} message.format.version`";
         Some(symptom.with_sentence("Topic {name} sets {evidence}").with_advice(advice))
     });
     let key = "log.message.format.version";
-    let nodes = facts
-        .properties
-        .iter()
-        .filter_map(|node| Some(Symptom::of(&node.name, format!("{key}={}", node.get(key)?))));
+    let nodes = facts.properties.iter().filter_map(|node| {
+        Some(Symptom::of(
+            &node.name,
+            format!("{key}={}", node.get(key).filter(|version| is_selected(version))?),
+        ))
+    });
     topics.chain(nodes).collect()
 }

@@ -54,6 +54,11 @@ impl<'a> NodeEnvironment<'a> {
         self.service.document.outer.contains_key(name)
     }
 
+    /// Returns true if an env file of the service has a variable that is unwanted, and that no entry can remove.
+    pub(super) fn must_drop_env_file(&self) -> bool {
+        self.fields().env_file.len() < self.service.env_files.len()
+    }
+
     /// Returns the fields for all wanted variables. They use the env files and references of the service.
     pub(super) fn fields(&self) -> EnvironmentFields {
         let is_removable = |name: &String| self.wanted.contains_key(name) || !self.is_set_outside(name);
@@ -78,6 +83,7 @@ impl<'a> NodeEnvironment<'a> {
     /// Returns the wanted variables that may contain a secret which the operator keeps out of the Compose file, and that
     /// no reference or env file of the service provides.
     pub(super) fn secrets(&self, is_new: bool) -> Variables {
+        let is_new = is_new || self.must_drop_env_file();
         let is_hidden = |name: &String| {
             let written = self.service.environment.get(name);
             written.is_none_or(|value| value.is_null() || value.to_string().replace("$$", "").contains('$'))

@@ -228,13 +228,18 @@ impl<'a> FileEditor<'a> {
             Value::Array(list) => list.retain(|item| !item.as_str().is_some_and(is_removed)),
             _ => return None,
         }
+        self.replace_field(service, field, &remaining)
+    }
+
+    /// Gives a field of a service a value that replaces all inherited ones.
+    pub(super) fn replace_field(&mut self, service: &str, field: &str, value: &Value) -> Option<()> {
         let node = self.node(service)?;
         let tag = if node.get("extends").is_some() { format!("{OVERRIDE} ") } else { String::new() };
         if let Some(own) = own_entry(node, field) {
             self.apply(yaml_edit::remove(&self.text, node, own)?)?;
         }
         self.apply(yaml_edit::append(&self.text, self.node(service)?, Some(field), &json!([]))?)?;
-        self.apply(yaml_edit::set(&self.text, self.node(service)?.get(field)?, &format!("{tag}{remaining}")))
+        self.apply(yaml_edit::set(&self.text, self.node(service)?.get(field)?, &format!("{tag}{value}")))
     }
 
     /// Deletes the first matching entry of a field, and the field if it has no other.

@@ -1,4 +1,4 @@
-//! Overrides and final files of projects with env files, references, anchors and `extends`.
+//! Files of the phases and final files of projects with env files, references, anchors and `extends`.
 
 use std::fs;
 
@@ -7,11 +7,11 @@ use kr_text::document::yaml_values;
 use kr_text::env_file::Variables;
 use kr_text::file::ReadError;
 use kr_text::settings_file::{Service, SettingsFile};
-use serde_json::{Value, json};
+use serde_json::json;
 use tempfile::TempDir;
 
 use super::tests::write_folder;
-use super::{ComposeProject, FinalFile};
+use super::{ComposeProject, EditedFile, READ_FILE, original_text, phase_file_path};
 use crate::config::Stage;
 
 const HEAD: &str = "services:
@@ -48,21 +48,35 @@ impl Prepared {
         Self { project: write_folder(&nodes, &directory.path().join("m")), directory }
     }
 
-    fn override_text(&self, stage: Stage) -> String {
-        self.project.override_file(stage, &self.directory.path().join("m")).unwrap()
+    /// Returns the file of a phase, which must need no edit by hand.
+    fn phase_text(&self, stage: Stage) -> String {
+        let file = self.project.phase_file(stage, &self.directory.path().join("m")).unwrap();
+        assert!(file.manual_edits.is_empty(), "{}", file.text);
+        file.text
     }
 
-    fn override_of(&self, stage: Stage, service: &str) -> Value {
-        yaml_values(&self.override_text(stage)).unwrap()[0]["services"][service].clone()
+    fn phase_service(&self, stage: Stage, name: &str) -> Option<Service> {
+        let services = self.project.document.services_with_text(&self.phase_text(stage)).unwrap();
+        services.into_iter().find(|service| service.name == name)
     }
 
-    fn final_file(&self) -> FinalFile {
+    /// Returns the original of the operator's file with this text; `None` for a conflict.
+    fn original_of(&self, text: &str) -> Option<String> {
+        let folder = self.directory.path().join("m");
+        for stage in Stage::ALL {
+            fs::write(folder.join(phase_file_path(stage)), self.phase_text(stage)).unwrap();
+        }
+        let services = self.project.document.services_with_text(text).unwrap();
+        original_text(&services[0].document, &folder).ok().map(Option::unwrap)
+    }
+
+    fn final_file(&self) -> EditedFile {
         self.project.final_file(&self.directory.path().join("m")).unwrap()
     }
 
     /// Returns a service of the final file, which must need no edit by hand.
     fn final_service(&self, name: &str) -> Service {
-        let FinalFile { text, manual_edits, .. } = self.final_file();
+        let EditedFile { text, manual_edits, .. } = self.final_file();
         assert!(manual_edits.is_empty(), "{text}");
         let services = self.project.document.services_with_text(&text).unwrap();
         services.into_iter().find(|service| service.name == name).unwrap()
@@ -70,28 +84,72 @@ impl Prepared {
 }
 
 #[test]
-fn override_has_only_the_variables_of_its_phase() {
+fn each_phase_has_its_nodes_and_a_rollback_the_original() {
     let compose = format!("{HEAD}    env_file: k.env\n    environment: {{KAFKA_OPTS: '$${{A}}'}}\n");
     let prepared = Prepared::new(&compose, &[("k.env", ENV_FILE)]);
+    let has =
+        |stage, service, name| Some(prepared.phase_service(stage, service)?.variables.contains_key(name));
 
-    let broker = prepared.override_of(Stage::Kraft, "kafka");
-
-    let environment = broker["environment"].as_object().unwrap();
-    assert_eq!(broker.as_object().unwrap().len(), 1, "{broker}");
-    assert_eq!(environment.get("KAFKA_ZOOKEEPER_CONNECT"), Some(&Value::Null));
-    assert!(
-        !environment.contains_key("KAFKA_OPTS") && !environment.contains_key("KAFKA_ADVERTISED_LISTENERS")
+    let flag = "KAFKA_ZOOKEEPER_METADATA_MIGRATION_ENABLE";
+    assert_eq!(
+        Stage::ALL.map(|stage| has(stage, "kafka", flag).unwrap()),
+        [false, true, false, false, false]
     );
-    assert_eq!(yaml_values(&prepared.override_text(Stage::Rollback)).unwrap(), [json!({"services": {}})]);
+    assert_eq!(
+        Stage::ALL.map(|stage| has(stage, "controller-3001", flag)),
+        [Some(true), Some(true), Some(true), Some(false), None]
+    );
+    assert_eq!(has(Stage::Kraft, "kafka", "KAFKA_ZOOKEEPER_CONNECT"), Some(false));
+    assert!(prepared.phase_service(Stage::Finalize, "zk").is_some());
+    assert_eq!(prepared.phase_text(Stage::Rollback), compose);
 }
 
 #[test]
-fn override_takes_an_edit_of_an_env_file() {
+fn phase_takes_an_edit_of_an_env_file() {
     let prepared = Prepared::new(&format!("{HEAD}{ENVIRONMENT}"), &[]);
     let path = prepared.directory.path().join("m/C-brokers/broker-1.env");
     fs::write(&path, kr_text::file::read(&path).unwrap() + "ADDED='a$b'\n").unwrap();
 
-    assert_eq!(prepared.override_of(Stage::Migrate, "kafka")["environment"]["ADDED"], "a$$b");
+    assert_eq!(prepared.phase_service(Stage::Migrate, "kafka").unwrap().variables["ADDED"], "a$b");
+}
+
+#[test]
+fn edit_during_the_migration_reaches_the_original_unless_it_concerns_a_controller_or_variables() {
+    let compose = format!("{HEAD}{ENVIRONMENT}  shop:\n    image: shop:1\n");
+    let prepared = Prepared::new(&compose, &[]);
+    let edits: [fn(&str) -> String; 4] = [
+        str::to_owned,
+        |text| format!("# mine\n{text}"),
+        |text| text.replace("shop:1", "shop:2").replace("  kafka:\n", "  kafka:\n    restart: always\n"),
+        |text| text.replace("services:\n", "services:\n  cache: {image: cache}\n"),
+    ];
+
+    for stage in [Stage::Controllers, Stage::Migrate, Stage::Kraft, Stage::Finalize] {
+        let text = prepared.phase_text(stage);
+        for edit in edits {
+            assert_eq!(prepared.original_of(&edit(&text)), Some(edit(&compose)), "{text}");
+        }
+        for line in ["  controller-3001:\n", "\nvolumes:"] {
+            let edited = text.replace(line, &line.replacen('\n', "\n    mem_limit: 1g\n", 1));
+            assert_eq!(prepared.original_of(&edited), None, "{edited}");
+        }
+        let with_heap =
+            text.replacen("    environment:\n", "    environment:\n      KAFKA_HEAP_OPTS: -Xmx4g\n", 1);
+        assert_eq!(prepared.original_of(&with_heap), None);
+    }
+}
+
+#[test]
+fn second_edit_is_compared_with_the_file_that_was_last_read() {
+    let compose = format!("volumes:\n  own:\n{HEAD}{ENVIRONMENT}  shop:\n    image: shop:1\n");
+    let first = |text: &str| text.replace("  kafka:\n", "  kafka:\n    restart: always\n");
+    let second = |text: &str| text.replace("shop:1", "shop:2").replace("\nservices:", "\n  more:\nservices:");
+    let installed = Prepared::new(&compose, &[]).phase_text(Stage::Kraft);
+
+    // The new files also give the controller the field of the first edit.
+    let prepared = Prepared::new(&first(&compose), &[]);
+    fs::write(prepared.directory.path().join("m").join(READ_FILE), first(&installed)).unwrap();
+    assert_eq!(prepared.original_of(&second(&first(&installed))), Some(second(&first(&compose))));
 }
 
 #[test]
@@ -99,15 +157,11 @@ fn variable_of_dot_env_is_removed_without_copying_the_others() {
     let dot_env = format!("{ENV_FILE}KAFKA_SSL_KEY_PASSWORD=hidden\n");
     let prepared = Prepared::new(&format!("{HEAD}    env_file: .env\n"), &[(".env", &dot_env)]);
 
-    let text = prepared.override_text(Stage::Finalize);
-    let last = prepared.final_file();
-
-    assert!(text.contains("env_file: !override []") && text.contains("${KAFKA_SSL_KEY_PASSWORD}"), "{text}");
-    assert!(
-        !text.contains("ZOOKEEPER") && !text.contains("hidden") && !last.text.contains("hidden"),
-        "{text}"
-    );
-    assert!(last.text.contains("# - delete KAFKA_ZOOKEEPER_CONNECT from .env"), "{}", last.text);
+    for text in [prepared.phase_text(Stage::Finalize), prepared.final_file().text] {
+        assert!(text.contains("${KAFKA_SSL_KEY_PASSWORD}"), "{text}");
+        assert!(!text.contains("ZOOKEEPER") && !text.contains("hidden"), "{text}");
+    }
+    assert_eq!(prepared.final_service("kafka").variables["KAFKA_SSL_KEY_PASSWORD"], "hidden");
 }
 
 #[test]
@@ -283,7 +337,7 @@ fn tool_loses_its_variable_for_zookeeper_only_if_it_names_the_brokers() {
         "environment: {BROKERS: 'kafka:9092', KAFKA_CLUSTERS_0_ZOOKEEPER: '-Xmx1g -Dzk=zk:2181'}",
         "environment: {BROKERS: 'kafka:9092', KAFKA_CLUSTERS_0_ZOOKEEPER: 'zk:2181'}\n    command: wait-for zk:2181",
     ] {
-        let FinalFile { text, manual_edits, .. } = prepared(fields).final_file();
+        let EditedFile { text, manual_edits, .. } = prepared(fields).final_file();
         assert!(manual_edits.len() == 1 && text.contains("zk:2181"), "{text}");
     }
 }

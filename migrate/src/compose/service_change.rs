@@ -44,6 +44,8 @@ pub(crate) struct ServiceChange {
     pub owner: String,
     /// Work that only the operator can do, before the restart.
     pub manual_work: Vec<String>,
+    /// True if a new container might start without the data.
+    pub may_lose_data: bool,
 }
 
 impl ServiceChange {
@@ -65,6 +67,12 @@ impl ServiceChange {
     /// Returns true if the new container can use the data only after a copy, or with another owner.
     pub(crate) fn touches_data(&self) -> bool {
         !self.moves.is_empty() || self.is_reowned && !self.lasting.is_empty()
+    }
+
+    /// Notes the advice for a service whose data is in an unknown or temporary place.
+    pub(crate) fn doubt_data(&mut self, advice: Option<String>) {
+        self.may_lose_data |= advice.is_some();
+        self.manual_work.extend(advice);
     }
 
     /// Returns each move with a name for its volume that the file does not use yet.

@@ -1,4 +1,4 @@
-//! Compose files of each known image: their checks, env files, overrides and final file.
+//! Compose files of each known image: their checks, env files, phases and final file.
 
 use std::fs;
 use std::path::Path;
@@ -193,7 +193,7 @@ fn one_controller_is_enough_only_for_one_broker() {
 }
 
 #[test]
-fn overrides_publish_the_controllers() {
+fn phases_publish_the_controllers() {
     let nodes = compose_nodes(CONFLUENT, "", "");
     let folder = tempfile::tempdir().unwrap();
     let project = write_folder(&nodes, folder.path());
@@ -202,8 +202,8 @@ fn overrides_publish_the_controllers() {
         "controller-3001:9094=127.0.0.1:9094,kafka:9092=127.0.0.1:19092,zk:2181=127.0.0.1:12181"
     );
 
-    let last = project.override_file(Stage::Finalize, folder.path()).unwrap();
-    assert!(last.contains("127.0.0.1:9094:9094") && last.contains("/F-dual-write/broker-1.env"), "{last}");
+    let last = project.phase_file(Stage::Finalize, folder.path()).unwrap().text;
+    assert!(last.contains("127.0.0.1:9094:9094"), "{last}");
 }
 
 #[test]

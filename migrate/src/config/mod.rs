@@ -73,12 +73,16 @@ pub enum Stage {
     /// Controllers that are ready to migrate.
     Controllers,
     /// Brokers in migration mode.
+    #[serde(rename = "brokers")]
     Migrate,
     /// Brokers in KRaft.
+    #[serde(rename = "dual-write")]
     Kraft,
     /// Controllers without ZooKeeper: the point of no return.
+    #[serde(rename = "final")]
     Finalize,
     /// Brokers in ZooKeeper mode again.
+    #[serde(rename = "zookeeper")]
     Rollback,
 }
 

@@ -108,7 +108,7 @@ fn propose_services(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec<V
     ids.zip(ports).take(count).map(|(id, port)| Voter { id, host: host(id), port }).collect()
 }
 
-/// Proposes three controllers on the brokers' machines, with unused ids and ports. Containers have no known machine.
+/// Proposes up to three controllers on the brokers' machines, with unused ids and ports. Containers have no known machine.
 pub(super) fn propose(brokers: &[&Properties], model: Option<&Model>, taken_ids: &BTreeSet<i32>) -> Proposal {
     if Deployment::from_nodes(brokers.iter().copied()) == Deployment::Compose {
         return Proposal { voters: propose_services(brokers, taken_ids), has_invented_hosts: false };
@@ -128,8 +128,10 @@ pub(super) fn propose(brokers: &[&Properties], model: Option<&Model>, taken_ids:
         }
     }
 
-    let ids: Vec<i32> = (FIRST_ID..).filter(|id| !taken_ids.contains(id)).take(PROPOSED).collect();
     let has_invented_hosts = hosts.is_empty();
+    // ZooKeeper shows that the only broker has no other machine.
+    let count = if model.is_some() && taken_ids.len() == 1 && !has_invented_hosts { 1 } else { PROPOSED };
+    let ids: Vec<i32> = (FIRST_ID..).filter(|id| !taken_ids.contains(id)).take(count).collect();
     if has_invented_hosts {
         hosts.extend(ids.iter().map(|id| format!("controller-{id}")));
     }

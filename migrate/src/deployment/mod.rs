@@ -103,11 +103,11 @@ pub(crate) fn unset_variable(node: &Properties) -> Option<String> {
     values.find_map(|value| service.document.unset_variable_in(value)).map(str::to_owned)
 }
 
-/// Returns the reason why no override can be written for a service of a Compose file.
+/// Returns the reason why the scripts cannot manage a service of a Compose file.
 pub(crate) fn unmanageable(node: &Properties) -> Option<Symptom> {
     let service = node.service()?;
     let reason = |evidence: String, fix| {
-        Some(Symptom::of(&node.name, format!("gets no overrides: {evidence}")).with_fix(fix))
+        Some(Symptom::of(&node.name, format!("cannot be managed by the scripts: {evidence}")).with_fix(fix))
     };
 
     if let Some(file) = &service.unmerged_file {

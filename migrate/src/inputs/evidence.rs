@@ -27,6 +27,10 @@ impl FromStr for GivenRelease {
         let exact = text.parse::<Release>();
         let is_patch_unknown = exact.is_err();
         let release = exact.or_else(|error| format!("{text}.0").parse::<Release>().ok().ok_or(error))?;
+        // 0.8 and 0.10 each stand for three protocol versions.
+        if is_patch_unknown && matches!(release.line(), (0, 8 | 10)) {
+            return text.parse::<Release>().map(|release| Self { release, is_patch_unknown });
+        }
         Ok(Self { release, is_patch_unknown })
     }
 }

@@ -20,8 +20,8 @@ use crate::config::{ConfigOptions, Files, JaasFiles, Voter, files};
 use crate::convert::Settings;
 use crate::deployment::Deployment;
 use crate::folder::{
-    Fingerprints, PhaseFile, brokers_without_files, changed_by_cluster, fingerprints, has_begun,
-    is_before_migration,
+    Fingerprints, PhaseFile, brokers_without_files, changed_by_cluster, file_without_phase, fingerprints,
+    has_begun, is_before_migration,
 };
 use crate::model::Model;
 use crate::phase::UpgradeState;
@@ -113,8 +113,8 @@ pub struct FolderInputs {
     pub voters: Vec<Voter>,
     /// Directory of the controllers' data, if the user specified it.
     pub controller_dir: Option<String>,
-    /// True if the folder has overrides for a Compose file.
-    pub has_overrides: bool,
+    /// True if the folder has the Compose files of the phases.
+    pub has_compose_files: bool,
 }
 
 impl FolderInputs {
@@ -150,9 +150,9 @@ impl Inputs {
         self.nodes.iter().filter_map(|node| Some(node.running.as_ref()?.file.clone())).collect()
     }
 
-    /// Returns the way in which the nodes run. The scripts of a folder without overrides do not use Compose.
+    /// Returns the way in which the nodes run. The scripts of a folder without Compose files do not use Compose.
     pub fn deployment(&self) -> Deployment {
-        if self.folder.as_ref().is_some_and(|folder| folder.has_overrides) {
+        if self.folder.as_ref().is_some_and(|folder| folder.has_compose_files) {
             Deployment::Compose
         } else {
             Deployment::from_nodes(&self.properties)
@@ -308,6 +308,7 @@ impl Inputs {
         let mut found = folder.outdated.clone();
         let Some(model) = self.model() else { return found };
         found.extend(brokers_without_files(model, &folder.files));
+        found.extend(file_without_phase(model, &folder.sources, &folder.path));
         if is_before_migration(model) && fingerprints(&folder.sources) == folder.source_fingerprints {
             found.extend(now.and_then(|now| changed_by_cluster(now, &folder.file_fingerprints)));
         }

@@ -44,6 +44,14 @@ impl Inputs {
         [in_zookeeper, self.nodes.len(), services.count()].into_iter().find(|count| *count > 0)
     }
 
+    /// Returns true if ZooKeeper has more brokers than the given files. For a folder, a check reports that.
+    pub fn lacks_broker_files(&self) -> bool {
+        let has_own_files = self.folder.is_none() && !self.has_live_properties && !self.has_begun();
+        has_own_files
+            && (1..self.model().map_or(0, |model| registered(model).len()))
+                .contains(&self.broker_file_count())
+    }
+
     fn broker_file_count(&self) -> usize {
         self.given_files().iter().filter(|node| node.is_broker()).count()
     }

@@ -1,15 +1,13 @@
 //! The answer to whether a migration can begin. READY needs facts: what is only assumed makes the answer UNKNOWN.
 
-use kr_kafka::finding::Severity;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Inputs;
-use crate::checks::{ABOUT_RELEASE, Input, ReleaseEvidence, Verdict};
+use crate::checks::{ABOUT_RELEASE, Input, ReleaseEvidence, Threshold, Verdict};
 use crate::config::Files;
 use crate::phase::Assessment;
 use crate::runbook::{Route, RoutePosition};
-use crate::timeline::Step;
 
 /// Answer to the question of whether the migration can begin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -33,7 +31,7 @@ pub enum Obstacle {
     Findings,
     /// ZooKeeper was not read completely.
     UnreadZookeeper,
-    /// The files of the brokers were not given.
+    /// The files of some or all brokers were not given.
     UnreadFiles,
     /// No input shows the release of Kafka.
     UnknownRelease,
@@ -46,7 +44,7 @@ pub enum Obstacle {
 impl Obstacle {
     /// Returns the obstacle of a cluster whose nodes get these files, or `None` if it is ready.
     pub fn of(inputs: &Inputs, verdict: &Verdict, route: &Route, files: Option<&Files>) -> Option<Self> {
-        let has_problems = verdict.at_least(Severity::Error, Step::Finalize).next().is_some();
+        let has_problems = verdict.reaching(Threshold::NOT_READY).next().is_some();
         if verdict.demands_upgrade() && route.position == RoutePosition::UpgradeToKafka3 {
             Some(Self::Upgrade)
         } else if has_problems {
@@ -55,7 +53,7 @@ impl Obstacle {
             None
         } else if verdict.lacks(Input::ZooKeeper) || !verdict.unread.is_empty() {
             Some(Self::UnreadZookeeper)
-        } else if verdict.lacks(Input::Properties) {
+        } else if verdict.lacks(Input::Properties) || inputs.lacks_broker_files() {
             Some(Self::UnreadFiles)
         } else if inputs.facts().release_evidence() == ReleaseEvidence::None {
             Some(Self::UnknownRelease)

@@ -12,7 +12,7 @@ use super::progress_checks::{
     SILENT_BROKERS, WRONG_PHASE,
 };
 use super::{Assessment, Facts, Goal, Request, Subject, Urgency, list, outage, wait};
-use crate::checks::{Input, MAX_IDLE_MS, NOT_COMPARED, closes_gate};
+use crate::checks::{Input, MAX_IDLE_MS, NOT_COMPARED, Threshold, closes_gate};
 use crate::source::kafka::Mode;
 use crate::source::log_facts::Migration;
 use crate::timeline::Step;
@@ -174,17 +174,20 @@ impl Situation<'_> {
     }
 
     pub(super) fn findings(&self) -> Condition {
-        let Request { goal, fail_on, .. } = self.request;
+        let default = Threshold { severity: Severity::Blocker, last_step: Step::Later };
+        let Threshold { severity: fail_on, last_step } =
+            self.request.threshold(self.facts).unwrap_or(default);
         let what = match fail_on {
             Severity::Blocker => "`kr migrate check` finds no blocker of this step",
+            Severity::Error => "`kr migrate check` finds no blocker and no error",
             _ => "`kr migrate check` finds nothing with the severity of --fail-on",
         };
         let condition = |holds, seen: String| Condition::new(OPEN_FINDINGS.id, what, holds, seen);
         let needs_zookeeper = || condition(None, "needs ZooKeeper".to_owned());
 
         let Some(verdict) = &self.facts.verdict else { return needs_zookeeper() };
-        let open = verdict.at_least(Severity::Information, goal.last_step().unwrap_or(Step::Later));
-        let open = open.filter(|finding| closes_gate(finding.check.id, finding.severity(), *fail_on));
+        let open = verdict.at_least(Severity::Information, last_step);
+        let open = open.filter(|finding| closes_gate(finding.check.id, finding.severity(), fail_on));
         let open = open.filter(|finding| !self.is_expected(finding.check.id));
         let open = list(open.map(|finding| format!("{} {}", finding.check.id, finding.symptom.subject)));
 

@@ -48,6 +48,16 @@ pub struct Facts {
     pub now_ms: i64,
 }
 
+impl Facts {
+    /// Returns true if a controller runs, or has left its traces in ZooKeeper.
+    pub(super) fn has_begun(&self) -> bool {
+        let is_controller =
+            |node: &Node| node.seen.as_ref().is_ok_and(|seen| seen.mode() == Mode::Controller);
+        self.nodes.iter().any(is_controller)
+            || self.zookeeper.as_ref().is_some_and(|zookeeper| zookeeper.migration.is_some())
+    }
+}
+
 /// State of ZooKeeper.
 #[derive(Clone, Debug, Default)]
 pub struct ZooKeeper {

@@ -8,6 +8,7 @@ use kr_kafka::finding::Severity;
 use super::conditions::{Condition, Situation};
 use super::progress_checks::{ALARM, NO_METADATA, OPEN_FINDINGS, WRONG_PHASE};
 use super::{Assessment, Facts, Subject, rollback};
+use crate::checks::Threshold;
 use crate::source::kafka::Mode;
 use crate::timeline::{Phase, Step};
 
@@ -45,7 +46,7 @@ impl Goal {
         Self::BackToZooKeeper,
     ];
 
-    /// Name of the subcommand of `kr migrate gate`.
+    /// Name of its gate.
     pub fn name(self) -> &'static str {
         match self {
             Self::Controllers => "controllers",
@@ -117,8 +118,8 @@ pub struct Request {
     pub goal: Goal,
     /// Node that is changed next; `None` for the beginning of the step.
     pub subject: Option<Subject>,
-    /// Findings with at least this severity close the gate.
-    pub fail_on: Severity,
+    /// Findings with at least this severity close the gate; `None` for the default.
+    pub fail_on: Option<Severity>,
     /// Nodes that a rollback leaves out as long as they do not answer.
     pub without: Vec<Subject>,
     /// True if the step may be taken although ZooKeeper lacks changes of the controllers.
@@ -128,7 +129,17 @@ pub struct Request {
 impl Request {
     /// Creates the question whether a step can begin.
     pub fn new(goal: Goal) -> Self {
-        Self { goal, subject: None, fail_on: Severity::Blocker, without: Vec::new(), is_unsafe: false }
+        Self { goal, subject: None, fail_on: None, without: Vec::new(), is_unsafe: false }
+    }
+
+    /// Returns the findings that close the gate, or `None` if none do. A migration begins only if the cluster is ready. Errors
+    /// also arise on the way, so later only blockers stop it.
+    pub fn threshold(&self, facts: &Facts) -> Option<Threshold> {
+        let default = match self.goal {
+            Goal::Controllers if !facts.has_begun() => Threshold::NOT_READY,
+            goal => Threshold { severity: Severity::Blocker, last_step: goal.last_step()? },
+        };
+        Some(Threshold { severity: self.fail_on.unwrap_or(default.severity), ..default })
     }
 }
 

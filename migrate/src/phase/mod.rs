@@ -3,8 +3,8 @@
 //!
 //! ```text
 //!  ZooKeeper ─┐
-//!  nodes ─────┼─► Facts ─► assess() ─► Assessment ─┬─► events(): changes since the last poll
-//!  quorum ────┤                                    └─► gate(): decision on the next change
+//!  nodes ─────┼─► Facts ─► assess() ─► Assessment ─► gate(): decision on the next change
+//!  quorum ────┤
 //!  log ───────┘
 //! ```
 //!
@@ -12,7 +12,6 @@
 
 mod conditions;
 mod detect;
-mod events;
 mod facts;
 mod gate;
 mod outage;
@@ -31,7 +30,6 @@ use crate::timeline::Phase;
 
 pub use conditions::Condition;
 pub use detect::DualWrite;
-pub use events::{MigrationEvent, events};
 pub use facts::{Facts, Health, Node, Quorum, UpgradeState, ZooKeeper};
 pub use gate::{Answer, Decision, Goal, IMPOSSIBLE_AFTERWARDS, Request, gate};
 pub use progress_checks::{PROGRESS_CHECKS, ProgressCheck, ProgressRule};

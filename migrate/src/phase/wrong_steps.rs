@@ -7,8 +7,8 @@ use super::progress_checks::{DUAL_WRITE_BEHIND, NO_METADATA, REFUSED, SILENT_BRO
 use super::{Assessment, Facts, Trouble, Urgency, list};
 use crate::timeline::Phase;
 
-const AFTER_FINAL: &str = "restart every broker that is in ZooKeeper mode in KRaft mode now: there is no way back; after a plain \
-    `docker compose up -d`, `plan.sh final-file` does that";
+const AFTER_FINAL: &str = "restart every broker that is in ZooKeeper mode in KRaft mode now: there is no way back; with \
+    Compose, `plan.sh final-file` does that";
 
 /// A broker in ZooKeeper mode elects itself as soon as `/controller` is missing, whatever the KRaft controllers do.
 pub(super) fn two_controllers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
@@ -64,8 +64,8 @@ pub(super) fn no_metadata(facts: &Facts, assessment: &Assessment) -> Option<Trou
     let reverted = list(reverted(facts));
     if !reverted.is_empty() {
         let what = format!(
-            "brokers {reverted} run with their settings from before the migration, so they serve no client; a plain \
-            `docker compose up -d` does that, and so does a tool that restores their files"
+            "brokers {reverted} run with their settings from before the migration, so they serve no client; \
+            `docker compose up -d` with an old file does that, and so does a tool that restores their files"
         );
         let remedy = match assessment.phase {
             Some(Phase::Final) => AFTER_FINAL,

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::error::FolderError;
 pub use self::options::{Input, OptionValues, split_node_id};
-use crate::compose::override_path;
+use crate::compose::phase_file_path;
 use crate::config::Stage;
 use crate::folder::{Fingerprints, PhaseFile, changed_sources, fingerprints};
 use crate::inputs::FolderInputs;
@@ -65,7 +65,7 @@ pub struct Stored {
     pub sources: Fingerprints,
     /// Fingerprints of the generated files as they were generated, by their path in the folder.
     pub files: Fingerprints,
-    /// Fingerprints of the env files from which the overrides were made, with the user's edits.
+    /// Fingerprints of the env files from which the Compose files were made, with the user's edits.
     #[serde(skip_serializing_if = "Fingerprints::is_empty")]
     pub applied: Fingerprints,
 }
@@ -107,7 +107,7 @@ impl OpenFolder {
             outdated: self.outdated.clone(),
             voters: stored.options.voters(),
             controller_dir: stored.options.get(Input::ControllerDir).first().cloned(),
-            has_overrides: self.folder.has_overrides(),
+            has_compose_files: self.folder.has_compose_files(),
         }
     }
 }
@@ -244,9 +244,9 @@ impl Folder {
             || replaced.any(|entry| is_node_file(&entry.file_name().to_string_lossy()))
     }
 
-    /// Returns true if the folder has overrides for a Compose file.
-    pub fn has_overrides(&self) -> bool {
-        self.stored.files.contains_key(&override_path(Stage::Controllers))
+    /// Returns true if the folder has the Compose files of the phases.
+    pub fn has_compose_files(&self) -> bool {
+        self.stored.files.contains_key(&phase_file_path(Stage::Controllers))
     }
 
     /// Returns the paths of the generated files of the nodes, relative to the folder.
@@ -255,7 +255,7 @@ impl Folder {
             let names = self.stored.files.keys();
             names
                 .filter(move |name| {
-                    Path::new(name).starts_with(stage.directory()) && **name != override_path(stage)
+                    Path::new(name).starts_with(stage.directory()) && **name != phase_file_path(stage)
                 })
                 .map(move |name| (stage, name))
         })

@@ -72,7 +72,7 @@ impl Folder {
         write(&file, format!("{HEADER}{}", text.map_err(failed("write", &file))?).as_bytes())
     }
 
-    /// Records the env files from which the overrides were just made. The override for a rollback uses none.
+    /// Records the env files from which the Compose files were just made. That for a rollback uses none.
     ///
     /// # Errors
     /// Fails if one cannot be read.
@@ -87,13 +87,13 @@ impl Folder {
         Ok(())
     }
 
-    /// Returns the env files that were edited after the overrides were made.
+    /// Returns the env files that were edited after the Compose files were made.
     pub(super) fn unapplied_files(&self) -> impl Iterator<Item = Symptom> {
         let edited = self.stored.applied.iter().filter(|(name, applied)| {
             !fingerprint_of(&self.path.join(name)).is_ok_and(|found| found.as_ref() == Some(*applied))
         });
         edited.map(|(name, _)| {
-            Symptom::of(name, "has changes that the overrides lack")
+            Symptom::of(name, "has changes that the Compose files lack")
                 .with_fix("run `kr migrate prepare` again")
         })
     }

@@ -31,7 +31,7 @@ pub struct Access {
     pub check_options: Vec<String>,
     /// Users, paths and services on the machines.
     pub machines: Machines,
-    /// Compose project, if the folder has overrides for it.
+    /// Compose project, if the folder has its files.
     pub compose: Option<ComposeProject>,
 }
 

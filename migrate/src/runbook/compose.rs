@@ -2,20 +2,8 @@
 
 use kr_text::shell::posix::operand;
 
-use super::{Cluster, Instruction, do_after, run};
-use crate::compose::{ComposeProject, override_path};
-use crate::config::Stage;
-
-impl Cluster<'_> {
-    /// Names the command that keeps the nodes in a phase.
-    pub(super) fn compose_command(&self, stage: Stage) -> Option<Instruction> {
-        let file = operand(&self.access.compose.as_ref()?.document.path.display().to_string());
-        let phase_file = operand(&format!("{}/{}", self.directory, override_path(stage)));
-        Some(do_after(format!(
-            "until the next step, run Compose only as `docker compose -f {file} -f {phase_file}`: your file alone has the old settings"
-        )))
-    }
-}
+use super::{Instruction, do_after, run};
+use crate::compose::ComposeProject;
 
 /// Returns the commands that put the final file in use, and then remove ZooKeeper unless something needs it.
 pub(super) fn apply_final_file(project: &ComposeProject) -> Vec<Instruction> {

@@ -39,7 +39,7 @@ pub use guide::GuideLine;
 pub use lost::{Lost, only_in_kraft};
 pub use machines::{ControllerPaths, Layout, Machines};
 pub use old_data::old_data;
-pub use old_folders::{has_only_old_folders, link_old_folders};
+pub use old_folders::has_only_old_folders;
 pub use plan::{estimated_minutes, plan};
 pub use playbook::playbook;
 pub use post::{CleanupStep, left, without_image_settings};
@@ -90,9 +90,8 @@ pub struct Instruction {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[schemars(rename = "RunbookStepRow")]
 pub struct Step {
-    /// Number of the step, or its letter in a rollback.
-    pub step: String,
-    /// Name of the step: the phase that it leads to, or a number in a rollback. Used as the argument of the script.
+    /// Argument of the script: the phase that the step leads to, `clean-up`, `final-file`, or a number in a rollback.
+    #[serde(rename = "phase")]
     pub name: String,
     /// Letter of the phase that the step leads to.
     #[serde(skip)]
@@ -120,10 +119,10 @@ pub struct Step {
 }
 
 impl Step {
-    /// Names that the script accepts. The first is shown, the last is that of release 0.1.
+    /// Names that the script accepts. The first is shown.
     fn names(&self) -> Vec<String> {
         let letter = self.letter.map(String::from);
-        [Some(self.name.clone()), letter, Some(self.step.clone())].into_iter().flatten().collect()
+        [self.name.clone()].into_iter().chain(letter).collect()
     }
 }
 
@@ -144,8 +143,6 @@ pub struct Runbook {
     pub steps: Vec<Step>,
     /// Name of the script that has these steps in a prepared folder.
     pub script_name: &'static str,
-    /// Steps of release 0.1 that are no longer listed, each with the command that the script runs for it.
-    pub former_steps: &'static [(&'static str, &'static str)],
 }
 
 /// Description of the cluster for the runbooks.

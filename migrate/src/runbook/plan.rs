@@ -73,7 +73,6 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         variables: cluster.variables(),
         steps,
         script_name: "plan.sh",
-        former_steps: &[("4", "gate finalize")],
     }
     .with_commands()
 }
@@ -94,10 +93,9 @@ fn copy_minutes(model: Option<&Model>) -> usize {
     model.map_or(0, |model| model.assignments().count()) / COPIED_PER_MINUTE + 1
 }
 
-/// A step that leads to a phase; `number` is its name in scripts of release 0.1.
-fn step(to: Phase, number: &str, title: &str, minutes: Option<usize>, actions: Vec<Instruction>) -> Step {
+/// A step that leads to a phase.
+fn step(to: Phase, title: &str, minutes: Option<usize>, actions: Vec<Instruction>) -> Step {
     Step {
-        step: number.to_owned(),
         name: to.name().to_owned(),
         letter: Some(to.letter()),
         label: to.to_string(),
@@ -173,7 +171,7 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
         run(TRY_ZOOKEEPER_SHELL),
     ]);
 
-    let signals = vec!["no blockers, and every replica in sync".to_owned()];
+    let signals = vec!["the verdict READY, and every replica in sync".to_owned()];
     let way_back = "not needed: nothing was changed".to_owned();
     let title = "Make your backups, and check the cluster";
     let work = "runs the checks and the dry run, and tests the access to each node. It changes nothing";
@@ -182,7 +180,7 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
         signals,
         gate: vec![WAIT_IN_SYNC.to_owned()],
         way_back,
-        ..step(Phase::ZooKeeper, "0", title, None, actions)
+        ..step(Phase::ZooKeeper, title, None, actions)
     }
 }
 
@@ -190,10 +188,16 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
     let id = cluster.model.and_then(|model| model.cluster_id.as_ref()?.as_ref().ok());
     let id = id.map_or_else(|| "\"$(cluster_id)\"".to_owned(), |id| quoted(id));
     let mut actions = vec![
-        cluster.compose_command(Stage::Controllers).unwrap_or_else(|| do_before(
-            "each controller needs a service, with the JAAS file of the brokers if they have one; a prepared folder has \
-        examples in services/",
-        )),
+        if cluster.access.compose.is_some() {
+            caution(
+                "each step replaces your Compose file by that of its phase, so `docker compose up -d` keeps working",
+            )
+        } else {
+            do_before(
+                "each controller needs a service, with the JAAS file of the brokers if they have one; a prepared folder has \
+                examples in services/",
+            )
+        },
         cluster.probe_all("require_access"),
         cluster.compare_brokers(),
     ];
@@ -212,7 +216,7 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
         ],
         gate: vec![phase(Phase::Controllers, 5)],
         way_back: way_back(cluster, "stop the controllers, delete /migration", Phase::Controllers),
-        ..step(Phase::Controllers, "1", "Set up the controllers", minutes, actions)
+        ..step(Phase::Controllers, "Set up the controllers", minutes, actions)
     }
 }
 
@@ -221,7 +225,6 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
     let title = "Restart brokers in migration mode, and copy the metadata";
     let mut actions = vec![run(TRY_ZOOKEEPER_SHELL), cluster.require_access(Goal::Brokers, Stage::Migrate)];
     actions.extend(cluster.roll(Goal::Brokers, Stage::Migrate));
-    actions.extend(cluster.compose_command(Stage::Migrate));
 
     let restarts = cluster.restarts("broker", Stage::Migrate);
     let work = format!("{restarts}. Then KRaft takes over; no leaders are elected during its copy");
@@ -235,7 +238,7 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
         ],
         gate: vec![phase(Phase::Hybrid, 30), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()],
         way_back: way_back(cluster, "possible, with a short time without a controller", Phase::Brokers),
-        ..step(Phase::Brokers, "2", title, minutes, actions)
+        ..step(Phase::Brokers, title, minutes, actions)
     }
 }
 
@@ -252,7 +255,6 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
         cluster.down_first(Goal::DualWrite, Stage::Kraft),
     ]);
     actions.extend(cluster.roll(Goal::DualWrite, Stage::Kraft));
-    actions.extend(cluster.compose_command(Stage::Kraft));
     let minutes = Some(cluster.roll_minutes());
 
     let work = format!("{}. ZooKeeper still receives every change", cluster.restarts("broker", Stage::Kraft));
@@ -265,7 +267,7 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
         ],
         gate: vec![phase(Phase::DualWrite, 5), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()],
         way_back: way_back(cluster, "possible, with two restarts of each broker", Phase::DualWrite),
-        ..step(Phase::DualWrite, "3", "Restart brokers in KRaft mode", minutes, actions)
+        ..step(Phase::DualWrite, "Restart brokers in KRaft mode", minutes, actions)
     }
 }
 
@@ -291,7 +293,6 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
     }
     // The script finds the active controller at run time, because the plan may be days old.
     actions.push(run(format!("active_last {}", cluster.nodes(Stage::Finalize))));
-    actions.extend(cluster.compose_command(Stage::Finalize));
     let minutes = Some(cluster.of(Stage::Finalize).count() * RESTART_MINUTES);
 
     let work =
@@ -305,26 +306,23 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
         ],
         gate: vec![phase(Phase::Final, 5), WAIT_IN_SYNC.to_owned()],
         way_back: "not possible: a backup of ZooKeeper does not contain later changes".to_owned(),
-        ..step(Phase::Final, "5", "End the migration mode of the controllers", minutes, actions)
+        ..step(Phase::Final, "End the migration mode of the controllers", minutes, actions)
     }
 }
 
 fn clean_up(cluster: &Cluster<'_>) -> Step {
     const NAME: &str = "clean-up";
-    let mut actions = vec![run(REQUIRE_ZOOKEEPER_SHELL)];
+    let nodes = [Stage::Finalize, Stage::Kraft].map(|stage| cluster.names_and_hosts(stage)).join(" ");
+    let mut actions = vec![run(format!("require_independent_units {nodes}")), run(REQUIRE_ZOOKEEPER_SHELL)];
     actions.extend(delete_znodes(Goal::CleanUp));
     let position = if cluster.access.compose.is_some() {
         let script = operand(&format!("{}/plan.sh", cluster.directory));
         actions.push(remark(format!(
-            "your Compose file has the old settings until you run `sh {script} {FINAL_FILE_STEP}`"
+            "your Compose file has ZooKeeper until you run `sh {script} {FINAL_FILE_STEP}`"
         )));
         "Then"
     } else {
-        actions.extend([
-            do_after("remove dependencies of the nodes on ZooKeeper, such as Requires=zookeeper.service"),
-            do_after("stop ZooKeeper if no one else uses it"),
-            list_remaining_work(cluster),
-        ]);
+        actions.extend([do_after("stop ZooKeeper if no one else uses it"), list_remaining_work(cluster)]);
         "Last"
     };
 
@@ -336,7 +334,7 @@ fn clean_up(cluster: &Cluster<'_>) -> Step {
         label: NAME.to_owned(),
         signals: vec!["no client connects to ZooKeeper any more".to_owned()],
         way_back: "none".to_owned(),
-        ..step(Phase::Final, "6", "Delete what the migration left in ZooKeeper", None, actions)
+        ..step(Phase::Final, "Delete what the migration left in ZooKeeper", None, actions)
     }
 }
 
@@ -359,7 +357,7 @@ fn final_file(cluster: &Cluster<'_>) -> Option<Step> {
         letter: None,
         label: FINAL_FILE_STEP.to_owned(),
         way_back: "none".to_owned(),
-        ..step(Phase::Final, "7", "Put the final Compose file in use", None, actions)
+        ..step(Phase::Final, "Put the final Compose file in use", None, actions)
     })
 }
 

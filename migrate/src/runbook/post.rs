@@ -19,7 +19,6 @@ use crate::model::Model;
 use crate::source::kafka::Mode;
 use crate::source::log_facts::{LogFacts, Migration};
 use crate::source::metadata_log::MetadataLog;
-use crate::timeline::Step;
 
 /// Settings that 4.0 removed, with their replacements.
 const REPLACED: [(&str, &str); 6] = [
@@ -77,12 +76,17 @@ pub fn left(facts: &Facts<'_>) -> Vec<CleanupStep> {
             symptom.fix.unwrap_or_default(),
         ));
     }
-    // Clients and Java, from the nodes' logs.
-    for check in all().filter(|check| check.rule.step == Step::Later && ["V08", "V10"].contains(&check.id)) {
+    // Clients and Java from the nodes' logs, and the permissions of anonymous clients.
+    for check in all().filter(|check| ["S09", "V08", "V10"].contains(&check.id)) {
         if let Answer::Checked(symptoms) = check.rule.run(facts) {
             let severity = |own: Option<Severity>| own.unwrap_or(check.severity);
             found.extend(symptoms.into_iter().map(|symptom| {
-                to_do(severity(symptom.severity), symptom.subject, symptom.evidence, check.fix)
+                to_do(
+                    severity(symptom.severity),
+                    symptom.subject,
+                    symptom.evidence,
+                    symptom.fix.unwrap_or(check.fix),
+                )
             }));
         }
     }

@@ -51,12 +51,10 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         }
         Stage::Kraft => vec![to_migration_mode(cluster), hand_over(cluster), to_zookeeper(cluster)],
     };
-    for ((step, letter), number) in steps.iter_mut().zip('a'..).zip(1..) {
+    for (step, number) in steps.iter_mut().zip(1..) {
         step.label = number.to_string();
         step.guide.position = number.to_string();
         step.name = number.to_string();
-        // Release 0.1 named the steps with letters, which now denote phases.
-        step.step = letter.to_string();
     }
     // The script of a folder always has all three steps.
     for (step, name) in steps.iter_mut().rev().zip(["3", "2", "1"]) {
@@ -83,7 +81,6 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         variables: cluster.variables(),
         steps,
         script_name: "rollback.sh",
-        former_steps: &[],
     }
     .with_commands())
 }
@@ -134,8 +131,10 @@ fn hand_over(cluster: &Cluster<'_>) -> Step {
         run(REQUIRE_ZOOKEEPER_SHELL),
         cluster.require_access(Goal::Handover, Stage::Controllers),
     ];
+    actions.extend(cluster.access.compose.as_ref().map(|_| run("require_rollback_file")));
     actions
         .extend(cluster.of(Stage::Controllers).map(|file| run(format!("take_down {}", cluster.node(file)))));
+    actions.extend(cluster.access.compose.as_ref().map(|_| run("remove_controllers")));
     actions.push(remark(
         "partitions elect no leaders under a controller with a lower epoch than theirs: /controller_epoch is increased if \
         necessary",

@@ -72,7 +72,7 @@ pub struct UpgradeStep {
     pub settings: Vec<String>,
     /// Lines to merge into a Compose file. They include the settings.
     pub compose_lines: Vec<String>,
-    /// Shell commands to run after the edits, in this order. Empty from the first step that moves data, which only the script does.
+    /// Shell commands to run after the edits, in this order. Empty from the first step that moves or endangers data.
     pub commands: Vec<String>,
     /// Step of `upgrade.sh` that makes the edits and the restarts; null if they are left to the operator.
     pub script_step: Option<&'static str>,
@@ -274,7 +274,8 @@ fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
 
     let mut steps = default_quotas(facts, software);
     if !settings.is_empty() {
-        let edit_files = step("set these lines in the files of the brokers, and do not restart them yet");
+        let edit_files =
+            step("pin the present behaviour in the files of the brokers, and do not restart them yet");
         steps.push(UpgradeStep { settings, ..edit_files });
     }
     steps
@@ -282,8 +283,11 @@ fn preparations(facts: &Facts<'_>, software: &Software) -> Vec<UpgradeStep> {
 
 /// Returns the protocol version that the brokers must keep during the upgrade.
 fn current_protocol(software: &Software) -> String {
-    let line = software.line.map(|(major, minor)| format!("{major}.{minor}"));
-    software.protocol.clone().or(line).unwrap_or_else(|| "CURRENT_VERSION".to_owned())
+    software
+        .protocol
+        .clone()
+        .or_else(|| software.default_protocol())
+        .unwrap_or_else(|| "CURRENT_VERSION".to_owned())
 }
 
 /// Returns the steps that replace the default quotas in the files, which Kafka 3.0 removed.

@@ -19,7 +19,6 @@ const CONNECTIONS: &str = include_str!("shell/connections.sh");
 const STEPS: &str = include_str!("shell/steps.sh");
 const LOCK: &str = include_str!("shell/lock.sh");
 const CHANGES: &str = include_str!("shell/changes.sh");
-const COMPATIBILITY: &str = include_str!("shell/compatibility.sh");
 const ENGINE: &str = include_str!("shell/engine.sh");
 const PROJECT: &str = include_str!("shell/project.sh");
 const UPGRADE: &str = include_str!("shell/upgrade.sh");
@@ -51,7 +50,6 @@ pub(super) fn definitions(variables: &Variables) -> String {
         without_lint_directives(STEPS),
         without_lint_directives(LOCK),
         without_lint_directives(CHANGES),
-        without_lint_directives(COMPATIBILITY),
         compose(variables) + OWN_FUNCTIONS,
     ];
     parts.join("\n")

@@ -94,9 +94,6 @@ pub fn script(runbook: &Runbook) -> String {
     for step in &runbook.steps {
         let _ = writeln!(text, "  {}) {} ;;", step.names().join("|"), function(step));
     }
-    for (name, command) in runbook.former_steps {
-        let _ = writeln!(text, "  {name}) {command} ;;");
-    }
     let names: Vec<&str> = runbook.steps.iter().map(|step| step.name.as_str()).collect();
     let _ = write!(
         text,

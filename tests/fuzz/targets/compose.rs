@@ -9,7 +9,7 @@ use std::path::Path;
 
 use kr_kafka::properties::Properties;
 use kr_migrate::checks::Facts;
-use kr_migrate::compose::ComposeProject;
+use kr_migrate::compose::{ComposeProject, EditedFile};
 use kr_migrate::config::{self, ConfigOptions, Stage};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
@@ -64,7 +64,7 @@ fn prepare(nodes: &[Properties], folder: &Path) -> Option<ComposeProject> {
 }
 
 fn check_project(project: &ComposeProject, services: &[Service], folder: &Path) {
-    if let Ok(text) = project.override_file(Stage::Kraft, folder) {
+    if let Ok(EditedFile { text, .. }) = project.phase_file(Stage::Kraft, folder) {
         tree::parse(&text).unwrap_or_else(|error| panic!("{error} in {text}"));
     }
 

@@ -6,6 +6,7 @@ use kr_kafka::finding::Severity;
 use kr_migrate::checks::{self, Description, Input, Verdict, describe};
 use kr_migrate::runbook::{Route, UpgradeStep};
 use kr_migrate::timeline::Step;
+use kr_text::list::first_few;
 
 use crate::output::TextStyle;
 use crate::output::answer::{Block, sentence};
@@ -42,6 +43,21 @@ pub(super) fn block_without_fix(description: &Description, is_detailed: bool) ->
     all.iter().take(shown).for_each(|observation| block.push_text(observation));
     if all.len() > shown {
         block.push_text(format!("Show {} more with -v.", all.len() - shown));
+    }
+    block
+}
+
+/// Returns the topics that restarts interrupt, with one line for each cause.
+pub(super) fn outage_block(description: &Description, verdict: &Verdict) -> Block {
+    const TOPICS_MAX: usize = 20;
+    let mut by_cause: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for finding in verdict.open().filter(|finding| finding.check.id == description.check) {
+        by_cause.entry(&finding.symptom.evidence).or_default().push(&finding.symptom.subject);
+    }
+
+    let mut block = Block::new("Warning", TextStyle::Warning, &description.problem, Some(description.check));
+    for (cause, topics) in by_cause {
+        block.push_text(format!("{} ({cause}).", first_few(topics, TOPICS_MAX)));
     }
     block
 }

@@ -1,11 +1,10 @@
-//! `kr migrate brief`: one page for the people who decide about a migration. The page has no check numbers and no
-//! commands; the JSON document has both.
+//! The brief of a prepared folder: one page for the people who decide about a migration, without check numbers or commands.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{self, Finding, Input, STOPPED_BY_RESTART, Verdict};
+use kr_migrate::checks::{Finding, Input, STOPPED_BY_RESTART, Verdict};
 use kr_migrate::deployment::Deployment;
 use kr_migrate::inputs::{Inputs, Obstacle, Readiness};
 use kr_migrate::model::Model;
@@ -13,26 +12,7 @@ use kr_migrate::runbook::{self, Runbook};
 use kr_migrate::timeline::{Phase as MigrationPhase, Step};
 use kr_text::list::first_lines;
 
-use super::evidence::one_log_at_a_time;
-use super::finding::SkippedChecks;
-use super::folder::without_folder;
-use super::inputs::InputArgs;
-use super::plan::Planner;
-use super::runbook::RunbookArgs;
 use crate::commands::prelude::*;
-
-declare!("migrate brief", selects: Migration, needs: []);
-
-const HELP: &str =
-    "The cluster is READY if its release and hosts are known, ZooKeeper and the files of the brokers were read, and `kr migrate check` finds no blocker and
-no error in them or in the files that are derived from them. Durations are estimates. With --logs, they are based on
-restarts of the brokers that the logs contain.
-
-Examples:
-  kr migrate brief migration
-  kr migrate brief --properties 'brokers/*/server.properties' --zookeeper zk1:2181 --logs 'logs/server.log*'
-
-Exit code 3 means that a problem must be solved first, or that too little was read to decide.";
 
 /// Steps of a migration as the page shows them: the phase, the work, and the way back.
 const STEPS: [(MigrationPhase, &str, &str); 4] = [
@@ -42,46 +22,21 @@ const STEPS: [(MigrationPhase, &str, &str); 4] = [
     (MigrationPhase::Final, "4. Disconnect ZooKeeper, some days later", "none"),
 ];
 
-/// Maximum number of topics that the page names. The JSON document has all.
+/// Maximum number of topics that the page names.
 const NAMED_TOPICS: usize = 50;
 
-/// Arguments of `kr migrate brief`.
-#[derive(Debug, Args)]
-#[command(after_help = HELP, mut_arg("logs", one_log_at_a_time), mut_arg("files", without_folder))]
-pub struct BriefArgs {
-    #[command(flatten)]
-    pub(super) inputs: InputArgs,
-    #[command(flatten)]
-    pub(super) runbook: RunbookArgs,
-}
-
-/// A phase of the migration.
-#[derive(Debug, Serialize, JsonSchema)]
-struct Phase {
-    /// Its letter and name.
-    phase: String,
-    title: String,
-    /// Estimated duration; null if it depends on the operator.
-    minutes: Option<usize>,
-    /// Rollback from this phase.
-    way_back: String,
-}
-
 /// Findings of a check.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug)]
 struct Risk {
-    check: &'static str,
     /// Highest severity of the findings.
     severity: Severity,
     title: &'static str,
-    /// Suggested fix.
-    fix: &'static str,
     /// Number of affected objects.
     count: usize,
 }
 
 /// Topic that is not available during the restart of a broker.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug)]
 struct StoppedTopic {
     topic: String,
     /// Its replicas, and the effect of a restart.
@@ -89,7 +44,7 @@ struct StoppedTopic {
 }
 
 /// Size of a cluster.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug)]
 struct ClusterSize {
     /// Brokers that run or hold replicas.
     brokers: usize,
@@ -98,27 +53,24 @@ struct ClusterSize {
 }
 
 /// One-page summary of a migration.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug)]
 pub(super) struct Brief {
-    /// Id of the cluster; null if it is unknown.
+    /// Id of the cluster; absent if it is unknown.
     cluster_id: Option<String>,
-    /// Origin of the ZooKeeper data; null if it was not read.
+    /// Origin of the ZooKeeper data; absent if it was not read.
     source: Option<String>,
     /// Day of the summary, in UTC.
     date: String,
-    /// Day on which the ZooKeeper data was exported; null unless it comes from an export.
+    /// Day on which the ZooKeeper data was exported; absent unless it comes from an export.
     exported: Option<String>,
-    /// Size of the cluster; null if ZooKeeper was not read.
+    /// Size of the cluster; absent if ZooKeeper was not read.
     size: Option<ClusterSize>,
     verdict: Readiness,
-    /// True if the verdict is `ready`.
-    is_ready: bool,
-    /// Estimated duration of all phases, without the time between them; 0 if the phases are unknown.
+    /// Estimated duration of all phases, without the time between them.
     minutes: usize,
     /// True if the duration is based on measured restarts.
     is_measured: bool,
-    /// Phases of the plan; empty if it cannot be made.
-    phases: Vec<Phase>,
+    phases: Vec<runbook::Step>,
     /// Problems that must be solved first.
     blockers: Vec<Risk>,
     /// Problems that the migration can cause. Errors among them must be solved first, too.
@@ -127,11 +79,9 @@ pub(super) struct Brief {
     accepted: Vec<Risk>,
     /// Topics that are offline or reject writes while a broker restarts.
     stopped_topics: Vec<StoppedTopic>,
-    /// Checks whose input was not given.
-    skipped: Vec<SkippedChecks>,
     /// Parts of the cluster that were not examined.
     not_examined: BTreeSet<&'static str>,
-    /// Main reason for the verdict; null if it is `ready`.
+    /// Main reason for the verdict; absent if it is `ready`.
     obstacle: Option<Obstacle>,
     deployment: Deployment,
 }
@@ -141,12 +91,10 @@ impl Brief {
     pub(super) fn of(
         inputs: &Inputs,
         verdict: &Verdict,
-        runbook: Option<Runbook>,
+        runbook: Runbook,
         obstacle: Option<Obstacle>,
     ) -> Self {
-        let is_measured = runbook.as_ref().is_some_and(|runbook| runbook.is_measured);
-        let phases: Vec<Phase> =
-            runbook.into_iter().flat_map(|runbook| runbook.steps).map(Phase::from).collect();
+        let Runbook { is_measured, steps: phases, .. } = runbook;
         // Findings that only apply after the migration do not count against it.
         let open = || verdict.at_least(Severity::Warning, Step::Finalize);
         let waived = verdict.findings.iter().filter(|finding| finding.waived.is_some());
@@ -163,7 +111,6 @@ impl Brief {
             exported: exported.map(day),
             size: inputs.model().map(ClusterSize::of),
             verdict: readiness,
-            is_ready: readiness == Readiness::Ready,
             minutes: phases.iter().filter_map(|phase| phase.minutes).sum(),
             is_measured,
             phases,
@@ -171,7 +118,6 @@ impl Brief {
             risks: risks(open().filter(|finding| finding.severity() < Severity::Blocker)),
             accepted: risks(waived.filter(|finding| finding.severity() >= Severity::Error)),
             stopped_topics: stopped_topics(verdict),
-            skipped: SkippedChecks::of(verdict, Step::Finalize),
             not_examined: not_examined(verdict),
             obstacle,
             deployment: inputs.deployment(),
@@ -256,35 +202,12 @@ impl Brief {
     }
 
     fn duration(&self) -> String {
-        if self.phases.is_empty() {
-            return "unknown".to_owned();
-        }
         let basis = if self.is_measured { "based on measured restarts" } else { "an estimate" };
         format!("{} of work ({basis}), and some days of observation", counted(self.minutes, "minute"))
     }
 
     fn minutes_of(&self, phase: MigrationPhase) -> Option<usize> {
-        self.phases.iter().find(|row| row.phase == phase.to_string())?.minutes
-    }
-}
-
-impl Item for Brief {
-    const KIND: &'static str = "kr.migrate.brief/v1";
-
-    fn write(items: &[Self], page: &mut Page) {
-        items.iter().for_each(|brief| brief.write_one(page));
-    }
-
-    fn name(&self) -> String {
-        if self.is_ready { "ready" } else { "not-ready" }.to_owned()
-    }
-}
-
-published!(Brief, "migrate brief");
-
-impl From<runbook::Step> for Phase {
-    fn from(step: runbook::Step) -> Self {
-        Self { phase: step.label, title: step.title, minutes: step.minutes, way_back: step.way_back }
+        self.phases.iter().find(|row| row.name == phase.name())?.minutes
     }
 }
 
@@ -303,26 +226,6 @@ impl ClusterSize {
         ]
         .join(", ")
     }
-}
-
-/// Runs `kr migrate brief`.
-pub async fn run(args: &BriefArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let inputs = args.inputs.read(context).await?;
-    let planner = Planner::derive(&args.inputs, &args.runbook, &inputs, context).await;
-    let derived = planner.as_ref().ok().map(|planner| &planner.files);
-    let verdict = inputs.verdict_of(&checks::all().collect::<Vec<_>>(), derived);
-    let obstacle = Obstacle::of(&inputs, &verdict, &inputs.route(), derived);
-
-    let runbook = match planner {
-        Ok(planner) => Some(planner.plan(&inputs, &verdict)),
-        // The page gives the reason why there is no plan yet.
-        Err(_) if inputs.properties.is_empty() || verdict.blockers(Step::Finalize).next().is_some() => None,
-        Err(error) => return Err(error),
-    };
-    let brief = Brief::of(&inputs, &verdict, runbook, obstacle);
-    let is_ready = brief.is_ready;
-    let exit = context.show(&Report::of(vec![brief]))?;
-    Ok(if is_ready { exit } else { Exit::CONDITION })
 }
 
 fn day(time: Timestamp) -> String {
@@ -345,7 +248,7 @@ fn risks<'a>(findings: impl Iterator<Item = &'a Finding>) -> Vec<Risk> {
     for finding in findings {
         let check = finding.check;
         let severity = finding.severity();
-        let new = Risk { check: check.id, severity, title: check.title, fix: finding.fix(), count: 0 };
+        let new = Risk { severity, title: check.title, count: 0 };
         let risk = risks.entry(check.id).or_insert(new);
         risk.severity = risk.severity.max(severity);
         risk.count += 1;

@@ -1,7 +1,7 @@
 //! `kr migrate check`: runs checks for problems that would affect a migration.
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{self, Check};
+use kr_migrate::checks::{self, Check, Threshold};
 use kr_migrate::phase::PROGRESS_CHECKS;
 use kr_migrate::timeline::Step;
 
@@ -33,9 +33,9 @@ The file of --waivers lists accepted findings, each with a reason:
 
 Without --properties, the checks use the settings that the brokers of -b or -c report.
 With a folder, the checks judge the files of all phases. -v lists the notes, and the checks that were skipped for lack of input.
-dry-run, status, gate, brief, nightly, plan and rehearse take the same inputs and waivers.
+dry-run, status, gate, plan and rehearse take the same inputs and waivers.
 
-Exit code 3 means that a finding has at least the severity of --fail-on.";
+Exit code 3 means that the cluster is NOT READY, or that a finding has at least the severity of --fail-on.";
 
 /// Arguments of `kr migrate check`.
 #[derive(Debug, Args)]
@@ -49,9 +49,9 @@ pub struct CheckArgs {
     /// Use a built-in sample cluster in place of your own
     #[arg(long, help_heading = HEADING, conflicts_with_all = [folder::ARG, "list"])]
     pub(super) sample: bool,
-    /// Exit with code 3 if a finding has at least this severity
-    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "blocker")]
-    fail_on: Severity,
+    /// Exit with code 3 if a finding has at least this severity [default: error; blocker with --only]
+    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY")]
+    fail_on: Option<Severity>,
     /// Only run checks that matter up to this phase
     #[arg(long, value_enum, value_name = "PHASE")]
     phase: Option<Until>,
@@ -94,6 +94,14 @@ impl CheckArgs {
             && self.phase.is_none_or(|phase| step <= phase.into())
     }
 
+    /// Returns the findings that fail the command. Single checks give no verdict, and the scripts run them during a migration.
+    fn threshold(&self) -> Threshold {
+        let default = (!self.only.is_empty()).then_some(Severity::Blocker);
+        let requested =
+            self.fail_on.or(default).map(|severity| Threshold { severity, last_step: Step::Later });
+        requested.unwrap_or(Threshold::NOT_READY)
+    }
+
     fn selected(&self) -> impl Iterator<Item = &'static Check> {
         checks::all().filter(|check| self.selects(check.id, check.rule.step))
     }
@@ -116,12 +124,13 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         !args.only.is_empty() || args.phase.is_some_and(|phase| Step::Finalize <= phase.into());
     let verdict = inputs.verdict_of(&args.selected().collect::<Vec<_>>(), None);
 
-    report::write_checks(&args.report, args.selected(), &verdict, args.fail_on)?;
+    let threshold = args.threshold();
+    report::write_checks(&args.report, args.selected(), &verdict, threshold, None)?;
 
     let route = inputs.route();
     let mut question = Question::new(&inputs, &verdict, route.clone(), &args.inputs.folder.typed, context);
     question.shown_from =
-        if args.only.is_empty() { args.fail_on.min(Severity::Warning) } else { Severity::Information };
+        if args.only.is_empty() { threshold.severity.min(Severity::Warning) } else { Severity::Information };
     let selected = args.selected().count();
     let answer =
         if selected == checks::all().count() { question.answer() } else { question.partial_answer(selected) };
@@ -135,6 +144,6 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     }
 
-    let fails = verdict.at_least(args.fail_on, Step::Later).next().is_some();
+    let fails = verdict.reaching(threshold).next().is_some();
     Ok(if fails { Exit::CONDITION } else { exit })
 }

@@ -9,7 +9,6 @@ use kr_migrate::checks::{self, Facts, TEMPORARY_LOG, Verdict};
 use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, JaasFiles, Stage, Voter, files};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
-use kr_migrate::runbook::link_old_folders;
 use kr_migrate::secrets::Mask;
 use kr_migrate::timeline::Step;
 
@@ -33,7 +32,6 @@ The new directory contains the files with which nodes reach each phase:
   F-dual-write/broker-ID.properties        broker in KRaft mode
   G-final/controller-ID.properties         controller without ZooKeeper: no way back after this phase
   A-zookeeper/broker-ID.properties         broker back in ZooKeeper mode; from F-dual-write, go through C-brokers first
-The earlier names 1-controllers, 2-migrate, 3-kraft, 5-finalize and rollback are links to these folders.
 
 Specify ZooKeeper, so that the files get the dynamic configs that KRaft needs at startup. A controller is derived from the
 broker on its host, unless --properties includes a file for it. The files contain secrets and are readable only by you.
@@ -119,10 +117,8 @@ impl ChangedSetting {
 struct GeneratedConfig {
     /// Path below the new directory.
     file: String,
-    /// Name of the phase in release 0.1.
+    /// Phase that the node reaches with the file.
     phase: Stage,
-    /// Letter and name of the phase that the node reaches with the file.
-    reaches: String,
     /// The node's id.
     node: i32,
     /// Source file.
@@ -137,7 +133,6 @@ impl GeneratedConfig {
         Self {
             file: file.path(),
             phase: file.stage,
-            reaches: file.stage.phase().to_string(),
             node: file.id,
             from: file.base.clone(),
             changes: file.changes.iter().map(|change| ChangedSetting::of(change, mask)).collect(),
@@ -158,7 +153,7 @@ fn title(stage: Stage) -> &'static str {
 }
 
 impl Item for GeneratedConfig {
-    const KIND: &'static str = "kr.migrate.config/v1";
+    const KIND: &'static str = "kr.migrate.config/v2";
 
     fn write(items: &[Self], page: &mut Page) {
         for stage in Stage::ALL {
@@ -322,5 +317,5 @@ pub(super) fn write_files(directory: &Path, made: &Files) -> Result<(), CliError
         fs::create_dir_all(parent).map_err(failed(parent))?;
         write_private(&path, content).map_err(failed(&path))?;
     }
-    link_old_folders(directory).map_err(failed(directory))
+    Ok(())
 }

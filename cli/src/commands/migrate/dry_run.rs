@@ -5,9 +5,9 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{self, Verdict};
+use kr_migrate::checks::{self, Threshold, Verdict};
 use kr_migrate::convert::{Conversion, Outcome, convert};
-use kr_migrate::inputs::Inputs;
+use kr_migrate::inputs::{Inputs, Obstacle, Readiness};
 use kr_migrate::model::NodeProblem;
 use kr_migrate::runbook::Route;
 use kr_migrate::timeline::Step;
@@ -38,7 +38,7 @@ const EXAMPLES: &str = "Examples:
 Files in place of DIR count as --properties. Without ZooKeeper, only the files are checked: kr connects to no
 address that it finds in them. -v also shows the warnings, and every step of a long upgrade.
 
-Exit code 3 means that the migration would fail, 1 that ZooKeeper or some of its nodes were not read.";
+Exit code 3 means NOT READY, 1 that ZooKeeper or some of its nodes were not read.";
 
 /// Height of a small terminal. A longer answer shows only the outline of its route.
 const SCREEN_LINES: usize = 24;
@@ -84,7 +84,9 @@ enum End {
 /// Result of a simulated migration.
 #[derive(Debug, Serialize, JsonSchema)]
 struct DryRun {
-    /// Expected outcome.
+    /// Answer of the first line. `not_ready` is exit code 3.
+    verdict: Readiness,
+    /// Expected outcome of the copy.
     end: End,
     /// ZooKeeper node that stops the migration; null if there is none.
     stopped_by: Option<String>,
@@ -104,6 +106,8 @@ struct DryRun {
     zxid: i64,
     /// Problems that stop the migration, as `kr migrate check` reports them.
     blockers: Vec<Finding>,
+    /// Problems that do harm, although Kafka would migrate.
+    errors: Vec<Finding>,
     /// Checks whose input was not given.
     skipped: Vec<SkippedChecks>,
     /// True if the input is the sample cluster.
@@ -117,7 +121,7 @@ struct DryRun {
 impl DryRun {
     /// Summarizes a conversion. Even a complete one ends as blocked if a check blocks it, or as unknown if a node is unreadable.
     fn of(conversion: &Conversion, inputs: &Inputs, verdict: &Verdict, route: Route, zxid: i64) -> Self {
-        let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Kraft).collect();
+        let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Finalize).collect();
         let (end, stop) = match (&conversion.outcome, blockers.first()) {
             (Outcome::Complete, None) => match verdict.unread.first() {
                 None => (End::Complete, None),
@@ -134,6 +138,12 @@ impl DryRun {
 
         let record_types = conversion.counts();
         Self {
+            verdict: match end {
+                End::Complete | End::Unknown => {
+                    Obstacle::readiness(Obstacle::of(inputs, verdict, &route, None))
+                }
+                End::SyncFails | End::Waits | End::Aborts | End::Blocked => Readiness::NotReady,
+            },
             end,
             stopped_by: stop.as_ref().map(|stop| stop.path.clone()),
             why: stop.as_ref().map(|stop| stop.why.clone()),
@@ -144,6 +154,7 @@ impl DryRun {
             warnings: conversion.warnings.iter().cloned().collect(),
             zxid,
             blockers: blockers.into_iter().map(Finding::from).collect(),
+            errors: errors(verdict),
             skipped: SkippedChecks::of(verdict, Step::Kraft),
             is_sample: inputs.is_sample,
             has_zookeeper: true,
@@ -152,8 +163,8 @@ impl DryRun {
     }
 
     /// Summarizes the checks that need no ZooKeeper.
-    fn without_zookeeper(verdict: &Verdict, route: Route) -> Self {
-        let (end, stop) = match verdict.blockers(Step::Kraft).next() {
+    fn without_zookeeper(inputs: &Inputs, verdict: &Verdict, route: Route) -> Self {
+        let (end, stop) = match verdict.blockers(Step::Finalize).next() {
             Some(blocker) => (End::Blocked, as_problem(blocker)),
             None => {
                 let why = "was not read; the files have no blocker".to_owned();
@@ -161,7 +172,13 @@ impl DryRun {
             }
         };
 
+        let obstacle = Obstacle::of(inputs, verdict, &route, None);
         Self {
+            verdict: if inputs.has_only_kraft_nodes() {
+                Readiness::Unknown
+            } else {
+                Obstacle::readiness(obstacle)
+            },
             end,
             stopped_by: Some(stop.path),
             why: Some(stop.why),
@@ -171,7 +188,8 @@ impl DryRun {
             brokers: Vec::new(),
             warnings: Vec::new(),
             zxid: 0,
-            blockers: verdict.blockers(Step::Kraft).map(Finding::from).collect(),
+            blockers: verdict.blockers(Step::Finalize).map(Finding::from).collect(),
+            errors: errors(verdict),
             skipped: SkippedChecks::of(verdict, Step::Kraft),
             is_sample: false,
             has_zookeeper: false,
@@ -195,6 +213,12 @@ impl DryRun {
         page.table_or(&table, "no records");
     }
 
+    /// Returns the reason why Kafka would stop, if a waiver hides its finding.
+    fn hidden_stop(&self) -> Option<String> {
+        let stops = matches!(self.end, End::SyncFails | End::Waits | End::Aborts);
+        (stops && self.blockers.is_empty()).then(|| format!("NOT READY: the migration {}", self.sentence()))
+    }
+
     /// Describes the result.
     fn sentence(&self) -> String {
         let [path, why] = [&self.stopped_by, &self.why].map(|part| part.as_deref().unwrap_or_default());
@@ -210,6 +234,11 @@ impl DryRun {
     }
 }
 
+fn errors(verdict: &Verdict) -> Vec<Finding> {
+    let problems = verdict.reaching(Threshold::NOT_READY);
+    problems.filter(|finding| finding.severity() == Severity::Error).map(Finding::from).collect()
+}
+
 fn as_problem(blocker: &checks::Finding) -> NodeProblem {
     let checks::Finding { check, symptom, .. } = blocker;
     let why = format!("{} ({}: {})", symptom.evidence, check.id, check.title);
@@ -217,7 +246,7 @@ fn as_problem(blocker: &checks::Finding) -> NodeProblem {
 }
 
 impl Item for DryRun {
-    const KIND: &'static str = "kr.migrate.dry-run/v1";
+    const KIND: &'static str = "kr.migrate.dry-run/v2";
 
     fn write(items: &[Self], page: &mut Page) {
         for run in items {
@@ -246,13 +275,19 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
     let route = inputs.route();
 
     let (run, conversion) = if has_only_files {
-        (DryRun::without_zookeeper(&verdict, route), None)
+        (DryRun::without_zookeeper(&inputs, &verdict, route), None)
     } else {
         let (source, model) = require_zookeeper(&inputs)?;
         let conversion = convert(model, &inputs.settings);
         (DryRun::of(&conversion, &inputs, &verdict, route, source.zxid), Some(conversion))
     };
-    report::write_checks(&args.report, checks::all(), &verdict, Severity::Blocker)?;
+    report::write_checks(
+        &args.report,
+        checks::all(),
+        &verdict,
+        Threshold::NOT_READY,
+        run.hidden_stop().as_deref(),
+    )?;
 
     let mut question =
         Question::new(&inputs, &verdict, run.route.clone(), &args.inputs.folder.typed, context);
@@ -264,7 +299,7 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
         question.shorten_route(&mut answer, SCREEN_LINES);
     }
 
-    let end = run.end;
+    let (readiness, end) = (run.verdict, run.end);
     let exit = context.show_answer(&Report::of(vec![run]), &answer)?;
     note_assumptions(&inputs, context);
     if let Some((path, conversion)) = args.out.as_ref().zip(conversion) {
@@ -273,10 +308,10 @@ pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliEr
         write_named(path, |file| file.write_all(&conversion.checkpoint(&inputs.settings))).map_err(failed)?;
         context.status(format!("records written to {}", path.display()));
     }
-    Ok(match end {
-        End::Complete => exit,
-        End::Unknown => Exit::FAILED,
-        End::SyncFails | End::Waits | End::Aborts | End::Blocked => Exit::CONDITION,
+    Ok(match readiness {
+        Readiness::NotReady => Exit::CONDITION,
+        Readiness::Unknown if end != End::Complete => Exit::FAILED,
+        Readiness::Ready | Readiness::Unknown => exit,
     })
 }
 
@@ -284,9 +319,8 @@ fn answer(question: &Question<'_>, run: &DryRun, conversion: Option<&Conversion>
     if inputs.has_only_kraft_nodes() {
         return Answer::new(TextStyle::Plain, "Nothing to migrate: these nodes already use KRaft.");
     }
-    // A waiver can hide the finding, but Kafka would still stop.
-    if matches!(run.end, End::SyncFails | End::Waits | End::Aborts) && run.blockers.is_empty() {
-        let mut answer = Answer::new(TextStyle::Bad, format!("NOT READY: the migration {}", run.sentence()));
+    if let Some(stop) = run.hidden_stop() {
+        let mut answer = Answer::new(TextStyle::Bad, stop);
         answer.next = Some("repair that znode, and run this command again.".to_owned());
         return answer;
     }

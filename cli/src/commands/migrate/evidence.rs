@@ -100,11 +100,6 @@ impl EvidenceArgs {
     }
 }
 
-/// Makes `--logs` take one name or pattern at a time, which is its released form in `plan` and `brief`.
-pub(super) fn one_log_at_a_time(arg: clap::Arg) -> clap::Arg {
-    arg.num_args(1).value_name("FILE").help("server.log file of a node, or a pattern; may be repeated")
-}
-
 /// Reads the logs of nodes; `None` if none were named.
 ///
 /// Returns an error if a log cannot be read.

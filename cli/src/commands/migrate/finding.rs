@@ -16,7 +16,7 @@ const SHOWN: usize = 5;
 
 const NO_PROBLEMS: &str = "no problems found";
 
-/// Phase up to which checks matter, with the names of release 0.1.
+/// Phase up to which checks matter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Until {
     /// Software, health and backup
@@ -31,24 +31,16 @@ pub(super) enum Until {
     Final,
     /// After the migration
     Later,
-    /// Same as zookeeper
-    Prepare,
-    /// Same as brokers
-    Migrate,
-    /// Same as dual-write
-    Kraft,
-    /// Same as final
-    Finalize,
 }
 
 impl From<Until> for Step {
     fn from(until: Until) -> Self {
         match until {
-            Until::Zookeeper | Until::Prepare => Self::Prepare,
+            Until::Zookeeper => Self::Prepare,
             Until::Controllers => Self::Controllers,
-            Until::Brokers | Until::Migrate => Self::Migrate,
-            Until::DualWrite | Until::Kraft => Self::Kraft,
-            Until::Final | Until::Finalize => Self::Finalize,
+            Until::Brokers => Self::Migrate,
+            Until::DualWrite => Self::Kraft,
+            Until::Final => Self::Finalize,
             Until::Later => Self::Later,
         }
     }
@@ -60,10 +52,8 @@ pub(super) struct Finding {
     /// The check that found it.
     pub(super) check: &'static str,
     pub(super) severity: Severity,
-    /// Step before which the finding must be fixed.
-    pub(super) step: Step,
     /// Phase before which the finding must be fixed; `later` if it only applies after the migration.
-    pub(super) phase: &'static str,
+    pub(super) phase: Step,
     /// Title of the problem.
     pub(super) title: &'static str,
     /// Affected object.
@@ -84,8 +74,7 @@ impl From<&checks::Finding> for Finding {
         Self {
             check: check.id,
             severity: finding.severity(),
-            step: check.rule.step,
-            phase: check.rule.step.phase(),
+            phase: check.rule.step,
             title: check.title,
             subject: symptom.subject.clone(),
             evidence: symptom.evidence.clone(),
@@ -140,7 +129,7 @@ impl<'a> FindingRow<'a> {
 }
 
 impl Item for Finding {
-    const KIND: &'static str = "kr.migrate.check/v1";
+    const KIND: &'static str = "kr.migrate.check/v2";
 
     fn write(items: &[Self], page: &mut Page) {
         let rows = FindingRow::merge(items.iter().filter(|finding| finding.waived.is_none()));
@@ -159,7 +148,7 @@ impl Item for Finding {
             &[
                 ("CHECK", |row| Cell::text(row.first.check)),
                 ("SEVERITY", |row| severity_cell(row.first.severity, Severity::name)),
-                ("BEFORE", |row| Cell::text(row.first.phase)),
+                ("BEFORE", |row| Cell::text(row.first.phase.phase())),
                 ("WHERE", |row| Cell::text(row.subjects())),
                 ("SEEN", |row| Cell::text(&row.first.evidence)),
             ],
@@ -279,7 +268,8 @@ pub(super) fn note_skipped(verdict: &Verdict, context: &mut Context) {
 pub(super) struct MigrationCheckRow {
     check: &'static str,
     severity: Severity,
-    step: Step,
+    /// Phase before which its findings must be fixed.
+    phase: Step,
     title: &'static str,
     /// Input that the check needs.
     needs: Vec<&'static str>,
@@ -292,7 +282,7 @@ impl From<&Check> for MigrationCheckRow {
         Self {
             check: check.id,
             severity: check.severity,
-            step: check.rule.step,
+            phase: check.rule.step,
             title: check.title,
             needs: check.rule.needs.iter().map(|input| input.name()).collect(),
             fix: check.fix,
@@ -305,16 +295,16 @@ impl From<&ProgressCheck> for MigrationCheckRow {
     fn from(check: &ProgressCheck) -> Self {
         let ProgressCheck { id, severity, title, fix, rule: ProgressRule { step } } = *check;
         let needs = vec!["a running migration: `kr migrate status` or `kr migrate gate`"];
-        Self { check: id, severity, step, title, needs, fix, reference: "KIP-866" }
+        Self { check: id, severity, phase: step, title, needs, fix, reference: "KIP-866" }
     }
 }
 
 impl Item for MigrationCheckRow {
-    const KIND: &'static str = "kr.migrate.checks/v1";
+    const KIND: &'static str = "kr.migrate.checks/v2";
     const COLUMNS: Columns<Self> = &[
         ("CHECK", |row| Cell::text(row.check)),
         ("SEVERITY", |row| severity_cell(row.severity, Severity::name)),
-        ("BEFORE", |row| Cell::text(row.step.phase())),
+        ("BEFORE", |row| Cell::text(row.phase.phase())),
         ("WHAT|TITLE", |row| Cell::text(row.title)),
     ];
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::closes_gate;
+use kr_migrate::checks::{Threshold, closes_gate};
 use kr_migrate::phase::{
     self, Condition, Decision, Facts, Goal, IMPOSSIBLE_AFTERWARDS, Request, Subject, assess,
 };
@@ -20,18 +20,7 @@ use crate::commands::prelude::*;
 use crate::output::answer::{Answer, Block, sentence};
 use crate::output::severity::severity_parser;
 
-declare!(
-    "migrate gate controllers"
-        | "migrate gate brokers"
-        | "migrate gate dual-write"
-        | "migrate gate finalize"
-        | "migrate gate clean-up"
-        | "migrate gate rollback-hybrid"
-        | "migrate gate rollback-handover"
-        | "migrate gate rollback-zookeeper",
-    selects: Migration,
-    needs: []
-);
+declare!("migrate gate", selects: Migration, needs: []);
 
 const HELP: &str =
     "A condition that cannot be checked counts as failed. The check needs ZooKeeper, a broker and the controllers, and for
@@ -55,75 +44,39 @@ Examples:
 
 Exit code 0 means go or done, 3 means no-go.";
 
-/// Gates of a migration, named after the phase that they lead to.
-#[derive(Debug, Subcommand)]
-pub enum GateCommand {
-    /// Check whether the controllers can be started
-    ///
-    /// Run this before you start the KRaft controllers for the first time. That step leads to phase B, in which the
-    /// controllers wait for the brokers.
-    Controllers(GateArgs),
-    /// Check whether brokers can restart in migration mode
-    ///
-    /// Run this when the controllers are waiting for the brokers. The copy of the metadata starts after the last
-    /// broker has restarted in migration mode.
-    Brokers(GateArgs),
-    /// Check whether brokers can restart in KRaft mode
-    ///
-    /// Run this after the metadata has been copied. The restarts lead to phase F, in which all brokers use KRaft
-    /// and a rollback is still possible.
-    DualWrite(GateArgs),
-    /// Check whether it is safe to finalize the migration, after which there is no way back
-    ///
-    /// Run this before you restart the controllers without the migration flag. After that step, ZooKeeper receives
-    /// no more changes.
-    #[command(aliases = ["final", "finalise"])]
-    Finalize(GateArgs),
-    /// Check whether /controller and /migration can be deleted after the migration
-    ///
-    /// These two nodes remain in ZooKeeper after the migration is finalized. Run this before you delete them.
-    CleanUp(GateArgs),
-    /// Check whether KRaft brokers can go back to migration mode
-    ///
-    /// Run this before the first step of a rollback. That step is needed only for brokers that already run in KRaft
-    /// mode.
-    RollbackHybrid(GateArgs),
-    /// Check whether the controllers can stop, so that a broker takes over
-    ///
-    /// Run this before the second step of a rollback. That step stops the KRaft controllers and deletes /controller
-    /// and /migration in ZooKeeper.
-    RollbackHandover(GateArgs),
-    /// Check whether brokers can go back to ZooKeeper mode
-    ///
-    /// Run this before the last step of a rollback, when a broker is the controller again. That step restarts the
-    /// brokers without the migration settings.
-    RollbackZookeeper(GateArgs),
+/// Gates of a migration, named after their steps.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum GateName {
+    /// Before the controllers start for the first time
+    Controllers,
+    /// Before brokers restart in migration mode
+    Brokers,
+    /// Before brokers restart in KRaft mode
+    DualWrite,
+    /// Before the controllers leave the migration, after which there is no way back
+    #[value(alias = "final")]
+    Finalize,
+    /// Before /controller and /migration are deleted after the migration
+    CleanUp,
+    /// Before KRaft brokers go back to migration mode
+    RollbackHybrid,
+    /// Before the controllers stop, so that a broker takes over
+    RollbackHandover,
+    /// Before brokers go back to ZooKeeper mode
+    RollbackZookeeper,
 }
 
-impl GateCommand {
-    /// Returns the options that name the inputs.
-    pub(super) fn inputs(&mut self) -> &mut InputArgs {
-        let (Self::Controllers(args)
-        | Self::Brokers(args)
-        | Self::DualWrite(args)
-        | Self::Finalize(args)
-        | Self::CleanUp(args)
-        | Self::RollbackHybrid(args)
-        | Self::RollbackHandover(args)
-        | Self::RollbackZookeeper(args)) = self;
-        &mut args.inputs
-    }
-
-    fn parts(&self) -> (Goal, &GateArgs) {
-        match self {
-            Self::Controllers(args) => (Goal::Controllers, args),
-            Self::Brokers(args) => (Goal::Brokers, args),
-            Self::DualWrite(args) => (Goal::DualWrite, args),
-            Self::Finalize(args) => (Goal::Final, args),
-            Self::CleanUp(args) => (Goal::CleanUp, args),
-            Self::RollbackHybrid(args) => (Goal::BackToHybrid, args),
-            Self::RollbackHandover(args) => (Goal::Handover, args),
-            Self::RollbackZookeeper(args) => (Goal::BackToZooKeeper, args),
+impl From<GateName> for Goal {
+    fn from(gate: GateName) -> Self {
+        match gate {
+            GateName::Controllers => Self::Controllers,
+            GateName::Brokers => Self::Brokers,
+            GateName::DualWrite => Self::DualWrite,
+            GateName::Finalize => Self::Final,
+            GateName::CleanUp => Self::CleanUp,
+            GateName::RollbackHybrid => Self::BackToHybrid,
+            GateName::RollbackHandover => Self::Handover,
+            GateName::RollbackZookeeper => Self::BackToZooKeeper,
         }
     }
 }
@@ -132,11 +85,14 @@ impl GateCommand {
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub struct GateArgs {
+    /// Step to check
+    #[arg(value_enum, value_name = "GATE")]
+    gate: GateName,
     #[command(flatten)]
     pub(super) inputs: InputArgs,
-    /// Close the gate if a finding has at least this severity
-    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY", default_value = "blocker")]
-    fail_on: Severity,
+    /// Close the gate if a finding has at least this severity [default: error until the migration begins, then blocker]
+    #[arg(long, value_parser = severity_parser(), value_name = "SEVERITY")]
+    fail_on: Option<Severity>,
     /// Decide on one change of the step: broker-ID, controller-ID@HOST:PORT, /controller or /migration
     #[arg(long, value_name = "NAME", add = Names::NODES)]
     node: Option<Subject>,
@@ -150,7 +106,8 @@ pub struct GateArgs {
 
 impl GateArgs {
     /// Returns the question to the gate, or an error if an option does not apply to it.
-    fn request(&self, goal: Goal) -> Result<Request, CliError> {
+    fn request(&self) -> Result<Request, CliError> {
+        let goal = Goal::from(self.gate);
         let name = goal.name();
         let is_znode = |node: &Subject| matches!(node, Subject::ControllerNode | Subject::MigrationNode);
         if let Some(node) = self.node.as_ref().filter(|node| !goal.changes(node)) {
@@ -164,7 +121,7 @@ impl GateArgs {
                 "--unsafe applies only to dual-write, finalize and rollback-handover",
             ));
         }
-        if self.fail_on != Severity::Blocker && goal.last_step().is_none() {
+        if self.fail_on.is_some() && goal.last_step().is_none() {
             return Err(CliError::usage(format!(
                 "--fail-on does not apply to the gate {name}, which findings never block"
             )));
@@ -224,8 +181,10 @@ impl Gate {
             verdict,
         };
         // The results of the checks count up to the last step of the goal. Errors are listed even if they close no gate.
-        if let (Some(checks), Some(last_step)) = (&facts.verdict, goal.last_step()) {
-            let min_severity = request.fail_on.min(Severity::Error);
+        if let (Some(checks), Some(Threshold { severity, last_step })) =
+            (&facts.verdict, request.threshold(facts))
+        {
+            let min_severity = severity.min(Severity::Error);
             gate.findings = checks.at_least(min_severity, last_step).map(Finding::from).collect();
             gate.skipped = SkippedChecks::of(checks, last_step);
         }
@@ -240,14 +199,16 @@ impl Gate {
             self.conditions_with(Some(false)).map(|failed| condition_block("Failed", TextStyle::Bad, failed)),
         );
 
-        if let (Some(checks), Some(last_step)) = (&facts.verdict, request.goal.last_step()) {
-            let findings = checks.at_least(request.fail_on.min(Severity::Error), last_step);
-            let (closing, others): (Vec<_>, Vec<_>) = findings
-                .partition(|finding| closes_gate(finding.check.id, finding.severity(), request.fail_on));
+        if let (Some(checks), Some(Threshold { severity, last_step })) =
+            (&facts.verdict, request.threshold(facts))
+        {
+            let findings = checks.at_least(severity.min(Severity::Error), last_step);
+            let (closing, others): (Vec<_>, Vec<_>) =
+                findings.partition(|finding| closes_gate(finding.check.id, finding.severity(), severity));
             if !others.is_empty() {
                 let ids =
                     comma_separated(others.iter().map(|finding| finding.check.id).collect::<BTreeSet<_>>());
-                answer.remarks.push(format!("Errors of {ids} close the gate only with --fail-on error."));
+                answer.remarks.push(format!("Errors of {ids} do not close this gate."));
             }
             answer.blocks.extend(finding_blocks(closing.into_iter().chain(others), is_detailed));
             answer.not_checked = not_checked(checks, last_step, is_detailed);
@@ -295,7 +256,7 @@ fn condition_block(label: &str, style: TextStyle, condition: &Condition) -> Bloc
 }
 
 impl Item for Gate {
-    const KIND: &'static str = "kr.migrate.gate/v1";
+    const KIND: &'static str = "kr.migrate.gate/v2";
 
     fn write(items: &[Self], page: &mut Page) {
         for gate in items {
@@ -328,22 +289,11 @@ impl Item for Gate {
     }
 }
 
-published!(
-    Gate,
-    "migrate gate controllers",
-    "migrate gate brokers",
-    "migrate gate dual-write",
-    "migrate gate finalize",
-    "migrate gate clean-up",
-    "migrate gate rollback-hybrid",
-    "migrate gate rollback-handover",
-    "migrate gate rollback-zookeeper"
-);
+published!(Gate, "migrate gate");
 
-/// Runs a subcommand of `kr migrate gate`. Exits with [`Exit::CONDITION`] unless the step is safe or already done.
-pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, CliError> {
-    let (goal, args) = command.parts();
-    let request = args.request(goal)?;
+/// Runs `kr migrate gate`. Exits with [`Exit::CONDITION`] unless the step is safe or already done.
+pub async fn run(args: &GateArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let request = args.request()?;
     let mut facts = read_facts(args, &request, context).await?;
 
     let assessment = assess(&facts);
@@ -361,7 +311,7 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
         // A script asks about single nodes, and gives its own advice.
         _ if request.subject.is_some() => None,
         _ if !is_open => Some("solve these problems, then run this command again".to_owned()),
-        Some(open) if gate.is_go => Some(script_step(&open.folder.path, goal)),
+        Some(open) if gate.is_go => Some(script_step(&open.folder.path, request.goal)),
         _ => None,
     };
 

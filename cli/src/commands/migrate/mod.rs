@@ -16,14 +16,12 @@ mod gate;
 mod inputs;
 mod machines;
 mod metadata;
-mod nightly;
 mod nodes;
 mod plan;
 mod post;
 mod prepare;
 mod properties;
 mod readiness;
-mod recovery;
 mod rehearsal_error;
 mod rehearse;
 mod report;
@@ -38,7 +36,6 @@ mod status;
 mod upgrade;
 mod verify;
 mod waivers;
-mod watch;
 mod zookeeper;
 
 use kr_migrate::prepared::Reach;
@@ -46,7 +43,7 @@ use kr_migrate::prepared::Reach;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::ClusterFromMetadata;
 
-/// Verbs of `kr migrate`: those that every migration needs, then the others.
+/// Verbs of `kr migrate`: those of an operator, then those that help only names.
 #[derive(Debug, Subcommand)]
 pub enum MigrateCommand {
     /// Check whether the cluster can migrate, and what to fix first
@@ -62,6 +59,11 @@ pub enum MigrateCommand {
     /// each phase. Then it runs the checks and prints a verdict, such as READY. Most other verbs take the folder in
     /// place of the inputs.
     Prepare(prepare::PrepareArgs),
+    /// Print the steps of the migration for this cluster, in order
+    ///
+    /// Lists the commands of each step, the problems to solve before it, and its rollback. Runs none of them. Use
+    /// --report to save the plan as Markdown, a shell script or an Ansible playbook.
+    Plan(plan::PlanArgs),
     /// Show the current phase, the next step and any problems
     ///
     /// Detects the phase from ZooKeeper and from the brokers and controllers that you specify. Raises an alarm if
@@ -72,22 +74,21 @@ pub enum MigrateCommand {
     /// Looks for leftovers, such as obsolete settings in the files of the nodes and Kafka's nodes in ZooKeeper.
     /// Prints a suggested action for each one, and removes nothing.
     Post(post::PostArgs),
-    /// Run the checks of the dry run, with a choice of checks and of the severity that fails
-    ///
-    /// Examines the metadata in ZooKeeper, the files of the nodes and any other inputs that you specify. Each
-    /// finding has a check number, a severity and a suggested fix. Checks that lack their input are skipped.
-    Check(check::CheckArgs),
     /// Try the migration on this machine, without data
     ///
     /// Starts a local cluster with the converted metadata, so that you can test your tools against it. This needs
     /// no Java. With --kafka, Apache Kafka runs the whole migration and the rollback on a copy instead.
     Rehearse(rehearse::RehearseArgs),
+    /// Run the checks of the dry run, with a choice of checks and of the severity that fails
+    ///
+    /// Examines the metadata in ZooKeeper, the files of the nodes and any other inputs that you specify. Each
+    /// finding has a check number, a severity and a suggested fix. Checks that lack their input are skipped.
+    Check(check::CheckArgs),
     /// Check whether it is safe to start the next phase of the migration
     ///
     /// Each gate lists the conditions of one step and shows whether they hold. The generated scripts run a gate
     /// before every change. A gate changes nothing.
-    #[command(subcommand)]
-    Gate(gate::GateCommand),
+    Gate(gate::GateArgs),
     /// Compare ZooKeeper with the metadata log of the controllers
     ///
     /// During dual write, the controllers also write metadata changes to ZooKeeper, and a rollback depends on that
@@ -99,42 +100,17 @@ pub enum MigrateCommand {
     /// Derives the files of the controllers and the brokers from the brokers' current settings. Writes them only
     /// with --out. `kr migrate prepare` includes this step.
     Config(config::ConfigArgs),
-    /// Print the steps of the migration for this cluster, in order
-    ///
-    /// Lists the commands of each step, the problems to solve before it, and its rollback. Runs none of them. Use
-    /// --report to save the plan as Markdown, a shell script or an Ansible playbook.
-    Plan(plan::PlanArgs),
     /// Print the steps back to ZooKeeper
     ///
     /// A rollback is possible until the migration is finalized. Its steps depend on the phase that the cluster has
     /// reached. These commands change nothing in the cluster.
     #[command(subcommand)]
     Rollback(rollback::RollbackCommand),
-    /// Print a one-page summary for decision makers: verdict, duration, risks and rollback
-    ///
-    /// Summarizes the checks and the plan without check numbers or commands. Also names the topics that a broker
-    /// restart makes unavailable, and the parts of the cluster that were not examined.
-    Brief(brief::BriefArgs),
-    /// Export ZooKeeper, run the checks and show what changed since the last run
-    ///
-    /// Run this from a scheduler in the weeks before a migration, to notice new problems early. Each run saves an
-    /// export and its reports, and compares its findings with those of the previous run.
-    Nightly(nightly::NightlyArgs),
-    /// Print every change of the migration as it happens
-    ///
-    /// Polls the state of the migration and prints one line for each change. Runs until you interrupt it, or for
-    /// the time in --for.
-    Watch(watch::WatchArgs),
     /// Export the content of ZooKeeper to one document
     ///
     /// Reads Kafka's nodes from a running ensemble or from the files of a server, and writes them as JSON. Other
     /// verbs read the document with --zk-dump, so they need no access to ZooKeeper.
     Export(export::ExportArgs),
-    /// Measure how long a cluster has no controller or leader after a failure, with ZooKeeper and with KRaft
-    ///
-    /// Starts small clusters on this machine, kills the active controller and a partition leader, and times each
-    /// failover. Prints the median and the worst time. It does not use your cluster.
-    Recovery(recovery::RecoveryArgs),
 }
 
 impl MigrateCommand {
@@ -154,13 +130,10 @@ impl MigrateCommand {
             Self::Check(args) => (&mut args.inputs, None, Reach::AsPrepared),
             Self::Rehearse(args) => (&mut args.inputs, None, Reach::AsPrepared),
             Self::DryRun(args) => (&mut args.inputs, None, Reach::AsPrepared),
-            Self::Nightly(args) => (&mut args.inputs, None, Reach::AsPrepared),
             Self::Plan(args) => (&mut args.inputs, Some(&mut args.runbook), Reach::AsPrepared),
-            Self::Brief(args) => (&mut args.inputs, Some(&mut args.runbook), Reach::AsPrepared),
-            Self::Gate(command) => (command.inputs(), None, Reach::Cluster),
+            Self::Gate(args) => (&mut args.inputs, None, Reach::Cluster),
             Self::Status(args) => (&mut args.inputs, None, Reach::Cluster),
             Self::Verify(args) => return args.resolve_folder(context),
-            Self::Watch(args) => return args.resolve_folder(context),
             Self::Post(args) => return args.resolve_folder(context),
             _ => return Ok(()),
         };
@@ -182,18 +155,14 @@ pub async fn run(
     match command {
         MigrateCommand::Prepare(args) => prepare::run(&args, context).await,
         MigrateCommand::Check(args) => check::run(&args, context).await,
-        MigrateCommand::Nightly(args) => nightly::run(&args, context).await,
         MigrateCommand::Config(args) => config::run(&args, context).await,
         MigrateCommand::DryRun(args) => dry_run::run(&args, context).await,
         MigrateCommand::Rehearse(args) => rehearse::run(args, start_copy, context).await,
-        MigrateCommand::Recovery(args) => recovery::run(&args, context).await,
         MigrateCommand::Export(args) => export::run(&args, context).await,
         MigrateCommand::Verify(args) => verify::run(&args, context).await,
         MigrateCommand::Status(args) => status::run(&args, context).await,
-        MigrateCommand::Watch(args) => watch::run(&args, context).await,
-        MigrateCommand::Gate(command) => gate::run(&command, context).await,
+        MigrateCommand::Gate(args) => gate::run(&args, context).await,
         MigrateCommand::Plan(args) => plan::run(&args, context).await,
-        MigrateCommand::Brief(args) => brief::run(&args, context).await,
         MigrateCommand::Rollback(command) => rollback::run(&command, context).await,
         MigrateCommand::Post(args) => post::run(&args, context).await,
     }

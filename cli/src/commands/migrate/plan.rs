@@ -1,7 +1,8 @@
 //! `kr migrate plan`: lists the steps of the migration of this cluster.
 
+use kr_kafka::finding::Severity;
 use kr_kafka::properties::Properties;
-use kr_migrate::checks::{self, Verdict};
+use kr_migrate::checks::{self, Finding, Threshold, Verdict};
 use kr_migrate::compose::ComposeProject;
 use kr_migrate::config::Files;
 use kr_migrate::inputs::Inputs;
@@ -10,13 +11,11 @@ use kr_migrate::prepared::Folder;
 use kr_migrate::runbook::{Access, Cluster, Runbook, plan, reached};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
-use kr_migrate::timeline::Step;
 use kr_text::shell::operand;
 
 use super::access::AccessArgs;
 use super::answer::{finding_blocks, route_blocks};
 use super::config::create_files;
-use super::evidence::one_log_at_a_time;
 use super::folder::without_folder;
 use super::inputs::InputArgs;
 use super::nodes::request_nodes_or_warn;
@@ -40,7 +39,7 @@ Exit code 3 means that a problem must be solved first.";
 
 /// Arguments of `kr migrate plan`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES, mut_arg("controller_config", without_controllers), mut_arg("logs", one_log_at_a_time))]
+#[command(after_help = EXAMPLES, mut_arg("controller_config", without_controllers))]
 #[command(mut_arg("files", without_folder))]
 pub struct PlanArgs {
     #[command(flatten)]
@@ -70,7 +69,7 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
     let is_blocked = runbook.steps.iter().any(|step| !step.blockers.is_empty());
 
     let route = inputs.route();
-    let mut obstacles = finding_blocks(verdict.blockers(Step::Later), context.wants_details());
+    let mut obstacles = finding_blocks(to_solve_first(&inputs, &verdict), context.wants_details());
     obstacles.extend(route_blocks(&route));
     let folder = inputs.folder.as_ref().map(|folder| folder.path.as_path());
     let next = prepared_upgrade_step(&route, &inputs).or_else(|| next_instead_of_start(&inputs, is_blocked));
@@ -83,6 +82,12 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
     Ok(if is_blocked { Exit::CONDITION } else { exit })
 }
 
+/// Returns the findings that close a gate.
+fn to_solve_first<'a>(inputs: &Inputs, verdict: &'a Verdict) -> impl Iterator<Item = &'a Finding> + use<'a> {
+    let under_way = Threshold { severity: Severity::Blocker, ..Threshold::NOT_READY };
+    verdict.reaching(if inputs.has_begun() { under_way } else { Threshold::NOT_READY })
+}
+
 /// Returns the advice for a migration that cannot begin yet, or that has begun.
 fn next_instead_of_start(inputs: &Inputs, is_blocked: bool) -> Option<String> {
     let folder = inputs.folder.as_ref().map(|folder| operand(&folder.path.to_string_lossy()));
@@ -90,9 +95,9 @@ fn next_instead_of_start(inputs: &Inputs, is_blocked: bool) -> Option<String> {
     match folder {
         Some(folder) if has_begun => Some(format!("`kr migrate status {folder}` names the step that is due")),
         Some(folder) if is_blocked => {
-            Some(format!("solve the blockers, then run `kr migrate prepare {folder}`"))
+            Some(format!("solve these problems, then run `kr migrate prepare {folder}`"))
         }
-        None if is_blocked => Some("solve the blockers, then run this command again".to_owned()),
+        None if is_blocked => Some("solve these problems, then run this command again".to_owned()),
         None if has_begun => {
             Some("`kr migrate status` with these inputs names the step that is due".to_owned())
         }
@@ -155,14 +160,14 @@ impl<'a> Planner<'a> {
         Self { files, args, access }
     }
 
-    /// Makes the scripts judge the cluster with the folder that contains the files, and use its Compose overrides.
+    /// Makes the scripts judge the cluster with the folder that contains the files, and use its Compose files.
     pub(super) fn with_folder(
         mut self,
         folder: &Folder,
         sources: &[Properties],
         model: Option<&Model>,
     ) -> Self {
-        if folder.has_overrides() {
+        if folder.has_compose_files() {
             self.access.compose = ComposeProject::new(sources, &self.files, model);
         }
         self.access.folder = Some(self.args.files.clone());
@@ -185,7 +190,7 @@ impl<'a> Planner<'a> {
 
     /// Returns the steps of the migration, with the blockers of a verdict.
     pub(super) fn plan(&self, inputs: &Inputs, verdict: &Verdict) -> Runbook {
-        let blockers = verdict.blockers(Step::Later);
+        let blockers = to_solve_first(inputs, verdict);
         let blockers: Vec<_> =
             blockers.map(|finding| (finding.check.rule.step, finding.to_string())).collect();
         let restart_seconds = inputs.facts().logs.and_then(Logs::restart_seconds);

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use kr_kafka::finding::Severity;
 use kr_migrate::checks::Verdict;
-use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, override_path};
+use kr_migrate::compose::{ComposeProject, FINAL_FILE, SECRETS_ENDING, phase_file_path};
 use kr_migrate::config::{self, Files, Stage};
 use kr_migrate::deployment::Deployment;
-use kr_migrate::folder::{fingerprints, has_begun, of_stages};
+use kr_migrate::folder::{file_without_phase, fingerprints, has_begun, of_stages};
 use kr_migrate::inputs::{Inputs, Obstacle, Readiness, ZooKeeperData};
 use kr_migrate::model::Model;
 use kr_migrate::prepared::{Folder, Input, OptionValues, PLAN, ROLLBACK, Reach};
@@ -32,7 +32,7 @@ use super::readiness::Question;
 use super::runbook::{RunbookArgs, without_controllers};
 use super::sample;
 use super::source::HEADING;
-use super::upgrade::{store_sources_and_brokers, upgrade_step, write_upgrade};
+use super::upgrade::{store_sources_and_brokers, upgrade_step, write_copy, write_upgrade};
 use crate::commands::prelude::*;
 use crate::output::answer::sentence;
 
@@ -46,7 +46,7 @@ const HELP: &str = "The folder contains:
   plan.sh           the migration, one step at a time
   rollback.sh       the way back to ZooKeeper
   services          example systemd services for the controllers
-  compose.final.yml for a Compose file: its version without ZooKeeper; each phase then has an override, compose.yml
+  compose.final.yml for a Compose file: its version without ZooKeeper; each phase also has its version, compose.yml
   brief.txt         one page for decision makers
 The files of the nodes contain the same secrets as yours, and only you can read them.
 
@@ -164,7 +164,7 @@ impl PreparedFolder {
 }
 
 impl Item for PreparedFolder {
-    const KIND: &'static str = "kr.migrate.prepare/v1";
+    const KIND: &'static str = "kr.migrate.prepare/v2";
 
     fn write(items: &[Self], page: &mut Page) {
         for item in items {
@@ -228,7 +228,7 @@ pub async fn run(args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliE
 async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Result<Exit, CliError> {
     let command_line = folder::lasting(&args.inputs.folder.typed, &context.environment)?;
     let mut folder = open_folder(path, args, context)?;
-    folder.forget_upgraded_release(|names| read_nodes(names, context).ok());
+    folder.forget_upgraded_release(|names| read_nodes(names, path, context).ok());
     let values = with_stored_options(&mut folder, command_line);
     let options = FolderOptions::from_values(&values)?;
     select_brokers(&options.global, context)?;
@@ -249,17 +249,19 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     let runbook = RunbookArgs { layout, machines, files: folder.absolute().display().to_string() };
     runbook.adopt_written(&mut files)?;
     // During a migration, only the scripts for a Compose file need the sources.
-    let sources = input_args.properties.read(context);
-    let sources = if folder.has_overrides() { sources? } else { sources.unwrap_or_default() };
+    let sources = input_args.properties.read_originals(&folder, context);
+    let sources = if folder.has_compose_files() { sources? } else { sources.unwrap_or_default() };
     let planner = Planner::new(&input_args, &runbook, files, context).with_folder(&folder, &sources, model);
     // The user's edits may have moved a node.
     require_separate_nodes(&planner.files, &options, model)?;
 
+    // Without the original, as after the last step, the files of the earlier phases cannot be made.
     if why_kept.is_some()
+        && !has_begun(&sources, None)
         && let Some(project) = &planner.cluster(model).access.compose
     {
         // The user may have edited the env files.
-        write_overrides(&mut folder, Some(project))?;
+        write_compose_files(&mut folder, Some(project), context)?;
     }
     write_services(&mut folder, &planner, context)?;
     write_rollback(&mut folder, &planner, model)?;
@@ -272,7 +274,7 @@ async fn prepare(path: &Path, args: &PrepareArgs, context: &mut Context) -> Resu
     folder.write(PLAN, text::script(&plan).as_bytes()).map_err(folder_error)?;
     if why_kept.is_none() {
         folder
-            .write(BRIEF, Brief::of(&inputs, &verdict, Some(plan), obstacle).text().as_bytes())
+            .write(BRIEF, Brief::of(&inputs, &verdict, plan, obstacle).text().as_bytes())
             .map_err(folder_error)?;
     }
     write_upgrade(&mut folder, &inputs, &route, context)?;
@@ -416,19 +418,10 @@ fn use_copy_of_zk_config(folder: &mut Folder, files: &Files) {
 /// Writes the final Compose file or the example services, and removes those of an earlier layout.
 fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Context) -> Result<(), CliError> {
     let names = folder.stored.files.keys();
-    let mut unused: Vec<String> =
-        names.filter(|name| name.starts_with(SERVICES) || name.ends_with(SECRETS_ENDING)).cloned().collect();
+    let mut unused: Vec<String> = names.filter(|name| name.starts_with(SERVICES)).cloned().collect();
     let cluster = planner.cluster(None);
     if let Some(project) = &cluster.access.compose {
         let directory = folder.absolute();
-        for (name, content) in project.secret_files(&directory).map_err(unreadable_env_file)? {
-            folder.write(&name, content.as_bytes()).map_err(folder_error)?;
-            context.note(format!(
-                "{FINAL_FILE} needs the secrets in {name}; keep that file, but not in version control"
-            ));
-            unused.retain(|other| *other != name);
-        }
-
         let file = project.final_file(&directory).map_err(unreadable_env_file)?;
         folder.write(FINAL_FILE, file.text.as_bytes()).map_err(folder_error)?;
         for edit in &file.unreported_edits {
@@ -443,6 +436,27 @@ fn write_services(folder: &mut Folder, planner: &Planner<'_>, context: &mut Cont
         folder.write(&path, content.as_bytes()).map_err(folder_error)?;
     }
     unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error)
+}
+
+/// Writes the env files with the secrets that the Compose files refer to.
+fn write_secrets(
+    folder: &mut Folder,
+    project: &ComposeProject,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let files = project.secret_files(&folder.absolute()).map_err(unreadable_env_file)?;
+    let names = folder.stored.files.keys();
+    let unused: Vec<String> =
+        names.filter(|name| name.ends_with(SECRETS_ENDING) && !files.contains_key(*name)).cloned().collect();
+    // Your present file may still refer to those of an earlier run.
+    if !folder.has_changed_nodes() {
+        unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error)?;
+    }
+
+    if !files.is_empty() {
+        context.note(format!("your Compose file will need the secrets in *{SECRETS_ENDING}; keep these files, but not in version control"));
+    }
+    files.iter().try_for_each(|(name, content)| folder.write(name, content.as_bytes())).map_err(folder_error)
 }
 
 fn unreadable_env_file(error: std::io::Error) -> CliError {
@@ -504,7 +518,16 @@ fn node_files(
     let jaas = properties.jaas_files(source.zookeeper.zk_jaas.as_deref())?;
     let mut config = options.layout.options(target, &settings, options.layout.voters.clone(), model, jaas);
     // An error here matters only if the migration has not begun.
-    let sources = properties.read(context);
+    let sources = properties.read_originals(folder, context);
+
+    // The files of the phases may have edits that an older file lacks.
+    let outdated = model
+        .zip(sources.as_ref().ok())
+        .and_then(|(model, sources)| file_without_phase(model, sources, &folder.path));
+    if let Some(file) = outdated {
+        let error = CliError::new(Kind::Condition, format!("{} {}", file.subject, file.evidence));
+        return Err(error.hint(file.fix.unwrap_or_default()));
+    }
 
     let is_prepared = folder.node_files().next().is_some();
     let why_kept = if has_begun(sources.as_deref().unwrap_or_default(), model) {
@@ -543,7 +566,8 @@ fn node_files(
     require_separate_nodes(&files, options, model)?;
     write_node_files(folder, &files)?;
     let is_compose = Deployment::from_nodes(&sources) == Deployment::Compose;
-    write_overrides(folder, ComposeProject::new(&sources, &files, model).as_ref().filter(|_| is_compose))?;
+    let project = ComposeProject::new(&sources, &files, model).filter(|_| is_compose);
+    write_compose_files(folder, project.as_ref(), context)?;
     folder.stored.sources = fingerprints(&sources);
     Ok((files, None))
 }
@@ -577,19 +601,30 @@ fn write_node_files(folder: &mut Folder, files: &Files) -> Result<(), CliError> 
     unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error)
 }
 
-/// Writes the override of each phase. Without a project, removes the Compose files of an earlier run.
-fn write_overrides(folder: &mut Folder, project: Option<&ComposeProject>) -> Result<(), CliError> {
+/// Writes the Compose file of each phase. Without a project, removes the Compose files of an earlier run.
+fn write_compose_files(
+    folder: &mut Folder,
+    project: Option<&ComposeProject>,
+    context: &mut Context,
+) -> Result<(), CliError> {
     folder.stored.applied.clear();
     if let Some(project) = project {
+        write_secrets(folder, project, context)?;
         for stage in Stage::ALL {
-            let text = project.override_file(stage, &folder.absolute()).map_err(unreadable_env_file)?;
-            folder.write(&override_path(stage), text.as_bytes()).map_err(folder_error)?;
+            let name = phase_file_path(stage);
+            let file = project.phase_file(stage, &folder.absolute()).map_err(unreadable_env_file)?;
+            folder.write(&name, file.text.as_bytes()).map_err(folder_error)?;
+            for edit in &file.manual_edits {
+                context.warning(format!("before the migration, {name} needs an edit by hand: {edit}"));
+            }
         }
+        // The original in the folder now has the edits of this version.
+        write_copy(folder, &project.document.path)?;
         folder.record_applied_files().map_err(folder_error)?;
-    } else if folder.has_overrides() {
+    } else if folder.has_compose_files() {
         Stage::ALL
             .into_iter()
-            .try_for_each(|stage| folder.retire(&override_path(stage)))
+            .try_for_each(|stage| folder.retire(&phase_file_path(stage)))
             .map_err(folder_error)?;
         folder.retire(FINAL_FILE).map_err(folder_error)?;
     }

@@ -7,8 +7,9 @@ use std::path::{Path, PathBuf};
 use kr_client::options::Secret;
 use kr_kafka::properties::Properties;
 use kr_maps::CollectMap;
+use kr_migrate::compose::{EditConflict, original_text};
 use kr_migrate::config::JaasFiles;
-use kr_migrate::prepared::split_node_id;
+use kr_migrate::prepared::{Folder, split_node_id};
 use kr_text::env_file::Variables;
 use kr_text::file::ReadError;
 use kr_text::settings_file::SettingsFile;
@@ -59,6 +60,15 @@ impl PropertiesArgs {
         read_nodes_with_note(&self.node_files, context)
     }
 
+    /// Like [`Self::read`], but a Compose file lacks the edits that the scripts of the folder have made.
+    pub(super) fn read_originals(
+        &self,
+        folder: &Folder,
+        context: &mut Context,
+    ) -> Result<Vec<Properties>, CliError> {
+        Ok(Selection::read(&self.node_files, Some(&folder.path), context)?.with_note(context))
+    }
+
     /// Reads the JAAS files of the brokers.
     ///
     /// Returns an error if a file of `--jaas` cannot be read, or if a broker has two.
@@ -92,20 +102,16 @@ pub(super) fn read_nodes_with_note(
     names: &[String],
     context: &mut Context,
 ) -> Result<Vec<Properties>, CliError> {
-    let selection = Selection::read(names, context)?;
-    for (paths, reason) in
-        [(&selection.other_files, "no settings of a node"), (&selection.backups, "backup copy")]
-    {
-        if !paths.is_empty() {
-            context.print_once(&Level::Note.message(format!("left out ({reason}): {}", path_list(paths))));
-        }
-    }
-    Ok(selection.nodes)
+    Ok(Selection::read(names, None, context)?.with_note(context))
 }
 
-/// Like [`read_nodes_with_note`], but silent, for the names that a folder has stored.
-pub(super) fn read_nodes(names: &[String], context: &Context) -> Result<Vec<Properties>, CliError> {
-    Ok(Selection::read(names, context)?.nodes)
+/// Like [`PropertiesArgs::read_originals`], but silent, for the names that a folder has stored.
+pub(super) fn read_nodes(
+    names: &[String],
+    folder: &Path,
+    context: &Context,
+) -> Result<Vec<Properties>, CliError> {
+    Ok(Selection::read(names, Some(folder), context)?.nodes)
 }
 
 /// Nodes in a list of files and directories, and the files that were left out.
@@ -117,7 +123,7 @@ struct Selection {
 }
 
 impl Selection {
-    fn read(names: &[String], context: &Context) -> Result<Self, CliError> {
+    fn read(names: &[String], folder: Option<&Path>, context: &Context) -> Result<Self, CliError> {
         const HINT: &str = "specify the server.properties of every broker";
         let mut paths = expand(names).map_err(|error| error.hint(HINT))?;
         let shell = context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
@@ -133,11 +139,16 @@ impl Selection {
                 selection.add(nodes_in_directory(&path, &shell)?);
                 continue;
             }
-            match open_nodes(&path, &shell) {
+            let mut file = SettingsFile::read_with_services(&path, &shell);
+            if let (Ok(file), Some(folder)) = (&mut file, folder) {
+                restore_original(file, folder)?;
+            }
+            match file.and_then(nodes_in) {
                 Ok(nodes) if is_list && !nodes.iter().any(is_node) => selection.other_files.push(path),
                 Ok(nodes) if nodes.iter().all(|node| selection.has_original_of(node)) => {
                     selection.backups.push(path)
                 }
+                Ok(nodes) if nodes.iter().any(is_template) => return Err(template_error(&path)),
                 Ok(nodes) => selection.add(nodes),
                 Err(error) if is_list && is_foreign_content(&path, &error) => {
                     selection.other_files.push(path)
@@ -153,6 +164,18 @@ impl Selection {
         }
         forget_values_of_one_machine(&mut selection.nodes);
         Ok(selection)
+    }
+
+    /// Names the files that were left out, and returns the nodes.
+    fn with_note(self, context: &mut Context) -> Vec<Properties> {
+        for (paths, reason) in [(&self.other_files, "no settings of a node"), (&self.backups, "backup copy")]
+        {
+            if !paths.is_empty() {
+                context
+                    .print_once(&Level::Note.message(format!("left out ({reason}): {}", path_list(paths))));
+            }
+        }
+        self.nodes
     }
 
     fn add(&mut self, nodes: Vec<Properties>) {
@@ -173,11 +196,45 @@ impl Selection {
     }
 }
 
+/// Gives a Compose file the services that it would have without the migration.
+fn restore_original(file: &mut SettingsFile, folder: &Path) -> Result<(), CliError> {
+    let Some(document) = file.compose_document() else { return Ok(()) };
+    let conflict = |conflict: EditConflict| {
+        let unedited = conflict.unedited.display();
+        CliError::failed(conflict.to_string())
+            .hint(format!("undo them, as in {unedited}, and make them after the migration"))
+    };
+    if let Some(text) = original_text(document, folder).map_err(conflict)? {
+        file.services = Some(document.services_with_text(&text).map_err(unreadable)?);
+    }
+    Ok(())
+}
+
 /// Returns true if a file has a setting that only a broker or a controller needs.
 fn is_node(file: &Properties) -> bool {
     let keys = ["zookeeper.connect", "process.roles", "broker.id", "node.id"];
     // Each log directory has this file, with the id of its node.
     !Path::new(&file.name).ends_with("meta.properties") && keys.iter().any(|key| file.get(key).is_some())
+}
+
+/// Returns true if a file has the placeholders of Jinja, Go or ERB in a setting that identifies a node, or their statements.
+fn is_template(node: &Properties) -> bool {
+    let keys = ["broker.id", "node.id", "zookeeper.connect", "listeners", "advertised.listeners", "log.dirs"];
+    let has_placeholder = |value: &str| value.contains("{{") || value.contains("<%");
+    node.service().is_none()
+        && node.entries().any(|(key, value)| {
+            ["{%", "{{", "<%"].iter().any(|start| key.starts_with(start))
+                || keys.contains(&key) && has_placeholder(value)
+        })
+}
+
+fn template_error(path: &Path) -> CliError {
+    CliError::failed(format!(
+        "{} is a template, which does not show the settings of a broker",
+        path.display()
+    ))
+    .hint("copy the finished server.properties from each broker")
+    .hint("or leave out the files, and use -b BROKER:PORT and --zookeeper HOST:PORT")
 }
 
 fn has_backup_ending(path: &Path) -> bool {
@@ -256,7 +313,12 @@ pub(super) fn open_node(path: &Path) -> Result<Properties, ReadError> {
 
 /// Reads the nodes in a file, at least one, and resolves the placeholders whose values are available on this machine.
 fn open_nodes(path: &Path, shell: &Variables) -> Result<Vec<Properties>, ReadError> {
-    let mut nodes = SettingsFile::read_with_services(path, shell).and_then(Properties::nodes_in)?;
+    SettingsFile::read_with_services(path, shell).and_then(nodes_in)
+}
+
+fn nodes_in(file: SettingsFile) -> Result<Vec<Properties>, ReadError> {
+    let path = file.path.clone();
+    let mut nodes = Properties::nodes_in(file)?;
     for node in &mut nodes {
         let written = node.clone();
         let providers = Providers::of(written.entries());

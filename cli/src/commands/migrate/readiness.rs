@@ -1,14 +1,16 @@
 //! The answer to "can we migrate?", which `dry-run`, `check` and `prepare` give.
 
 use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Description, ReleaseEvidence, SOLVED_BY_ROUTE, Verdict, describe};
+use kr_migrate::checks::{
+    Description, FORMAT_ENDS, ReleaseEvidence, SOLVED_BY_ROUTE, STOPPED_BY_RESTART, Verdict, describe,
+};
 use kr_migrate::inputs::{Inputs, Obstacle, Progress};
 use kr_migrate::prepared::{Input, OptionValues};
 use kr_migrate::runbook::{Route, RoutePosition, UpgradeStep, is_zookeeper_unpublished, zookeeper_on_host};
 use kr_migrate::timeline::Step;
 use kr_text::shell::operand;
 
-use super::answer::{block_without_fix, not_checked, route_blocks, step_blocks};
+use super::answer::{block_without_fix, not_checked, outage_block, route_blocks, step_blocks};
 use super::folder::without_secrets;
 use super::sample;
 use super::upgrade::prepared_upgrade_step;
@@ -17,6 +19,9 @@ use crate::output::answer::Answer;
 
 /// Check for settings of Kafka 2, which the script of an upgrade replaces.
 const OLD_SETTINGS: &str = "V11";
+
+/// Checks whose warnings foresee an outage, so that every answer shows them.
+const OUTAGES: [&str; 2] = [STOPPED_BY_RESTART, FORMAT_ENDS];
 
 /// Result of the checks, with the choices that shape its answer.
 pub(super) struct Question<'a> {
@@ -64,9 +69,8 @@ impl<'a> Question<'a> {
     /// Returns the answer with the whole route.
     pub(super) fn answer(&self) -> Answer {
         let mut answer = self.with_findings(self.headline());
-        let after_problems =
-            self.problems.iter().take_while(|problem| problem.severity >= Severity::Error).count();
-        answer.blocks.splice(after_problems..after_problems, route_blocks(&self.route));
+        let position = self.route_position();
+        answer.blocks.splice(position..position, route_blocks(&self.route));
         answer.facts.push(("Cluster", self.inputs.describe_cluster()));
         answer.remarks.extend(self.assumption());
         if self.is_blocked() && !self.options.get(Input::ZkDump).is_empty() {
@@ -113,26 +117,32 @@ impl<'a> Question<'a> {
         answer
     }
 
-    /// Shortens the last block of an answer, which is the route. A step that the script takes gets one line, and so does
+    /// Shortens the route in an answer. A step that the script takes gets one line, and so does
     /// every other step unless the answer fits on a screen.
     pub(super) fn shorten_route(&self, answer: &mut Answer, screen_lines: usize) {
-        if self.route.steps.is_empty() {
+        if self.route.steps.iter().all(|step| step.is_repetition)
+            || answer.blocks.len() <= self.route_position()
+        {
             return;
         }
         let manual =
             |step: &UpgradeStep| if step.script_step.is_some() { Vec::new() } else { step.details() };
-        answer.blocks.pop();
-        answer.blocks.extend(step_blocks(&self.route, manual));
+        let position = self.route_position();
+        answer.blocks.splice(position..=position, step_blocks(&self.route, manual));
 
         if answer.line_count() > screen_lines && self.route.steps.iter().any(|step| !manual(step).is_empty())
         {
-            answer.blocks.pop();
-            answer.blocks.extend(step_blocks(&self.route, |_| Vec::new()));
+            answer.blocks.splice(position..=position, step_blocks(&self.route, |_| Vec::new()));
             let options = if self.inputs.folder.is_some() { String::new() } else { self.options.words() };
             answer.next = Some(format!(
                 "`kr migrate dry-run{options} -v` shows each step with its edits, up to `prepare`."
             ));
         }
+    }
+
+    /// Returns the index of the block with the route, which follows the blockers and errors.
+    fn route_position(&self) -> usize {
+        self.problems.iter().take_while(|problem| problem.severity >= Severity::Error).count()
     }
 
     /// Returns true if something must change before the migration.
@@ -165,6 +175,11 @@ impl<'a> Question<'a> {
                     format!("UNKNOWN: {subject} shows no blocker so far, but needs the steps below")
                 }
             }
+            Some(Obstacle::UnreadFiles) if self.inputs.lacks_broker_files() => {
+                format!(
+                    "The metadata would migrate{condition}. The settings of some brokers were not checked."
+                )
+            }
             Some(Obstacle::UnreadFiles) => {
                 format!("The metadata would migrate{condition}. The brokers' settings were not checked.")
             }
@@ -183,24 +198,21 @@ impl<'a> Question<'a> {
         }
     }
 
-    /// Counts the problems of some severities, as in `1 blocker and 2 errors`.
     fn count(&self, severities: &[Severity]) -> Option<String> {
-        let mut parts = Vec::new();
-        for severity in severities {
-            let count = self.problems.iter().filter(|problem| problem.severity == *severity).count();
-            let noun = if *severity == Severity::Information { "note" } else { severity.name() };
-            if count > 0 {
-                parts.push(counted(count, noun));
-            }
-        }
-        (!parts.is_empty()).then(|| parts.join(" and "))
+        count(&Vec::from_iter(&self.problems), severities)
     }
 
     /// Adds a block for each problem that is shown, and a remark about the others.
     fn with_findings(&self, mut answer: Answer) -> Answer {
         let shown_from = if self.is_detailed { Severity::Information } else { self.shown_from };
-        for problem in self.problems.iter().filter(|problem| problem.severity >= shown_from) {
-            let mut block = block_without_fix(problem, self.is_detailed);
+        let is_shown =
+            |problem: &Description| problem.severity >= shown_from || OUTAGES.contains(&problem.check);
+        for problem in self.problems.iter().filter(|problem| is_shown(problem)) {
+            let mut block = if problem.check == STOPPED_BY_RESTART && !self.is_detailed {
+                outage_block(problem, self.verdict)
+            } else {
+                block_without_fix(problem, self.is_detailed)
+            };
             let is_in_route = problem.severity == Severity::Blocker
                 && SOLVED_BY_ROUTE.contains(&problem.check)
                 || problem.check == OLD_SETTINGS && self.route.upgrade.is_some();
@@ -210,16 +222,16 @@ impl<'a> Question<'a> {
             answer.blocks.push(block);
         }
 
-        let mut hidden = vec![Severity::Warning, Severity::Information];
-        hidden.retain(|severity| *severity < shown_from);
-        if let Some(count) = self.count(&hidden) {
+        let hidden = self.problems.iter().filter(|problem| !is_shown(problem));
+        if let Some(count) = count(&Vec::from_iter(hidden), &[Severity::Warning, Severity::Information]) {
             answer.remarks.push(format!("-v also shows {count}, which would not stop the migration."));
         }
         let waived = self.verdict.findings.len() - self.verdict.open().count();
         if waived > 0 {
-            answer
-                .remarks
-                .push(format!("Waivers accept {}; -o json has the reasons.", counted(waived, "finding")));
+            answer.remarks.push(format!(
+                "Waivers accept {}; `kr migrate check -o json` has the reasons.",
+                counted(waived, "finding")
+            ));
         }
         answer
     }
@@ -273,7 +285,9 @@ impl<'a> Question<'a> {
     }
 
     fn lacks_files(&self) -> bool {
-        self.inputs.properties.is_empty() || self.inputs.has_live_properties
+        self.inputs.properties.is_empty()
+            || self.inputs.has_live_properties
+            || self.inputs.lacks_broker_files()
     }
 
     /// Returns the options that `prepare` needs to decide. A folder has stored the typed ones.
@@ -304,4 +318,17 @@ impl<'a> Question<'a> {
         }
         options
     }
+}
+
+/// Counts the problems of some severities, as in `1 blocker and 2 errors`.
+fn count(problems: &[&Description], severities: &[Severity]) -> Option<String> {
+    let mut parts = Vec::new();
+    for severity in severities {
+        let count = problems.iter().filter(|problem| problem.severity == *severity).count();
+        let noun = if *severity == Severity::Information { "note" } else { severity.name() };
+        if count > 0 {
+            parts.push(counted(count, noun));
+        }
+    }
+    (!parts.is_empty()).then(|| parts.join(" and "))
 }

@@ -1,9 +1,8 @@
-//! Errors of `kr migrate rehearse` and `kr migrate recovery`, with their hints.
+//! Errors of `kr migrate rehearse`, with their hints.
 
 use kr_rehearsal::Error;
 
 use crate::commands::prelude::*;
-use crate::context::dev_clusters::up_error;
 
 /// Converts an error of a rehearsal.
 pub(super) fn rehearsal_error(error: Error) -> CliError {
@@ -20,9 +19,6 @@ pub(super) fn rehearsal_error(error: Error) -> CliError {
             .caused_by(source)
             .hint("use --port to specify the start of a range of free ports"),
         Error::NotStarted(output) => CliError::failed(message).hint(output),
-        Error::Unhealthy(_) => CliError::new(Kind::Condition, message),
-        Error::Client(error) => error.into(),
-        Error::DevCluster(error) => up_error(error),
         Error::Failed { source, .. } => CliError { source: Some(source), ..CliError::failed(message) },
     }
 }

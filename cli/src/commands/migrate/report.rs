@@ -5,8 +5,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use clap::builder::{StringValueParser, TypedValueParser};
-use kr_kafka::finding::Severity;
-use kr_migrate::checks::{Check, GROUPS, Input, Verdict};
+use kr_migrate::checks::{Check, GROUPS, Input, Threshold, Verdict};
 use kr_migrate::prepared::{FILE, PLAN, ROLLBACK};
 use kr_migrate::runbook::text::plain;
 use kr_migrate::runbook::title_of;
@@ -61,11 +60,6 @@ pub(super) fn parse(forms: &'static [Form]) -> impl TypedValueParser<Value = Tar
 }
 
 impl Target {
-    /// Returns a report file in a directory, with the extension of its format.
-    pub(super) fn of(path: PathBuf, form: Form) -> Self {
-        Self { path: path.with_extension(form.ending()), form }
-    }
-
     /// Writes the report, and replaces an earlier one.
     pub(super) fn write(&self, text: &str) -> Result<(), CliError> {
         let is_script_of_folder = [PLAN, ROLLBACK].iter().any(|name| self.path.ends_with(name))
@@ -87,12 +81,13 @@ impl Target {
     }
 }
 
-/// Writes the result of these checks to each file.
+/// Writes the result of these checks to each file. `stop` is the reason why the migration would fail, if no finding gives it.
 pub(super) fn write_checks(
     targets: &[Target],
     checks: impl Iterator<Item = &'static Check>,
     verdict: &Verdict,
-    fail_on: Severity,
+    fail_on: Threshold,
+    stop: Option<&str>,
 ) -> Result<(), CliError> {
     if targets.is_empty() {
         return Ok(());
@@ -100,12 +95,16 @@ pub(super) fn write_checks(
 
     let results = CheckResult::all(checks, verdict);
     targets.iter().try_for_each(|target| {
-        target.write(&if target.form == Form::Junit { junit(&results, fail_on) } else { markdown(&results) })
+        target.write(&if target.form == Form::Junit {
+            junit(&results, fail_on, stop)
+        } else {
+            markdown(&results, stop)
+        })
     })
 }
 
 /// Check with its findings.
-pub(super) struct CheckResult {
+struct CheckResult {
     check: &'static Check,
     /// Missing input of a skipped check.
     missing: Vec<Input>,
@@ -114,7 +113,7 @@ pub(super) struct CheckResult {
 
 impl CheckResult {
     /// Returns the result of each of these checks.
-    pub(super) fn all(checks: impl Iterator<Item = &'static Check>, verdict: &Verdict) -> Vec<Self> {
+    fn all(checks: impl Iterator<Item = &'static Check>, verdict: &Verdict) -> Vec<Self> {
         let result = |check: &'static Check| {
             let skipped = verdict.skipped.iter().find(|skipped| skipped.check.id == check.id);
             let findings = verdict.findings.iter().filter(|finding| finding.check.id == check.id);
@@ -133,9 +132,9 @@ fn groups(results: &[CheckResult]) -> impl Iterator<Item = (&'static str, Vec<&C
     })
 }
 
-/// Formats the checks as JUnit XML with a suite per category and a case per check. Findings of at least severity
+/// Formats the checks as JUnit XML with a suite per category and a case per check. Findings that reach
 /// `fail_on` are failures, others are text. Checks without their input are skipped.
-pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
+fn junit(results: &[CheckResult], fail_on: Threshold, stop: Option<&str>) -> String {
     let mut text = format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n{CHECKS_ELEMENT}>\n");
     for (name, of_group) in groups(results) {
         let failures = of_group.iter().filter(|result| fails(result, fail_on)).count();
@@ -152,17 +151,26 @@ pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
         }
         text.push_str("  </testsuite>\n");
     }
+    if let Some(stop) = stop {
+        let case = format!("<testcase name=\"dry run\"><failure message=\"{}\"/></testcase>", xml(stop));
+        let _ =
+            writeln!(text, "  <testsuite name=\"Conversion\" tests=\"1\" failures=\"1\">{case}</testsuite>");
+    }
     text.push_str("</testsuites>\n");
     text
 }
 
-/// Returns true if a check has a finding of at least severity `fail_on` that is not waived.
-fn fails(result: &CheckResult, fail_on: Severity) -> bool {
-    result.findings.iter().any(|finding| finding.waived.is_none() && finding.severity >= fail_on)
+/// Returns true if a check has a finding that reaches `fail_on`, and is not waived.
+fn fails(result: &CheckResult, fail_on: Threshold) -> bool {
+    result.check.rule.step <= fail_on.last_step
+        && result
+            .findings
+            .iter()
+            .any(|finding| finding.waived.is_none() && finding.severity >= fail_on.severity)
 }
 
 /// Formats a check as a `testcase` element.
-fn test_case(result: &CheckResult, fail_on: Severity) -> String {
+fn test_case(result: &CheckResult, fail_on: Threshold) -> String {
     let attributes = format!("classname=\"{}\" name=\"{}\"", result.check.id, xml(result.check.title));
     let content = if !result.missing.is_empty() {
         let inputs: Vec<&str> = result.missing.iter().map(|input| input.name()).collect();
@@ -205,8 +213,9 @@ fn xml(text: &str) -> String {
 }
 
 /// Formats findings by group, then skipped checks, as Markdown.
-pub(super) fn markdown(results: &[CheckResult]) -> String {
+fn markdown(results: &[CheckResult], stop: Option<&str>) -> String {
     let mut text = format!("{CHECKS_HEADING}\n");
+    text.extend(stop.map(|stop| format!("\n{}\n", plain(stop))));
     for (name, of_group) in groups(results) {
         let found: Vec<(&CheckResult, &Finding)> = of_group
             .iter()

@@ -115,41 +115,33 @@ pub struct RollbackArgs {
     metadata: MetadataArgs,
     #[command(flatten)]
     runbook: RunbookArgs,
-    /// Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
-    #[arg(long, value_name = "FILE", add = Names::Paths)]
+    /// Logs of the brokers: estimate times from the restarts in them
+    #[arg(long, value_name = "FILES", num_args = 1.., add = Names::Paths)]
     logs: Vec<String>,
     #[command(flatten)]
     show: ShowArgs,
 }
 
-/// Phase that the migration has reached, with the names of release 0.1.
+/// Phase that the migration has reached.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum From {
     /// Controllers are set up
     Controllers,
     /// Brokers run in migration mode
-    #[value(alias = "hybrid")]
     Brokers,
     /// Some brokers run in KRaft mode
-    #[value(alias = "soak")]
     DualWrite,
     /// Controllers have left migration mode
     Final,
-    /// Same as brokers
-    Migrate,
-    /// Same as dual-write
-    Kraft,
-    /// Same as final
-    Finalize,
 }
 
 impl std::convert::From<From> for Stage {
     fn from(from: From) -> Self {
         match from {
             From::Controllers => Self::Controllers,
-            From::Brokers | From::Migrate => Self::Migrate,
-            From::DualWrite | From::Kraft => Self::Kraft,
-            From::Final | From::Finalize => Self::Finalize,
+            From::Brokers => Self::Migrate,
+            From::DualWrite => Self::Kraft,
+            From::Final => Self::Finalize,
         }
     }
 }
@@ -263,8 +255,8 @@ fn starting_stage(
         let error = CliError::usage("cannot determine the phase of the migration");
         return Err(error.hint("specify ZooKeeper with --zk-data DIR, or the last phase with --from PHASE"));
     };
-    reached(model, log)
-        .ok_or_else(|| CliError::new(Kind::Condition, "no migration is running: /migration does not exist"))
+    let error = CliError::new(Kind::Condition, "no migration is running: /migration does not exist");
+    reached(model, log).ok_or(error.hint("to read the steps in advance, add --from dual-write"))
 }
 
 /// Returns a note for everything that a rollback would lose or might lose.

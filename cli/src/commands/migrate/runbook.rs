@@ -117,7 +117,7 @@ pub(super) fn without_controllers(controller_config: clap::Arg) -> clap::Arg {
 }
 
 impl Item for Step {
-    const KIND: &'static str = "kr.migrate.plan/v1";
+    const KIND: &'static str = "kr.migrate.plan/v2";
 
     fn write(items: &[Self], page: &mut Page) {
         let mut answer = Answer::new(TextStyle::Heading, "Steps");
@@ -126,7 +126,7 @@ impl Item for Step {
     }
 
     fn name(&self) -> String {
-        self.step.clone()
+        self.name.clone()
     }
 }
 
@@ -198,7 +198,7 @@ fn runbook_answer(runbook: &Runbook, circumstances: Circumstances<'_>, is_detail
     let mut answer = if runbook.steps.iter().all(|step| step.blockers.is_empty()) {
         Answer::new(TextStyle::Heading, runbook.summary())
     } else {
-        Answer::new(TextStyle::Bad, format!("NOT READY. After the blockers: {}", runbook.summary()))
+        Answer::new(TextStyle::Bad, format!("NOT READY. After these problems: {}", runbook.summary()))
     };
 
     answer.blocks = circumstances.obstacles;
@@ -220,7 +220,7 @@ fn step_block(step: &Step, is_detailed: bool) -> Block {
     if is_detailed {
         step.blockers.iter().for_each(|blocker| block.push_field("Blocked", blocker));
     } else if !step.blockers.is_empty() {
-        block.push_field("Blocked", "solve the blockers above first");
+        block.push_field("Blocked", "solve the problems above first");
     }
 
     for line in step.guide_lines(is_detailed) {

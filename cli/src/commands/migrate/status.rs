@@ -153,7 +153,7 @@ impl Status {
 
         let route = facts.verdict.is_some().then(|| inputs.route());
         let is_upgrade_due = route.as_ref().is_some_and(|route| is_upgrade_due(route, assessment));
-        let next = missing_option(assessment, facts.verdict.as_ref().zip(route.as_ref()), inputs)
+        let next = advice_before_start(assessment, facts.verdict.as_ref().zip(route.as_ref()), inputs)
             .unwrap_or_else(|| next_step(assessment, route.as_ref(), is_upgrade_due, inputs));
         let skipped = match (&facts.verdict, last_step(assessment)) {
             (Some(verdict), Some(last_step)) => SkippedChecks::of(verdict, last_step),
@@ -255,8 +255,8 @@ fn show(
     context.show_answer(&Report::of(vec![status]), &answer)
 }
 
-/// Returns the advice for a folder whose script would be next, although `prepare` could not decide.
-fn missing_option(
+/// Returns the advice for a cluster whose first step would be next, although it is not ready.
+fn advice_before_start(
     assessment: &Assessment,
     judged: Option<(&Verdict, &Route)>,
     inputs: &Inputs,
@@ -264,9 +264,19 @@ fn missing_option(
     if assessment.next_goal != Some(Goal::Controllers) {
         return None;
     }
-    let folder = operand(&inputs.folder.as_ref()?.path.to_string_lossy());
     let (verdict, route) = judged?;
-    let (option, value) = match Obstacle::of(inputs, verdict, route, None)? {
+    let obstacle = Obstacle::of(inputs, verdict, route, None)?;
+    let folder = inputs.folder.as_ref().map(|folder| operand(&folder.path.to_string_lossy()));
+    if obstacle == Obstacle::Findings && route.upgrade.is_none() {
+        let command =
+            folder.map_or("dry-run` with these inputs".to_owned(), |folder| format!("dry-run {folder}`"));
+        return Some(format!(
+            "the cluster is NOT READY: solve the problems that `kr migrate {command} lists"
+        ));
+    }
+
+    let folder = folder?;
+    let (option, value) = match obstacle {
         Obstacle::UnknownRelease => ("--release VERSION", "the release of the brokers"),
         Obstacle::UnknownHosts => ("--voters ID@HOST:PORT,...", "the hosts of the controllers"),
         _ => return None,

@@ -22,9 +22,7 @@ pub(super) fn write_upgrade(
 ) -> Result<(), CliError> {
     let nodes = inputs.given_files();
     if let Some(service) = nodes.first().and_then(|node| node.service()) {
-        let path = &service.document.path;
-        let failed = |error| CliError::failed(format!("cannot read {}", path.display())).caused_by(error);
-        folder.write(READ_FILE, &kr_text::file::read_bytes(path).map_err(failed)?).map_err(folder_error)?;
+        write_copy(folder, &service.document.path)?;
     }
 
     let mut unused: Vec<String> = folder.stored.files.keys().cloned().collect();
@@ -38,6 +36,12 @@ pub(super) fn write_upgrade(
     }
     unused.iter().try_for_each(|name| folder.retire(name)).map_err(folder_error)?;
     folder.save().map_err(folder_error)
+}
+
+/// Writes the copy of a Compose file, by which later edits are noticed.
+pub(super) fn write_copy(folder: &mut Folder, path: &Path) -> Result<(), CliError> {
+    let failed = |error| CliError::failed(format!("cannot read {}", path.display())).caused_by(error);
+    folder.write(READ_FILE, &kr_text::file::read_bytes(path).map_err(failed)?).map_err(folder_error)
 }
 
 /// Stores what later commands need to recognise the project of a folder that has only its upgrade.

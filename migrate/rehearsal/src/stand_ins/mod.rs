@@ -25,7 +25,7 @@ use kr_kafka::properties::{Properties, has_placeholder};
 use kr_maps::CollectMap;
 use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::config::{ConfigOptions, Files, Voter, files};
-use kr_migrate::model::{BrokerNode, Model};
+use kr_migrate::model::Model;
 use kr_migrate::secrets::Mask;
 use kr_migrate::tree::Tree;
 
@@ -84,25 +84,6 @@ pub(crate) struct StandIns {
 pub(crate) const CLIENT_FILE: &str = "client.properties";
 
 impl StandIns {
-    /// Creates the nodes of a new cluster with minimal settings.
-    pub(crate) fn of_new_cluster(brokers: &[i32], layout: &mut Layout) -> Result<Self, Error> {
-        let registration = || Ok(BrokerNode { version: 5, endpoints: Vec::new(), rack: None });
-        let model = Model {
-            brokers: brokers.iter().map(|id| (id.to_string(), registration())).collect_map(),
-            ..Model::default()
-        };
-        let tree = Tree::default();
-        let original = Original {
-            tree: &tree,
-            model: &model,
-            files: &[],
-            voters: &[],
-            password_secret: None,
-            version: "3.9",
-        };
-        Self::of(&original, layout)
-    }
-
     /// Creates the stand-ins: nodes with the settings of the original ones, adapted so that they run on this machine.
     /// Assigns their ports in the layout.
     pub(crate) fn of(original: &Original<'_>, layout: &mut Layout) -> Result<Self, Error> {

@@ -305,7 +305,18 @@ fn dead_broker_gets_no_stand_in_even_with_a_file() {
 #[test]
 fn controllers_get_ids_that_no_broker_has() {
     let mut layout = Layout::new("/kafka".to_owned(), "/copy".to_owned(), "/", 23_000);
-    let stand_ins = StandIns::of_new_cluster(&[1, 3001], &mut layout).unwrap();
+    let registration = || Ok(kr_migrate::model::BrokerNode { version: 5, endpoints: Vec::new(), rack: None });
+    let brokers = ["1", "3001"].map(|id| (id.to_owned(), registration())).into();
+    let (tree, model) = (Tree::default(), Model { brokers, ..Model::default() });
+    let original = Original {
+        tree: &tree,
+        model: &model,
+        files: &[],
+        voters: &[],
+        password_secret: None,
+        version: "3.9",
+    };
+    let stand_ins = StandIns::of(&original, &mut layout).unwrap();
     let voters = kr_migrate::config::list(&stand_ins.phase_files.voters);
     assert_eq!(voters, "3002@127.0.0.1:23003,3003@127.0.0.1:23004,3004@127.0.0.1:23005");
     assert_eq!(stand_ins.bootstrap, ["127.0.0.1:23001", "127.0.0.1:23002"]);

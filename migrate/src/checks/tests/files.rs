@@ -49,6 +49,7 @@ pub(super) const FAILING: &[(&str, &str, &str)] = &[
     ("V02", "inter.broker.protocol.version=3.5", ""),
     ("V02", "inter.broker.protocol.version=4.0", ""),
     ("V09", "log.message.format.version=2.8", ""),
+    ("V14", "inter.broker.protocol.version=2.8\nlog.message.format.version=0.10.2", ""),
     ("B06", "listener.security.protocol.map=PLAINTEXT:SSL,C:SSL\nssl.keystore.location=/k", ""),
     (
         "B06",

@@ -152,7 +152,7 @@ fn every_check_has_a_case() {
 /// Groups of checks, with the number of checks in each.
 #[test]
 fn check_ids_are_unique_and_complete() {
-    let groups = [("V", 13), ("Q", 19), ("B", 36), ("T", 21), ("C", 18), ("F", 10), ("S", 13), ("O", 15)];
+    let groups = [("V", 14), ("Q", 19), ("B", 36), ("T", 21), ("C", 18), ("F", 10), ("S", 14), ("O", 15)];
     let wanted =
         groups.into_iter().flat_map(|(letter, last)| (1..=last).map(move |n| format!("{letter}{n:02}")));
     assert_eq!(all().map(|check| check.id.to_owned()).collect::<Vec<_>>(), wanted.collect::<Vec<_>>());

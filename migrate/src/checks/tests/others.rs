@@ -41,6 +41,7 @@ pub(super) const FAILING: &[Case] = &[
     }),
     ("S13", |world| use_scram(world, "username=kafka password=secret-in-a-file")),
     ("S13", |world| use_scram(world, "username=other password=right")),
+    ("S14", |world| protect(world, &["Topic/t"])),
     ("V13", |world| world.files = files("sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "").into()),
     ("V01", |world| world.release = Some(Release::new(3, 3, 2))),
     ("V01", |world| world.nodes[0].apis = BTreeMap::from([(1, 15), (4, 7)])),
@@ -172,6 +173,7 @@ pub(super) const PASSING: &[Case] = &[
     ("B36", |world| run_with(world, "log.dirs", "/d/")),
     ("O15", |world| world.files[0].set("auto.create.topics.enable", "false", None)),
     ("S13", |world| use_scram(world, "username=kafka password=right")),
+    ("S14", |world| protect(world, &["Topic/t", "Cluster/kafka-cluster"])),
     ("O01", |world| world.tree = tree(&[("-/brokers/ids/1", ""), ("-/brokers/ids/2", "")])),
     ("O09", |world| world.tree = tree(&[("-/brokers/ids/1", ""), ("-/brokers/ids/2", "")])),
     ("T19", |world| world.tree = Tree::default()),
@@ -187,6 +189,14 @@ fn use_scram(world: &mut World, options: &str) {
     let login = format!("ScramLoginModule required {options};");
     world.files[0].set("sasl.mechanism.inter.broker.protocol", "SCRAM-SHA-256", None);
     world.files[0].set("listener.name.plaintext.scram-sha-256.sasl.jaas.config", &login, None);
+}
+
+/// Gives these resources an ACL, and opens all others.
+fn protect(world: &mut World, resources: &[&str]) {
+    const ACL: &str = r#"{"version":1,"acls":[{"principal":"User:a","permissionType":"Allow","operation":"All","host":"*"}]}"#;
+    let paths = Vec::from_iter(resources.iter().map(|resource| format!("/kafka-acl/{resource}")));
+    world.tree = tree(&Vec::from_iter(paths.iter().map(|path| (path.as_str(), ACL))));
+    world.files = files("authorizer.class.name=x\nallow.everyone.if.no.acl.found=true", "").into();
 }
 
 /// Makes the broker report the settings of its file, with one change.

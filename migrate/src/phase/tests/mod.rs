@@ -324,10 +324,6 @@ fn zookeeper_outage_keeps_the_phase_but_blocks_the_next_step() {
     assert_eq!(causes(&facts), [(Urgency::Stuck, "O02")]);
     assert_eq!(unmet_condition(Phase::DualWrite, &facts).as_deref(), Some("cannot read ZooKeeper"));
     assert_eq!(unmet_condition(Phase::Final, &facts), None, "ZooKeeper is no longer needed");
-    let (before, now) = (healthy(Phase::DualWrite), assess(&healthy(Phase::DualWrite)));
-    let back: Vec<_> =
-        events(Some((&facts, &assessment)), (&before, &now)).iter().map(|events| events.kind).collect();
-    assert_eq!(back, ["over"]);
 }
 
 #[test]
@@ -476,26 +472,6 @@ fn gate_opens_only_if_all_conditions_were_checked_and_hold() {
         }),
         expected
     );
-}
-
-#[test]
-fn changes_and_resolved_problems_are_reported_once() {
-    let event_kinds = |before: Option<&Facts>, now: &Facts| {
-        let (was, is) = (before.map(assess), assess(now));
-        let before = before.zip(was.as_ref());
-        events(before, (now, &is)).into_iter().map(|events| events.kind).collect::<Vec<_>>()
-    };
-    let mut hybrid = healthy(Phase::Hybrid);
-    hybrid.nodes.push(node(2, Mode::ZooKeeper, true));
-    assert_eq!(event_kinds(None, &hybrid), ["phase", "node", "to-come", "dual-write"]);
-    let mut later = hybrid.clone();
-    later.now_ms += 500;
-    assert_eq!(event_kinds(Some(&hybrid), &later), [""; 0]);
-    later.now_ms += 60_000;
-    assert_eq!(event_kinds(Some(&hybrid), &later), ["alarm"]);
-    assert_eq!(event_kinds(Some(&later), &hybrid), ["over"]);
-    later.nodes[0] = node(2, Mode::Broker, false);
-    assert!(event_kinds(Some(&hybrid), &later).contains(&"node"));
 }
 
 #[test]

@@ -135,16 +135,18 @@ fn blocker_closes_the_gate_unless_it_is_waived() {
 }
 
 #[test]
-fn error_is_a_notice_and_closes_the_gate_on_request() {
-    let facts = judged(Phase::ZooKeeper, vec![finding("T06", "orders-0")]);
-    assert_eq!((causes(&facts), closed(&facts, Goal::Controllers)), (vec![(Urgency::Notice, "T06")], vec![]));
-    let strict = gate(
-        &facts,
-        &assess(&facts),
-        &Request { fail_on: Severity::Error, ..Request::new(Goal::Controllers) },
-    )
-    .conditions;
-    assert!(strict.iter().any(|condition| (condition.check, condition.holds) == ("M02", Some(false))));
+fn error_closes_the_first_gate_and_strands_no_migration() {
+    let with_error = |phase| judged(phase, vec![finding("T06", "orders-0")]);
+    let before = with_error(Phase::ZooKeeper);
+    assert_eq!(
+        (causes(&before), closed(&before, Goal::Controllers)),
+        (vec![(Urgency::Notice, "T06")], vec!["M02"])
+    );
+
+    let begun = with_error(Phase::Controllers);
+    assert!(!closed(&begun, Goal::Controllers).contains(&"M02") && closed(&begun, Goal::Brokers).is_empty());
+    let strict = Request { fail_on: Some(Severity::Error), ..Request::new(Goal::Brokers) };
+    assert_eq!(gate(&begun, &assess(&begun), &strict).answer, Answer::Refuse);
 }
 
 #[test]

@@ -100,6 +100,7 @@ impl<'a> ComposeRoute<'a> {
                 has_commands = false;
                 manual_work.extend((!is_scripted).then(|| step(WAIT_FOR_SCRIPT)));
             }
+            has_commands &= !round.changes.iter().any(|change| change.may_lose_data);
             manual_work.retain(|work| !steps.contains(work));
             steps.extend(manual_work);
 

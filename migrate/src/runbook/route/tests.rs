@@ -215,14 +215,11 @@ fn unset_variable_comes_before_every_change() {
 }
 
 #[test]
-fn built_image_is_left_to_the_operator() {
+fn built_image_is_left_to_the_operator_without_a_command_that_replaces_its_container() {
     let mut project = with_lasting_zookeeper(project("zookeeper:3.8", "own", LOCALHOST));
     project["services"]["kafka"]["build"] = json!(".");
     let text = with_facts(&project, "3.3.2", Route::of).lines().join("\n");
-    assert!(
-        text.contains("Dockerfile") && text.contains("--address-map localhost:9092=127.0.0.1:9092"),
-        "{text}"
-    );
+    assert!(text.contains("Dockerfile") && !text.contains("up -d"), "{text}");
 }
 
 #[test]

@@ -4,9 +4,8 @@
 # These functions compare the generated files with the running project. They change nothing, and print what is wrong.
 
 # Prints the result of `docker compose config` for a service. Each line starts with the name of its variable or field.
-service_lines() (                                                     # SERVICE [PHASE_FOLDER]
-  # shellcheck disable=SC2086 # COMPOSE is a command with its options.
-  merged=$($COMPOSE -f "$PROJECT_FILE" ${2:+-f "$2/compose.yml"} config "$1" </dev/null 2>/dev/null) || exit 1
+service_lines() (                                                     # SERVICE PHASE_FOLDER
+  merged=$(compose_in "$2" config "$1" </dev/null 2>/dev/null) || exit 1
   printf '%s\n' "$merged" | awk -v service="$1" '
     function key(line) { sub(/^ */, "", line); sub(/:( .*)?$/, "", line); gsub(/["\047]/, "", line); gsub(/ /, "_", line); return line }
     /^[^ ]/ { section = $0; is_own = 0 }
@@ -25,21 +24,6 @@ variable_in() {                                                       # LINES NA
 listeners_in() {                                                      # LINES NAME
   variable_in "$1" "$2" | tr ',' '\n' | sed -n 's|^ *\([A-Za-z0-9_-]*\)://\([][A-Za-z0-9._:-]*\):\([1-9][0-9]*\) *$|\1 \3 \2|p'
 }
-
-# Fails unless a rollback gives a broker the service of your file. Values may be secrets, so only names are printed.
-probe_rollback() (                                                    # NODE
-  select_container "$1"
-  if ! own=$(service_lines "$container") || ! restored=$(service_lines "$container" "$ROLLBACK_FILES"); then
-    echo "Compose cannot merge the service $container with $ROLLBACK_FILES/compose.yml"
-    echo "hint: run kr migrate prepare $PREPARED_FOLDER"
-    exit 1
-  fi
-
-  names=$(printf '%s\n' "$own" "$restored" | LC_ALL=C sort | LC_ALL=C uniq -u | cut -d ' ' -f 1 | uniq | grep .) || exit 0
-  echo "the override of a rollback would change the service $container: $(printf '%s' "$names" | tr '\n' ' ')"
-  echo "hint: make such changes in your Compose file; then delete $ROLLBACK_FILES/compose.yml, and run kr migrate prepare $PREPARED_FOLDER"
-  exit 1
-)
 
 # Prints the listeners with which a broker is registered in ZooKeeper, one per line.
 endpoints_of() {                                                      # NODE

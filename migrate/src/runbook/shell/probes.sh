@@ -72,8 +72,7 @@ can_read() { run_as "$host" "$user" test -r "$1" >/dev/null 2>&1; }   # PATH
 probe_unit() {
   [ -n "${unit:-}" ] || return 0
   name=$(service "$node")
-  # A drop-in cannot remove a dependency.
-  dependency=$(unit_lines "$unit" | grep -Ei '^(Requires|Requisite|BindsTo|PartOf)=(.*zookeeper|(.* )?zk)' | head -n 1)
+  dependency=$(unit_dependency "$unit")
   if [ -n "$dependency" ]; then
     progress "warning: the service $name on $host has $dependency, so stopping ZooKeeper also stops $node" >&2
     progress "hint: remove ZooKeeper from that line before you stop it: sudo systemctl edit --full $name" >&2
@@ -87,6 +86,24 @@ probe_unit() {
   probe_overrides
   probe_stop_timeout
   if shares_host; then probe_stop; fi
+}
+# Ends the script if stopping ZooKeeper would stop a node.
+require_independent_units() {                                         # NODE HOST NODE HOST ...
+  uses_systemd || return 0
+  dependents=
+  while [ $# -gt 0 ]; do
+    if ! unit=$(unit_of "$1" "$2"); then
+      progress "warning: cannot read the service of $1 on $2; make sure that it does not require ZooKeeper" >&2
+    elif dependency=$(unit_dependency "$unit") && [ -n "$dependency" ]; then
+      progress "the service $(service "$1") on $2 has $dependency"
+      dependents="$dependents $1"
+    fi
+    shift 2
+  done
+  [ -n "$dependents" ] || return 0
+  progress "error: stopping ZooKeeper would also stop$dependents, so nothing was changed" >&2
+  progress 'hint: remove ZooKeeper from these lines with sudo systemctl edit --full SERVICE, which restarts nothing' >&2
+  exit 1
 }
 # Warns if systemd may kill a broker during its shutdown. The default of 90 seconds is enough for most.
 probe_stop_timeout() {

@@ -42,7 +42,7 @@ probe_project() (                                                     # SERVICE.
   label=$LABEL.project
   origins=$(own_project ps -a --format "$IS_ONE_OFF|{{.Label \"$label.config_files\"}}|{{.Label \"$label.environment_file\"}}" "$@" 2>/dev/null) ||
     { echo "missing: access to the Docker engine: $(own_project ps 2>&1)"; exit 1; }
-  # A container of `run` is no node.
+  # A container of `run` is no node. Scripts of earlier folders have added a file of their phase.
   printf '%s\n' "$origins" | sed '/^True|/d; s#,[^,|]*/[A-G]-[a-z-]*/compose\.yml##' | sort -u | while IFS='|' read -r _ files env_files; do
     [ -z "$files" ] || probe_origin "$files" "$env_files" || exit 1
   done

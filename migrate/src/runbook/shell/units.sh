@@ -47,6 +47,9 @@ unit_overrides() {                                                    # UNIT
     { for (i = 2; i <= NF; i++) if ($(i - 1) == "--override" && match($i, /^[A-Za-z0-9._-]+/)) print substr($i, 1, RLENGTH) }'
 }
 
+# Prints the line by which a unit stops with ZooKeeper. A drop-in cannot remove it.
+unit_dependency() { unit_lines "$1" | grep -Ei '^(Requires|Requisite|BindsTo|PartOf)=(.*zookeeper|(.* )?zk)' | head -n 1; }  # UNIT
+
 # Prints the properties file that a unit starts Kafka with, or nothing if the unit does not show it.
 unit_settings() (                                                     # UNIT
   path=$(unit_command "$1" | grep -Ev '(docker|podman) ' | tr ';>&' '   ' | awk '

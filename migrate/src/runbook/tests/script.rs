@@ -119,8 +119,6 @@ fn checks_and_gates_get_the_files_the_secret_and_the_waivers() {
         ("brokers", "gate brokers --node broker-1", "C-brokers"),
         ("dual-write", "gate dual-write --node broker-1", "F-dual-write"),
         ("final", "gate finalize --node controller-3001@north:9093", "F-dual-write"),
-        // Release 0.1 had this step.
-        ("4", "gate finalize", "F-dual-write"),
     ] {
         let wanted = format!(
             "kr migrate {command} --properties m/B-controllers/*.properties m/{brokers}/*.properties \
@@ -181,7 +179,7 @@ fn rollback_raises_the_epoch_between_the_last_controller_and_the_next() {
         zk() { [ "$1" = get ] || echo "$*" >>calls; }
     "#;
     let runbook = rollback(&cluster_of(&made(""), None), Stage::Migrate).expect("there is a way back");
-    let calls = run_step(&runbook, "a", FUNCTIONS, &[]).calls;
+    let calls = run_step(&runbook, "1", FUNCTIONS, &[]).calls;
     assert_eq!(
         calls[2..],
         ["stop controller-3003", "set /controller_epoch 9", "delete /controller", "delete /migration"]
@@ -198,7 +196,9 @@ fn no_step_changes_anything_if_kr_fails() {
             let ran = run_step(
                 &runbook,
                 &step.name,
-                &format!("{CHANGES}; fetch() {{ :; }}; probe() {{ :; }}; kr() {{ return 4; }}"),
+                &format!(
+                    "{CHANGES}; fetch() {{ :; }}; probe() {{ :; }}; unit_of() {{ :; }}; kr() {{ return 4; }}"
+                ),
                 &[],
             );
             assert_eq!((ran.code, ran.calls), (Some(4), vec![]), "{}: {}", step.name, ran.output);
@@ -472,15 +472,6 @@ fn playbook_of_a_folder_calls_the_matching_step_of_its_script() {
     let back = playbook(&rollback(&cluster, Stage::Migrate).expect("there is a way back"));
     let steps: Vec<&str> = back.lines().filter_map(|line| line.trim().strip_prefix("step: ")).collect();
     assert!(back.contains("/rollback.sh") && steps == ["\"2\"", "\"3\""], "{back}");
-}
-
-#[test]
-fn own_functions_can_call_those_of_earlier_releases() {
-    const FUNCTIONS: &str = r#"for name in mode to_mode raise_epoch; do command -v "$name"; done
-        fetch() { uses_ssh || return 0; echo broker.id=1; }
-        probe() { uses_ssh && require_on "$2" 'a login' true; }"#;
-    let ran = run_step(&plan(&cluster_of(&made(""), None)), "brokers", FUNCTIONS, &[]);
-    assert!(ran.code == Some(0) && ran.output.contains("its previous file is in"), "{}", ran.output);
 }
 
 #[test]

@@ -146,6 +146,17 @@ fn unit_overrides_no_chosen_path_and_gives_no_controller_the_file_of_a_broker() 
 }
 
 #[test]
+fn last_step_stops_while_a_unit_requires_zookeeper() {
+    let refused = run_with_unit("clean-up", "Requires=zookeeper.service", "");
+    assert!(
+        refused.code == Some(1) && refused.output.contains("would also stop broker-1"),
+        "{}",
+        refused.output
+    );
+    assert_eq!(run_with_unit("clean-up", "Wants=zookeeper.service", "").code, Some(0));
+}
+
+#[test]
 fn only_a_binding_dependency_on_zookeeper_gets_a_warning() {
     let units = [
         ("Requires=network.target zookeeper.service", true),

@@ -141,7 +141,7 @@ impl FolderArg {
             }
         }
 
-        folder.forget_upgraded_release(|names| read_nodes(names, context).ok());
+        folder.forget_upgraded_release(|names| read_nodes(names, path, context).ok());
         let options = resolve(&folder, &self.typed, reach, context)?;
         if let Some(first) = options.inputs.open_folder.iter().flat_map(|open| &open.outdated).next() {
             context.warning(format!(
@@ -170,7 +170,7 @@ pub(super) fn resolve(
 
     // Controllers that only the folder names may not be running yet.
     resolved.inputs.metadata.is_planned = !typed.has(Input::Controllers);
-    let sources = read_nodes(folder.stored.options.get(Input::Properties), context)
+    let sources = read_nodes(folder.stored.options.get(Input::Properties), &folder.path, context)
         .map_err(|error| with_causes(&error));
     resolved.inputs.open_folder = Some(folder.with_files(sources, open_node).map_err(folder_error)?);
     Ok(resolved)

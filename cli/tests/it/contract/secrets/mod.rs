@@ -24,8 +24,7 @@ const MARK: &str = "PLANTED";
 const PRIVATE_FOLDERS: [&str; 2] = ["private", "data"];
 
 /// Commands without a line, and the reasons.
-const WITHOUT_LINE: [(&str, &str); 2] =
-    [("dev supervise", "`kr dev up -d` runs it"), ("migrate recovery", "it uses only its own sample")];
+const WITHOUT_LINE: [(&str, &str); 1] = [("dev supervise", "`kr dev up -d` runs it")];
 
 struct Machine {
     home: TempDir,

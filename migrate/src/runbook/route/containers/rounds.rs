@@ -99,7 +99,7 @@ impl ComposeRoute<'_> {
     fn for_each_broker(&self, edit: impl Fn(&Properties, &mut ServiceChange)) -> Vec<ServiceChange> {
         let changes = self.brokers.iter().map(|(node, service)| {
             let mut change = ServiceChange::new(&service.name);
-            change.manual_work.extend(doubt_about_data(node, service));
+            change.doubt_data(doubt_about_data(node, service));
             edit(node, &mut change);
             change
         });
@@ -144,7 +144,7 @@ impl ComposeRoute<'_> {
     /// id is part of the data.
     fn first_change(&self, (node, service): Broker<'_>, target: Option<Target>) -> ServiceChange {
         let mut change = ServiceChange::new(&service.name);
-        change.manual_work.extend(doubt_about_data(node, service));
+        change.doubt_data(doubt_about_data(node, service));
         let node = &self.with_host_port((node, service), &mut change);
         if let Some(target) = target {
             change_image(node, target, &mut change);
@@ -248,7 +248,7 @@ impl ComposeRoute<'_> {
 
             match ZooKeeperImage::from_service(fields) {
                 Some(image) => self.keep_zookeeper_data(&image, &mut change),
-                None => change.manual_work.push(check_volume(server.name)),
+                None => change.doubt_data(Some(check_volume(server.name))),
             }
             if change.image.as_deref() == Some(ZOOKEEPER_IMAGE)
                 && let Some(list) = servers_with_client_port(fields)
@@ -353,7 +353,10 @@ fn refuse_inner_mounts(service: &Value, change: &mut ServiceChange) {
 }
 
 fn check_volume(service: &str) -> String {
-    format!("make sure that the data of {service} is in a volume, or the next steps delete it")
+    format!(
+        "find the data directory in the running container of {service}, and make sure that a volume is mounted there: otherwise \
+        the next steps delete the data"
+    )
 }
 
 /// Adds the variables with which Confluent's image runs a broker as wurstmeister's does.

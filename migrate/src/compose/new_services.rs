@@ -1,24 +1,15 @@
-//! Override file of each phase, which Compose merges into the operator's file.
-//!
-//! An override has only the variables that its phase sets or removes, and leaves the others to Compose. The override
-//! for a rollback is empty.
+//! Services of the new controllers, and the additions to those of the brokers.
 
-use std::io;
 use std::path::Path;
 
-use kr_text::yaml::tree::OVERRIDE;
-use kr_text::yaml::{self, Layout};
 use serde_json::{Value, json};
 
-use super::environment::{EnvironmentFields, NodeEnvironment};
+use super::environment::EnvironmentFields;
 use super::{ComposeNode, ComposeProject};
 use crate::config::Stage;
 use crate::deployment::service::{
     Mount, Storage, entries, log_directories, mounts, names, zookeeper_services,
 };
-
-/// Ending of a field that gets the tag `!override`, which a JSON value cannot hold.
-const REPLACING: &str = "_replacing";
 
 /// Fields that a new controller takes from a broker. The others name one container, or suit only a broker.
 const INHERITED: [&str; 12] = [
@@ -36,52 +27,7 @@ const INHERITED: [&str; 12] = [
     "external_links",
 ];
 
-/// Returns the path of the override of a phase, relative to the folder.
-pub fn override_path(stage: Stage) -> String {
-    format!("{}/compose.yml", stage.directory())
-}
-
 impl ComposeProject {
-    /// Returns the override with all nodes as they run at the end of a phase.
-    ///
-    /// # Errors
-    /// An env file in the folder cannot be read.
-    pub fn override_file(&self, stage: Stage, folder: &Path) -> io::Result<String> {
-        let mut document = json!({"services": {}});
-        let mut sources = String::new();
-        for node in &self.nodes {
-            let Some(own_stage) = node.stage_in(stage) else { continue };
-            let environment = NodeEnvironment::read(node, own_stage, folder)?;
-            // The quotes of JSON keep any path on one line.
-            sources += &format!("# {}\n", json!(folder.join(node.env_file(own_stage)).display().to_string()));
-            if !node.is_new {
-                document["services"][&node.service] = changed_fields(node, &environment);
-                continue;
-            }
-
-            let mut service = self.new_controller(node, environment.fields(), node.added_items());
-            let links = self.zookeeper_links(node);
-            if !links.is_empty() && stage != Stage::Finalize {
-                service["links"] = json!(links);
-            }
-            document["services"][&node.service] = service;
-            document["volumes"][node.volume()] = json!({});
-        }
-
-        let mut text = yaml::to_string(&document, Layout::Editable);
-        for field in ["environment", "env_file"] {
-            text = text.replace(&format!("\n    {field}{REPLACING}:"), &format!("\n    {field}: {OVERRIDE}"));
-        }
-        let remark = match stage {
-            Stage::Rollback => "Your file alone has these settings.",
-            _ => {
-                "It needs Docker Compose 2.24.4 or newer. Null removes a variable.\n\
-                # To change a variable, edit its file below, and run `kr migrate prepare` again."
-            }
-        };
-        Ok(format!("# Override for phase {}. {remark}\n{sources}{text}", stage.phase()))
-    }
-
     /// Returns the service of a new controller. `items` are added to its lists.
     pub(super) fn new_controller(
         &self,
@@ -153,29 +99,11 @@ impl ComposeProject {
     }
 
     /// Returns the links with which a broker gives ZooKeeper another name.
-    fn zookeeper_links<'a>(&self, node: &'a ComposeNode) -> Vec<&'a str> {
+    pub(super) fn zookeeper_links<'a>(&self, node: &'a ComposeNode) -> Vec<&'a str> {
         let zookeepers = self.zookeepers();
         let links = node.source.service().into_iter().flat_map(|service| names(&service.fields["links"]));
         links.filter(|link| link.split_once(':').is_some_and(|(name, _)| zookeepers.contains(name))).collect()
     }
-}
-
-/// Returns the fields that an override merges into the existing service of a node.
-fn changed_fields(node: &ComposeNode, environment: &NodeEnvironment<'_>) -> Value {
-    let mut service = json!({});
-    let changes = environment.changes_from(&environment.service.variables);
-    if changes.iter().any(|(name, value)| value.is_none() && environment.is_set_outside(name)) {
-        // A merge cannot remove such a variable.
-        let fields = environment.fields();
-        service[format!("env_file{REPLACING}")] = fields.env_file.into();
-        service[format!("environment{REPLACING}")] = fields.environment.into();
-    } else {
-        service["environment"] =
-            Value::Object(changes.into_iter().map(|(name, value)| (name, value.into())).collect());
-    }
-
-    node.added_items().into_iter().for_each(|(field, item)| append(&mut service[field], item));
-    service
 }
 
 impl ComposeNode {
@@ -200,7 +128,7 @@ impl ComposeNode {
         items
     }
 
-    /// Returns the phase whose settings the node has at the end of a phase, or `None` if no override applies to it.
+    /// Returns the phase whose settings the node has at the end of a phase, or `None` if it is as in the operator's file.
     pub(super) fn stage_in(&self, stage: Stage) -> Option<Stage> {
         match (self.is_controller, stage) {
             (_, Stage::Rollback) | (false, Stage::Controllers) => None,
