@@ -1,4 +1,4 @@
-"""Judges the overrides and the final file of generated Compose projects with `docker compose config`, which needs no engine.
+"""Judges the files of the phases and the final file of generated Compose projects with `docker compose config`, which needs no engine.
 
 KR_INTEROP_ROUNDS sets the number of projects (default 8), and KR_INTEROP_SEED the seed of the first (default 1).
 """
@@ -77,8 +77,8 @@ class ComposeProjectsSuite(unittest.TestCase):
         self.assertTrue((self.home / "migration/compose.final.yml").exists(), (done.stdout + done.stderr).decode())
 
     def services(self, phase: str | None = None) -> dict[str, Service]:
-        files = ["compose.yml", *([f"migration/{phase}/compose.yml"] if phase else [])]
-        done = self.call(CLIENT, *(f"--file={self.home / file}" for file in files), "--profile=kafka", "config", "--format=json")
+        file = self.home / (f"migration/{phase}/compose.yml" if phase else "compose.yml")
+        done = self.call(CLIENT, f"--file={file}", f"--project-directory={self.home}", "--profile=kafka", "config", "--format=json")
         services: dict[str, Service] = json.loads(done.stdout)["services"]
         return services
 
@@ -89,7 +89,8 @@ class ComposeProjectsSuite(unittest.TestCase):
             if not planned:
                 self.assertEqual(services[name], old, f"{phase}: {name}")
                 continue
-            self.assertEqual(without(services[name], "environment"), without(old, "environment"), f"{phase}: {name}")
+            fields = ("environment", "depends_on")
+            self.assertEqual(without(services[name], *fields), without(old, *fields), f"{phase}: {name}")
             self.assertEqual(changed_variables(old, services[name]), planned, f"{phase}: {name}")
             if planned == OF_KRAFT:
                 self.assertFalse({project.prefix + name for name in OF_ZOOKEEPER} & variables(services[name]).keys(), phase)
@@ -100,13 +101,15 @@ class ComposeProjectsSuite(unittest.TestCase):
             self.assertLessEqual(changed_variables(original["kafka-1"], services[name]), OF_CONTROLLER, f"{phase}: {name}")
             of_brokers = {f"{project.prefix}BROKER_ID", f"{project.prefix}ADVERTISED_LISTENERS"}
             self.assertFalse(of_brokers & variables(services[name]).keys(), f"{phase}: {name}")
-        self.assertNotIn(SECRET, (self.home / "migration" / phase / "compose.yml").read_text())
+        text = (self.home / "migration" / phase / "compose.yml").read_text()
+        self.assertNotIn(SECRET, text)
+        self.assertNotIn("Make these edits", text)
 
     def check_final_file(self, project: Project, original: dict[str, Service]) -> None:
         last_phase = self.services("G-final")
         text = (self.home / "migration/compose.final.yml").read_text()
         (self.home / "compose.yml").write_bytes((self.home / "migration/compose.final.yml").read_bytes())
-        deleted = self.make_manual_edits(text)
+        self.assertNotIn("Make these edits", text)
 
         services = self.services()
 
@@ -120,7 +123,7 @@ class ComposeProjectsSuite(unittest.TestCase):
         for name, service in services.items():
             fields = ("environment", "depends_on")
             self.assertEqual(without(service, *fields), without(last_phase[name], *fields), name)
-            self.assertEqual(variables(service), variables(last_phase[name]), f"{name}, without {deleted} in .env")
+            self.assertEqual(variables(service), variables(last_phase[name]), name)
             self.assertEqual(set(service.get("depends_on", [])), controllers if name in project.brokers else set(), name)
 
     def check_last_commands(self) -> None:
@@ -133,12 +136,3 @@ class ComposeProjectsSuite(unittest.TestCase):
         nodes = re.findall("  apply_final_file (.*)", script)[0].split()
         self.assertEqual(nodes, sorted(nodes, key=lambda node: node.startswith("broker")))
         self.assertEqual({services[node] for node in nodes}, self.services().keys() - {"shop"})
-
-    def make_manual_edits(self, text: str) -> set[str]:
-        """Deletes the variables from .env that the final file lists, and returns them. No other edit may be needed."""
-        edits = re.findall("^# - (.*)", text, re.MULTILINE)
-        self.assertEqual([edit for edit in edits if not re.match(r"delete \w+ from \.env", edit)], [])
-        names = {edit.split()[1] for edit in edits}
-        lines = (self.home / ".env").read_text().splitlines(keepends=True)
-        (self.home / ".env").write_text("".join(line for line in lines if line.partition("=")[0] not in names))
-        return names

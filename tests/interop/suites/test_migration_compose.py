@@ -15,6 +15,7 @@ from compose.ledger import Ledger, repeating
 from compose.setups import (
     ANONYMOUS_BROKER,
     ANONYMOUS_ZOOKEEPER,
+    AUTHORIZED,
     BITNAMI,
     CLUSTER_ID,
     CONFLUENT,
@@ -78,8 +79,8 @@ class StartRulesSuite(ProjectCase):
         identity = (settings.get("node.id") or settings["broker.id"], data)
         self.assertEqual(self.identities.setdefault(service, identity), identity)
 
-    def check_phase(self, phase, *overrides):
-        project = merge([self.file, *overrides])
+    def check_phase(self, phase):
+        project = merge([self.file])
         modes = dict(zip(("broker", "controller"), MODES[phase]))
         for name in project["services"]:
             role = "controller" if name.startswith("controller") else "broker"
@@ -98,7 +99,8 @@ class StartRulesSuite(ProjectCase):
                 self.prepare("--zk-dump", self.home / "zk.json", "--release=3.9.2")
 
                 for phase in (*FORWARD, "C-brokers", "A-zookeeper", *FORWARD, "G-final"):
-                    self.check_phase(phase, self.folder / phase / "compose.yml")
+                    shutil.copy(self.folder / phase / "compose.yml", self.file)
+                    self.check_phase(phase)
 
                 shutil.copy(self.folder / "compose.final.yml", self.file)
                 shutil.rmtree(self.folder)
@@ -120,21 +122,20 @@ class FirstChangeTests:
         self.assertEqual(before, self.engine.text("ps", "--all", "--quiet"))
 
     def check_stop_with_variable(self, phase, service, variable, *parts):
-        """Replaces the override of a phase by the merged project with one more variable, and then restores it."""
+        """Gives the file of a phase one more variable, and then restores it."""
         path = self.folder / phase / "compose.yml"
         generated = path.read_text()
-        project = merge([self.file, path])
+        project = merge([path], f"--project-directory={self.file.parent}")
         project["services"][service]["environment"].update([variable.split("=", 1)])
         path.write_text(json.dumps(project))
 
         self.check_stop(*parts)
         path.write_text(generated)
 
-    def test_changed_rollback_moved_listener_and_taken_port_stop_the_script(self):
+    def test_moved_listener_and_taken_port_stop_the_script(self):
         self.start(HOST_NETWORK)
         self.prepare("--zookeeper=localhost:2181", "-b", self.bootstrap)
 
-        self.check_stop_with_variable("A-zookeeper", "kafka1", f"TOKEN={PASSWORD}", "would change the service kafka1: TOKEN\n")
         listeners = "KAFKA_LISTENERS=INSIDE://:19092,OUTSIDE://:29092"
         self.check_stop_with_variable("C-brokers", "kafka1", listeners, "would move the listener OUTSIDE", "port 29092")
         self.check_stop_with_variable("B-controllers", "controller-3001", "KAFKA_JMX_PORT=9101", "in use on its network: 9101\n")
@@ -242,21 +243,23 @@ class MigrationTests:
         self.run_steps("rollback.sh", "1", "2", "3")
         self.check_phase("zookeeper")
 
-    def down_and_up(self, phase=None):
-        """Replaces all containers with the file of a phase, which abandons their anonymous volumes."""
-        files = [f"--file={self.folder / phase / 'compose.yml'}"] if phase else []
-        self.compose(*files, "down", "--remove-orphans")
-        self.assertEqual([], self.engine.containers())
+    def down_and_up(self, replaces_brokers=False):
+        """A plain `up` changes containers only in the middle of a rollback. `down` abandons their anonymous volumes."""
+        before = self.engine.text("ps", "--all", "--quiet")
+        self.compose("up", "--detach", "--timeout=300")
+        self.assertEqual(replaces_brokers, before != self.engine.text("ps", "--all", "--quiet"))
 
-        self.compose(*files, "up", "--detach")
-        until("the brokers run", lambda: self.start_brokers(files), seconds=300)
+        self.compose("down")
+        self.assertEqual([], self.engine.containers())
+        self.compose("up", "--detach")
+        until("the brokers run", self.start_brokers, seconds=300)
         self.check_controller()
         self.ledger.write()
         self.check_records()
 
-    def start_brokers(self, files):
+    def start_brokers(self):
         """Returns true if all are ready. One that `down` has killed exits at its start until its old ZooKeeper session expires."""
-        self.compose(*files, "start")
+        self.compose("start")
         conditions = (f"--for=brokers={self.brokers}", "--for=isr-full")
         return self.call(KR, "wait", *conditions, *self.addresses, "--timeout=20s", check=False).returncode == 0
 
@@ -268,8 +271,9 @@ class MigrationTests:
         shutil.copy(self.folder / "upgrade.sh", self.folder / "old-upgrade.sh")
         self.call("sh", "-c", output.rsplit("next: ", 1)[1])
 
-    def repair_plain_up(self, phase, step, services=("kafka1", "kafka2", "kafka3")):
+    def repair_old_file(self, phase, step, services=("kafka1", "kafka2", "kafka3")):
         """Brings brokers back with their settings for ZooKeeper, and runs the step that `status` must name."""
+        shutil.copy(self.folder / "A-zookeeper/compose.yml", self.file)
         self.assertIn("the migration has begun", self.run_script("old-upgrade.sh", "services", code=1))
         self.compose("up", "--detach", "--no-deps", "--timeout=300", *services)
 
@@ -310,6 +314,7 @@ class MigrationTests:
 
         # New containers must start from the final file alone, and find their data.
         shutil.rmtree(self.folder)
+        self.call(CLIENT, "--file", other_file, "rm", "--stop", "--force")
         self.down_and_up()
 
     def test_one_broker_migrates_and_rolls_back(self):
@@ -326,21 +331,43 @@ class MigrationTests:
         self.allowed_delay = math.inf
         self.upgrade("services")
         self.down_and_up()
+        original = self.file.read_text()
 
         self.prepare("--zookeeper=localhost:2181")
-        for step, phase in zip(("controllers", "brokers", "dual-write"), FORWARD):
+        for step in ("controllers", "brokers", "dual-write"):
             self.run_steps("plan.sh", step)
-            self.down_and_up(phase)
+            self.down_and_up()
         self.check_phase("dual-write")
 
-        self.run_steps("rollback.sh", "1", "2", "3")
-        self.down_and_up()
+        # An edit must survive the rollback, and no script may overwrite it before `prepare` has read it.
+        self.edit("services:\n", "services:\n  # edited\n")
+        self.assertIn("has changed since", self.run_script("rollback.sh", "1", code=1))
+        self.prepare()
+        for step in ("1", "2", "3"):
+            self.run_steps("rollback.sh", step)
+            self.down_and_up(replaces_brokers=step == "2")
         self.check_phase("zookeeper")
+        self.assertEqual(original.replace("services:\n", "services:\n  # edited\n"), self.file.read_text())
 
         self.run_steps("plan.sh", "controllers", "brokers", "dual-write", "final")
-        self.down_and_up("G-final")
+        self.down_and_up()
         self.check_phase("final")
         self.assertEqual(set(), self.alarms)
+
+    def test_denied_client_stays_denied_in_each_phase(self):
+        self.start(AUTHORIZED)
+        self.client("topic", "create", "payroll")
+        allow = ("acl", "add", "--allow=User:ANONYMOUS", "--operation=describe,describe-configs", "--yes")
+        self.client(*allow, "--topic=payroll")
+        self.assertIn("[S14]", self.prepare("--zookeeper=localhost:2181", check=False))
+        self.client(*allow, "--cluster", "--unsafe=lockout")
+        self.prepare()
+
+        for step in ("controllers", "brokers", "dual-write", "final"):
+            self.run_script("plan.sh", step)
+            done = self.call(KR, "topic", "delete", "payroll", "--yes", *self.connection, check=False)
+            self.assertEqual(5, done.returncode, f"{step}: {done.stderr.decode()}")
+            self.assertIn("payroll", self.client("topic", "list"))
 
     def test_three_brokers_migrate_after_a_rollback(self):
         self.start(CONFLUENT.file(3), brokers=3)
@@ -350,14 +377,14 @@ class MigrationTests:
         self.migrate_to_the_end()
         self.assertEqual(set(), self.alarms)
 
-    def test_old_confluent_brokers_reach_the_final_file_in_spite_of_a_plain_up(self):
+    def test_old_confluent_brokers_reach_the_final_file_in_spite_of_an_old_file(self):
         self.start(OLD_CONFLUENT.file(3), brokers=3)
         self.open_ledger()
 
         self.upgrade("services", "protocol")
         self.migrate_to_the_end(
-            during_dual_write=lambda: self.repair_plain_up("dual-write", "dual-write"),
-            after_clean_up=lambda: self.repair_plain_up("final", "final-file"),
+            during_dual_write=lambda: self.repair_old_file("dual-write", "dual-write"),
+            after_clean_up=lambda: self.repair_old_file("final", "final-file"),
         )
         self.assertEqual(set(), self.alarms)
 
@@ -366,7 +393,7 @@ class MigrationTests:
         self.open_ledger()
 
         self.upgrade("services", "protocol")
-        self.migrate_to_the_end(during_dual_write=lambda: self.repair_plain_up("dual-write", "dual-write", ["kafka2"]))
+        self.migrate_to_the_end(during_dual_write=lambda: self.repair_old_file("dual-write", "dual-write", ["kafka2"]))
         self.assertEqual(set(), self.alarms)
 
     def test_localhost_broker_with_a_ui_migrates_after_its_repair_and_a_rollback(self):

@@ -159,7 +159,10 @@ class MachinesSuite(unittest.TestCase):
 
         self.check_playbook_rejects_runs_without_effect()
         self.check_ended_service_is_shown()
-        self.run_steps("plan.yml", "controllers", "brokers", "dual-write", "final", "clean-up")
+        self.run_steps("plan.yml", "controllers", "brokers", "dual-write", "final")
+        self.assertIn("would also stop broker-1", self.run_step("plan.sh", "clean-up", code=1))
+        self.machines.on("kafka1", "sed -i /^Requires=/d /etc/systemd/system/kafka.service && systemctl daemon-reload")
+        self.run_steps("plan.yml", "clean-up")
         self.check_phase("final")
 
     def test_migration_and_rollback_need_only_the_printed_drop_in(self):

@@ -9,6 +9,6 @@ from waiting import run
 CLIENT = CACHE / f"compose-{COMPOSE}" / "bin" / "docker-compose"
 
 
-def merge(files):
+def merge(files, *options):
     """Returns the project that the real Compose makes of these files. That needs no engine."""
-    return json.loads(run([CLIENT, *(f"--file={file}" for file in files), "config", "--format=json"]).stdout)
+    return json.loads(run([CLIENT, *(f"--file={file}" for file in files), *options, "config", "--format=json"]).stdout)

@@ -77,6 +77,19 @@ BROKER_VOLUME = f'    volumes: ["data1:{CONFLUENT.data}"]\n'
 ANONYMOUS_BROKER = CONFLUENT.file(1).replace(BROKER_VOLUME, "").replace("  data1:\n", "")
 ANONYMOUS_ZOOKEEPER = CONFLUENT.file(1, zookeeper_volumes=False)
 
+# Clients are anonymous. The broker authenticates to itself, and so do the controllers.
+AUTHORIZED = CONFLUENT.file(1).replace("INSIDE:PLAINTEXT", "INSIDE:SASL_PLAINTEXT").replace(
+    "      KAFKA_BROKER_ID",
+    """      KAFKA_AUTHORIZER_CLASS_NAME: kafka.security.authorizer.AclAuthorizer
+      KAFKA_ALLOW_EVERYONE_IF_NO_ACL_FOUND: "true"
+      KAFKA_SUPER_USERS: User:node
+      KAFKA_SASL_ENABLED_MECHANISMS: PLAIN
+      KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL: PLAIN
+      KAFKA_LISTENER_NAME_INSIDE_PLAIN_SASL_JAAS_CONFIG: >-
+        org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="secret" user_node="secret";
+      KAFKA_BROKER_ID""",
+)
+
 # The only listener serves the host, and the broker itself.
 LOCALHOST = f"""{_ZOOKEEPER.format(image=ZOOKEEPER_IMAGE)}  kafka1:
     image: {KAFKA_IMAGE}
