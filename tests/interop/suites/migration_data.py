@@ -49,10 +49,10 @@ def fill(cluster):
     cluster.admin("topic", "add-partitions", "single", 3)
     for name in _NAMES:
         cluster.admin("user", "set", name, "--password-stdin", "--yes", stdin=b"secret\n")
-        cluster.admin("quota", "set", "--user", name, "producer_byte_rate=3000000", "--yes")
+        cluster.admin("quota", "set", "--user", name, "producer_byte_rate=3000000", "--yes", "--unsafe=unlikely-name")
     cluster.admin("user", "set", "alice", "--mechanism", "scram-sha-256", "--password-stdin", "--yes", stdin=b"other\n")
     for quota in _QUOTAS:
-        cluster.admin("quota", "set", *quota, "--yes")
+        cluster.admin("quota", "set", *quota, "--yes", "--unsafe=unlikely-name")
     for acl in _ACLS:
         cluster.admin("acl", "add", *acl, "--yes")
     cluster.admin("broker", "config", "set", "--default", f"{_TUNED}=600000000", "--yes")

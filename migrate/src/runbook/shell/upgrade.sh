@@ -34,6 +34,13 @@ wait_for_service() {                                                  # SERVICE
   [ "$UNSAFE" = 1 ] || wait_for_cluster
 }
 
+# The Compose file proves nothing, because somebody may have put an old one back.
+has_migrated_broker() {
+  # shellcheck disable=SC2016 # The container expands the variables.
+  modes='echo $KAFKA_PROCESS_ROLES $KAFKA_ZOOKEEPER_METADATA_MIGRATION_ENABLE $KAFKA_CFG_PROCESS_ROLES $KAFKA_CFG_ZOOKEEPER_METADATA_MIGRATION_ENABLE'
+  for broker in $BROKER_SERVICES; do own_project exec -T "$broker" sh -c "$modes" 2>/dev/null || true; done | grep -Eq 'broker|true'
+}
+
 begin_step() {                                                        # STEP
   case $1 in
     services|protocol) step=$1 ;;
@@ -42,8 +49,7 @@ begin_step() {                                                        # STEP
   take_lock
   [ -w "$PROJECT_FILE" ] || fail "cannot write $PROJECT_FILE, so nothing was changed" 'run this step as its owner'
   probe_project $BROKER_SERVICES || fail 'the project has the problems above, so nothing was changed' 'solve them, and run this step again'
-  ! own_project ps -a --format '{{.Labels}}' $BROKER_SERVICES | grep -Eq '/(C-brokers|F-dual-write)/compose\.yml' ||
-    fail 'the migration has begun, so nothing was changed' "see kr migrate status $PREPARED_FOLDER"
+  ! has_migrated_broker || fail 'the migration has begun, so nothing was changed' "see kr migrate status $PREPARED_FOLDER"
   use_own_file
   remove_copiers || fail "cannot remove the container $copier of an interrupted copy" "run docker rm -f $copier, and this step again"
   take_back
