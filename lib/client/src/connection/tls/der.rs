@@ -1,6 +1,10 @@
-//! Splits DER into its elements, and names object identifiers. The meaning of the elements is left to the caller.
+//! Steps through the elements of keys and stores, and names object identifiers. The meaning of the elements is left to the caller.
+//!
+//! The crate `asn1-rs` decodes them as BER, which includes DER. Bouncy Castle and NSS write stores with indefinite lengths and
+//! split strings.
 
 use pkcs8::ObjectIdentifier;
+use x509_parser::asn1_rs::{Any, FromBer};
 
 pub const INTEGER: u8 = 0x02;
 pub const OCTET_STRING: u8 = 0x04;
@@ -8,6 +12,11 @@ pub const OID: u8 = 0x06;
 pub const SEQUENCE: u8 = 0x30;
 /// Tag of `[0] EXPLICIT`.
 pub const FIELD_0: u8 = 0xA0;
+/// Bit of a tag whose content consists of other elements.
+const CONSTRUCTED: u8 = 0x20;
+
+/// Maximum depth to which the parts of a string are split again. NSS uses two levels.
+const STRING_DEPTH_MAX: usize = 8;
 
 /// Names of the algorithms that errors mention, as OpenSSL and keytool print them.
 const NAMES: &[(&str, &str)] = &[
@@ -53,23 +62,7 @@ pub fn name(oid: ObjectIdentifier) -> String {
     known.map_or_else(|| format!("OID {number}"), |(_, name)| (*name).to_owned())
 }
 
-/// Returns tag and content of the first DER element, and the data after it.
-pub fn element(der: &[u8]) -> Option<(u8, &[u8], &[u8])> {
-    let (&tag, rest) = der.split_first()?;
-    let (&first, rest) = rest.split_first()?;
-    let (length, rest) = match first {
-        0..=0x7F => (usize::from(first), rest),
-        0x81..=0x84 => {
-            let (digits, rest) = rest.split_at_checked(usize::from(first & 0x7F))?;
-            (digits.iter().fold(0, |length, digit| length << 8 | usize::from(*digit)), rest)
-        }
-        _ => return None,
-    };
-    let (content, rest) = rest.split_at_checked(length)?;
-    Some((tag, content, rest))
-}
-
-/// Consecutive DER elements. A method returns `None`, and consumes nothing, if the next element has another tag.
+/// Consecutive elements. A method returns `None`, and consumes nothing, if the next element has another tag.
 #[derive(Clone, Copy)]
 pub struct Elements<'a>(pub &'a [u8]);
 
@@ -81,9 +74,26 @@ impl<'a> Elements<'a> {
 
     /// Reads the content of the next element.
     pub fn content(&mut self, tag: u8) -> Option<&'a [u8]> {
-        let (_, content, rest) = element(self.0).filter(|(found, ..)| *found == tag)?;
+        let (rest, element) = Any::from_ber(self.0).ok().filter(|_| self.0.first() == Some(&tag))?;
         self.0 = rest;
-        Some(content)
+        Some(element.data)
+    }
+
+    /// Reads a string of bytes, and joins its parts if it is split.
+    pub fn string(&mut self, tag: u8) -> Option<Vec<u8>> {
+        self.joined(tag, STRING_DEPTH_MAX)
+    }
+
+    fn joined(&mut self, tag: u8, depth: usize) -> Option<Vec<u8>> {
+        if let Some(whole) = self.content(tag) {
+            return Some(whole.to_vec());
+        }
+        let mut parts = self.nested(tag | CONSTRUCTED)?;
+        let mut joined = Vec::new();
+        while !parts.is_empty() {
+            joined.extend(parts.joined(OCTET_STRING, depth.checked_sub(1)?)?);
+        }
+        Some(joined)
     }
 
     /// Reads an element that consists of other elements.

@@ -62,8 +62,8 @@ impl Budget {
 pub fn decrypt_pkcs8(info: &[u8], password: &str, mut budget: Budget) -> Result<Vec<u8>, DecryptError> {
     let mut info = Elements(info).nested(SEQUENCE).ok_or(Damaged)?;
     let algorithm = info.nested(SEQUENCE).ok_or(Damaged)?;
-    let data = info.content(OCTET_STRING).ok_or(Damaged)?;
-    decrypt(algorithm, data, password, &mut budget).and_then(checked_key)
+    let data = info.string(OCTET_STRING).ok_or(Damaged)?;
+    decrypt(algorithm, &data, password, &mut budget).and_then(checked_key)
 }
 
 /// Decrypts a key with a header such as `DEK-Info: AES-256-CBC,IV`, given the value of the header.

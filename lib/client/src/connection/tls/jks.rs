@@ -11,7 +11,7 @@
 
 use ring::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY};
 
-use super::der::element;
+use super::der::{Elements, OCTET_STRING, SEQUENCE};
 
 /// First bytes of a JKS file.
 pub const MAGIC: [u8; 4] = [0xFE, 0xED, 0xFE, 0xED];
@@ -94,10 +94,9 @@ pub fn decrypt(encrypted: &[u8], password: &str) -> Result<Vec<u8>, String> {
 
 /// Returns the octet string of an EncryptedPrivateKeyInfo: SEQUENCE { algorithm SEQUENCE, OCTET STRING }.
 fn octets(der: &[u8]) -> Option<&[u8]> {
-    let (0x30, inner, _) = element(der)? else { return None };
-    let (0x30, _, after) = element(inner)? else { return None };
-    let (0x04, octets, _) = element(after)? else { return None };
-    Some(octets)
+    let mut fields = Elements(der).nested(SEQUENCE)?;
+    fields.content(SEQUENCE)?;
+    fields.content(OCTET_STRING)
 }
 
 fn utf16(text: &str) -> Vec<u8> {

@@ -12,7 +12,7 @@ use x509_parser::extensions::{ExtendedKeyUsage, ParsedExtension, X509Extension};
 use x509_parser::oid_registry::OID_X509_EXT_POLICY_CONSTRAINTS;
 use x509_parser::prelude::{ASN1Time, FromDer, X509Version};
 
-use super::der::element;
+use super::der::{Elements, SEQUENCE};
 
 /// Maximum number of authorities between a peer's certificate and the trust store.
 pub const MAX_AUTHORITIES: u32 = 8;
@@ -238,14 +238,13 @@ fn has_purpose(certificate: &X509Certificate<'_>, purpose: Purpose) -> bool {
 
 /// Returns the algorithm of a `SubjectPublicKeyInfo` without the outer tag and length, as webpki compares it.
 pub fn algorithm_of_key(info: &[u8]) -> Option<&[u8]> {
-    let (_, info, _) = element(info)?;
-    element(info).map(|(_, algorithm, _)| algorithm)
+    Elements(info).nested(SEQUENCE)?.content(SEQUENCE)
 }
 
 /// Returns the algorithm field between the signed part and the signature.
 pub fn algorithm_of_signature<'a>(certificate: &'a [u8], signed: &[u8]) -> Option<&'a [u8]> {
-    let (_, certificate, _) = element(certificate)?;
-    element(certificate.get(signed.len()..)?).map(|(_, algorithm, _)| algorithm)
+    let fields = Elements(certificate).content(SEQUENCE)?;
+    Elements(fields.get(signed.len()..)?).content(SEQUENCE)
 }
 
 #[cfg(test)]

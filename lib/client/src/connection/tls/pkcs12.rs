@@ -55,12 +55,12 @@ impl Archive {
         let mut pfx = Elements(data).nested(SEQUENCE).ok_or(Damaged)?;
         pfx.number().filter(|version| *version == 3).ok_or(Damaged)?;
         let (_, mut content) = typed_value(&mut pfx.nested(SEQUENCE).ok_or(Damaged)?).ok_or(Damaged)?;
-        let content = content.content(OCTET_STRING).ok_or(Damaged)?;
+        let content = content.string(OCTET_STRING).ok_or(Damaged)?;
         if !pfx.is_empty() {
-            archive.verify_mac(pfx.nested(SEQUENCE).ok_or(Damaged)?, content)?;
+            archive.verify_mac(pfx.nested(SEQUENCE).ok_or(Damaged)?, &content)?;
         }
 
-        let mut safes = Elements(content).nested(SEQUENCE).ok_or(Damaged)?;
+        let mut safes = Elements(&content).nested(SEQUENCE).ok_or(Damaged)?;
         while !safes.is_empty() {
             archive.add_safe(safes.nested(SEQUENCE).ok_or(Damaged)?)?;
         }
@@ -102,14 +102,14 @@ impl Archive {
     fn add_safe(&mut self, mut safe: Elements<'_>) -> Result<(), DecryptError> {
         let (kind, mut content) = typed_value(&mut safe).ok_or(Damaged)?;
         match kind.as_str() {
-            DATA => content.content(OCTET_STRING).and_then(|bags| self.add_bags(bags)).ok_or(Damaged),
+            DATA => content.string(OCTET_STRING).and_then(|bags| self.add_bags(&bags)).ok_or(Damaged),
             ENCRYPTED_DATA => {
                 let (algorithm, mut rest) = encrypted_content(content).ok_or(Damaged)?;
                 if rest.is_empty() {
                     return Ok(());
                 }
-                let data = rest.content(ENCRYPTED_CONTENT).ok_or(Damaged)?;
-                let bags = encryption::decrypt(algorithm, data, &self.password, &mut self.budget)?;
+                let data = rest.string(ENCRYPTED_CONTENT).ok_or(Damaged)?;
+                let bags = encryption::decrypt(algorithm, &data, &self.password, &mut self.budget)?;
                 self.add_bags(&bags).ok_or(WrongPassword)
             }
             _ => Err(Unsupported(format!("OID {kind}"))),
@@ -130,7 +130,7 @@ impl Archive {
                 }
                 CERTIFICATE_BAG => {
                     let (_, mut certificate) = typed_value(&mut value.nested(SEQUENCE)?)?;
-                    self.certificates.push(Bag { der: certificate.content(OCTET_STRING)?.to_vec(), key_id });
+                    self.certificates.push(Bag { der: certificate.string(OCTET_STRING)?, key_id });
                 }
                 _ => {}
             }
@@ -174,7 +174,7 @@ fn key_id(mut attributes: Elements<'_>) -> Option<Vec<u8>> {
     loop {
         let mut attribute = attributes.nested(SEQUENCE)?;
         if attribute.oid().is_some_and(|oid| oid.to_string() == LOCAL_KEY_ID) {
-            return Some(attribute.nested(SET)?.content(OCTET_STRING)?.to_vec());
+            return attribute.nested(SET)?.string(OCTET_STRING);
         }
     }
 }

@@ -88,6 +88,13 @@ fn key_in_pkcs12_can_have_its_own_password() {
 }
 
 #[test]
+fn store_in_ber_opens_only_with_its_password() {
+    assert_eq!(std::fs::read(data("nss.p12")).unwrap()[..2], [SEQUENCE, 0x80], "the length is indefinite");
+    assert!(open(&data("nss.p12"), None, PASSWORD).unwrap().keys_match().is_ok());
+    assert!(open(&data("nss.p12"), None, "other").unwrap_err().contains(" is wrong"));
+}
+
+#[test]
 fn ec_key_without_public_key_fits_only_its_own_certificate() {
     assert!(open(&data("keytool-ec.p12"), None, PASSWORD).unwrap().keys_match().is_ok());
     for key in ["keytool-ec.p12", "rsa2048.pem"] {
