@@ -43,8 +43,8 @@ pub use error::{AppendError, LogError, ReadError, RecordError};
 pub use housekeeping::{ChoreMark, Housekeeping};
 pub use index::AbortedTransaction;
 pub use log::{
-    Appended, DeletedSegment, DeletionReason, Dirt, FlushMark, FlushRequest, FoundTimestamp, Log, OpenLog,
-    Recovered,
+    Appended, Closing, DeletedSegment, DeletionReason, Dirt, FlushMark, FlushRequest, FoundTimestamp, Log,
+    LogShape, OpenLog, Recovered,
 };
 pub use piece::{FileRange, Piece};
 pub use producer_state::ProducerView;

@@ -5,6 +5,7 @@
 
 mod append;
 mod cleaning;
+mod closing;
 mod epochs_file;
 mod flush;
 mod open;
@@ -19,6 +20,7 @@ use std::sync::Arc;
 use kr_wire::ids::{LeaderEpoch, Offset, ProducerId, TopicId};
 use kr_wire::time::{Mono, Now};
 
+pub use self::closing::{Closing, LogShape};
 use crate::config::LogConfig;
 use crate::dir::Dir;
 use crate::disk::{Disk, DiskFile};

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use kr_os::errors::too_many_open_files;
 use kr_os::path::literal;
+use kr_os::private_file::create_private_dir;
 use system::Identity;
 
 use super::refusals::Refusing;
@@ -96,7 +97,7 @@ impl Disk for RealDisk {
     }
 
     fn create_dir(&self, path: &Path) -> io::Result<()> {
-        self.open.insist(path, &[], || fs::create_dir_all(literal(path)))
+        self.open.insist(path, &[], || create_private_dir(&literal(path)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {

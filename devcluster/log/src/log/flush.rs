@@ -6,7 +6,7 @@ use std::sync::Arc;
 use kr_wire::ids::{Offset, Uuid};
 use kr_wire::producer_snapshot;
 
-use super::{FlushMark, FlushRequest, Log};
+use super::{Closing, FlushMark, FlushRequest, Log, LogShape};
 use crate::dir::DirSync;
 use crate::disk::{Chore, DiskFile};
 use crate::error::{IoContext, LogError};
@@ -168,9 +168,22 @@ impl Log {
     ///
     /// **Durability:** call [`Disk::sync_all`](crate::Disk::sync_all) once after all logs are closed, before the
     /// clean-shutdown file is written. Syncing thousands of logs separately would take minutes.
-    pub fn close_unsynced(mut self) -> Result<(), LogError> {
+    pub fn close_unsynced(mut self, closing: Closing) -> Result<(), LogError> {
+        if self.has_dir && self.changed && !self.config.preallocate && closing.skips(self.shape()) {
+            let active = self.segments.last_mut().expect("a log has at least one segment");
+            return active.remove_torn_write(&self.dir);
+        }
         self.complete()?;
         self.put_epochs()
+    }
+
+    fn shape(&self) -> LogShape {
+        let index = self.dir.file(self.first_segment_base(), FileKind::OffsetIndex);
+        LogShape {
+            segments: self.segments.len(),
+            bytes: self.size_bytes(),
+            has_index: self.dir.disk.exists(&index),
+        }
     }
 
     /// Writes the data that an open log keeps only in memory: indexes and producer state.

@@ -31,6 +31,7 @@ pub(super) enum Step {
     },
     Flush,
     CloseAndOpen,
+    CloseBrieflyAndOpen,
     Kill,
 }
 
@@ -46,6 +47,7 @@ pub(super) fn step() -> impl Strategy<Value = Step> {
         1 => (0..1_500u16).prop_map(|bytes| Step::Retain { bytes }),
         2 => Just(Step::Flush),
         1 => Just(Step::CloseAndOpen),
+        2 => Just(Step::CloseBrieflyAndOpen),
         1 => Just(Step::Kill),
     ]
 }
@@ -119,6 +121,12 @@ impl Run {
             Step::Flush => assert_eq!(flush(log), Offset(model.end)),
             Step::CloseAndOpen => {
                 self.log.take().unwrap().close(true).unwrap();
+                self.disk.crash(Crash::Power);
+                self.open(true);
+            }
+            Step::CloseBrieflyAndOpen => {
+                self.log.take().unwrap().close_unsynced(crate::Closing::Brief).unwrap();
+                self.disk.sync_all(Path::new("/")).unwrap();
                 self.disk.crash(Crash::Power);
                 self.open(true);
             }

@@ -38,12 +38,33 @@ fn logs_that_are_closed_together_are_synced_by_one_call() {
     let mut log = open(&disk, small());
     fill(&mut log, 25);
     let expected = records(&log, Offset(0));
-    log.close_unsynced().unwrap();
+    log.close_unsynced(crate::Closing::Complete).unwrap();
     disk.sync_all(Path::new(DIR)).unwrap();
     disk.crash(Crash::Power);
     let log = reopen_cleanly(&disk, small());
     assert_eq!(records(&log, Offset(0)), expected);
     assert_eq!(log.epochs().latest(), Some(LeaderEpoch(1)));
+}
+
+#[test]
+fn small_log_is_closed_briefly_without_a_write_unless_it_has_indexes() {
+    let disk = MemDisk::new(0);
+    let files = || disk.list(Path::new(DIR)).unwrap();
+    let mut log = open(&disk, LogConfig::default());
+    fill(&mut log, 5);
+    let (expected, before) = (records(&log, Offset(0)), files());
+
+    log.close_unsynced(crate::Closing::Brief).unwrap();
+    assert_eq!(files(), before);
+    let (log, _) = Log::open(OpenLog { clean: true, ..options(&disk, LogConfig::default()) }).unwrap();
+    assert_eq!((records(&log, Offset(0)), log.epochs().latest()), (expected, Some(LeaderEpoch(1))));
+
+    log.close_unsynced(crate::Closing::Complete).unwrap();
+    let mut log = reopen_cleanly(&disk, LogConfig::default());
+    let before = files().len();
+    fill(&mut log, 5);
+    log.close_unsynced(crate::Closing::Brief).unwrap();
+    assert_eq!(files().len(), before + 1, "the new end has a producer snapshot");
 }
 
 #[test]
@@ -454,17 +475,17 @@ fn closing_after_only_a_new_leader_epoch_writes_nothing() {
     let disk = MemDisk::new(0);
     let mut log = open(&disk, small());
     fill(&mut log, 3);
-    log.close_unsynced().unwrap();
+    log.close_unsynced(crate::Closing::Complete).unwrap();
     for epoch in 2..5 {
         let mut log = reopen_cleanly(&disk, small());
         let before = disk.operations();
         log.assign_epoch(LeaderEpoch(epoch), log.end_offset()).unwrap();
-        log.close_unsynced().unwrap();
+        log.close_unsynced(crate::Closing::Complete).unwrap();
         assert_eq!(disk.operations(), before);
     }
     let mut log = reopen_cleanly(&disk, small());
     assert_eq!(log.epochs().latest(), Some(LeaderEpoch(1)));
     log.append_as_leader(&small_batch(3), LeaderEpoch(5), Origin::Client, now()).unwrap();
-    log.close_unsynced().unwrap();
+    log.close_unsynced(crate::Closing::Complete).unwrap();
     assert_eq!(reopen_cleanly(&disk, small()).epochs().latest(), Some(LeaderEpoch(5)));
 }

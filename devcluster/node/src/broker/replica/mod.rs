@@ -300,8 +300,9 @@ impl Replicas {
         let checkpoints: Vec<_> = dirs.iter().flat_map(|dir| self.final_checkpoints(dir)).collect();
 
         // One sync for each directory is much faster than one for each log.
+        let closing = kr_log::Closing::for_logs(self.index.written.len());
         for partition in std::mem::take(&mut self.partitions).into_values() {
-            partition.log.close_unsynced()?;
+            partition.log.close_unsynced(closing)?;
         }
         for dir in dirs {
             let synced = disk.sync_all(dir);
