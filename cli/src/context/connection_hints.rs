@@ -44,17 +44,19 @@ fn address_hints(global: &GlobalArgs, config: &Config, error: &Error) -> Vec<Str
 
     let is_unreachable = Kind::from(error.class()) == Kind::Unreachable;
     let proxy_hint = if is_unreachable { config.proxy_advice() } else { None };
-    hints.extend(proxy_hint.or_else(|| match &config.context {
-        // A cluster that rejects a login is running.
-        _ if error.is_failed_login() => None,
-        Some(context) if context.value.is_dev && config.named_server(None).is_none() => Some(format!(
-            "if the cluster is stopped, start it with `kr dev up --name {0}`; `kr dev status --name {0}` shows its nodes",
-            context.value.cluster()
-        )),
-        None if source.is_default() => {
-            Some("start a local cluster with `kr dev up`, or use -b HOST:PORT".to_owned())
+    hints.extend(proxy_hint.or_else(|| {
+        match &config.context {
+            // A cluster that rejects a login is running.
+            _ if error.is_failed_login() => None,
+            Some(context) if context.value.is_dev && config.named_server(None).is_none() => Some(
+                "if the cluster is stopped, start it with `kr dev up`; `kr dev status` shows its nodes"
+                    .to_owned(),
+            ),
+            None if source.is_default() => {
+                Some("start a local cluster with `kr dev up`, or use -b HOST:PORT".to_owned())
+            }
+            _ => None,
         }
-        _ => None,
     }));
     hints
 }

@@ -79,6 +79,9 @@ impl Target {
 
         let dev = match chosen.filter(|chosen| chosen.value.is_dev) {
             _ if !global.bootstrap.is_empty() => format!(" {}", option("-b", &global.bootstrap.join(","))),
+            Some(chosen) if config.other_data_dir(environment).is_some() => {
+                format!(" {}", option("-c", &chosen.value.name))
+            }
             Some(chosen) => name_option(chosen.value.cluster(), environment),
             None => String::new(),
         };
@@ -95,7 +98,11 @@ impl Target {
         Self {
             config: config_option(global),
             cluster: cluster_options(&admin_of(name, global, &config.store, environment)),
-            dev: name_option(name, environment),
+            // Unlike the name, the context also finds a cluster in another data directory.
+            dev: match &global.context {
+                Some(context) => format!(" {}", option("-c", context)),
+                None => name_option(name, environment),
+            },
             migration: None,
         }
     }

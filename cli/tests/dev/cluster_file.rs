@@ -205,13 +205,41 @@ fn records_and_offsets_are_loaded_once() {
 }
 
 #[test]
-fn record_file_that_was_loaded_in_part_is_named_by_both_starts() {
+fn record_file_with_a_typing_error_is_loaded_whole_after_its_correction() {
     let user = User::new();
     user.file("r.jsonl", "{\"value\": \"1\"}\n{bad\n");
     let content = "topics: [{name: p, partitions: 1}]\nrecords: [{topic: p, file: r.jsonl, format: json}]";
     let up = ["dev", "up", "-d", "-n", "1", "--port", "0", "--file", &user.file("f.yaml", content)];
-    assert!(user.fails(&up).1.contains("no later start loads the rest"));
-    assert!(text(&user.kr(&up).stderr).contains("r.jsonl: records are loaded only"));
+    assert!(user.fails(&up).1.contains("r.jsonl line 2"));
+
+    user.file("r.jsonl", "{\"value\": \"1\"}\n{\"value\": \"2\"}\n");
+    std::thread::scope(|scope| {
+        for _ in 0..4 {
+            scope.spawn(|| user.done(&up));
+        }
+    });
+    assert_eq!(user.consume("p"), [1, 2]);
+}
+
+#[test]
+fn topic_that_was_loaded_in_part_fails_each_load_until_it_is_deleted() {
+    let user = User::new();
+    user.file("small.txt", "1\n");
+    user.file("large.txt", &"2".repeat(2000));
+    let content = "topics: [{name: p, partitions: 1, configs: {max.message.bytes: 1000}}]\n\
+        records: [{topic: p, file: small.txt}, {topic: p, file: large.txt}]";
+    let up = ["dev", "up", "-d", "-n", "1", "--port", "0", "--file", &user.file("f.yaml", content)];
+    user.fails(&up);
+
+    user.file("large.txt", "2\n");
+    assert!(user.fails(&up).1.contains("their load did not finish"));
+    assert!(user.fails(&["dev", "snapshot", "save", "partial"]).1.contains("has not finished"));
+    assert!(text(&user.kr(&["dev", "up", "-d"]).stderr).contains("their load did not finish"));
+
+    user.done(&["topic", "delete", "p", "--yes"]);
+    user.done(&up);
+    assert_eq!(user.consume("p"), [1, 2]);
+    user.done(&["dev", "snapshot", "save", "whole"]);
 }
 
 #[test]

@@ -85,6 +85,14 @@ fn cluster_with_its_own_name_can_be_named_from_another_data_directory() {
 
     assert_eq!(blog.done("-c shop topic list -o name"), "shop\n");
     assert_eq!(blog.kr("topic list").status.code(), Some(2), "the current context is no such choice");
+
+    assert_eq!(blog.done("dev status -c shop -o jsonpath=$.items[0].state"), "ready\n");
+    assert_eq!(blog.done("dev down -c shop"), "cluster \"shop\" was stopped\n");
+    for line in ["topic list -c shop", "dev kill 1 -c shop"] {
+        assert!(text(&blog.kr(line).stderr).contains("`kr dev up -c shop`"), "{line}");
+    }
+    user.done(&words("dev up -d -c shop"));
+    assert_eq!(shop.topics(), "shop\n");
 }
 
 #[test]

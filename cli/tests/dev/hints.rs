@@ -37,7 +37,7 @@ fn every_command_in_a_hint_of_a_verb_acts_on_its_cluster() {
         let (_, stderr) = user.fails(&words(&format!("dev node remove 1 {selection}")));
         for command in [
             "`kr reassign plan drain 1 --out - -c test | kr reassign run - --yes -c test`",
-            "`kr dev node add --name test`",
+            &format!("`kr dev node add {selection}`"),
         ] {
             assert!(stderr.contains(command), "{stderr}");
         }

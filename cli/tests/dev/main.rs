@@ -11,6 +11,7 @@ mod data_directories;
 mod deletions;
 mod denials;
 mod diagnosis;
+mod directories;
 mod documents;
 mod drafts;
 mod elections;

@@ -1,18 +1,33 @@
 //! Address map for the cluster's own clients.
 //!
-//! `advertised.listeners` can name addresses that work only from elsewhere, such as the published ports of a container.
+//! `advertised.listeners` can name addresses that work only from elsewhere, such as the published ports of a container. The faults
+//! of a proxy must not affect these clients either.
 
 use kr_client::options::tunnel::ADDRESS_MAP;
 use kr_kafka::configs::list;
 use kr_kafka::listener::Listener;
 use kr_node::Listeners;
 
+use crate::spec::listen::server;
 use crate::spec::secure_properties::planned_properties;
 use crate::state_file::{NodeState, State};
 
 /// Returns the client property that maps the advertised addresses of the first listener to the ports on this machine.
-/// Returns `None` if the properties advertise no port.
+/// Returns `None` if there is no proxy, and the properties advertise no port.
 pub fn address_map(state: &State) -> Option<(&'static str, String)> {
+    let rules = if state.is_proxied() { proxy_rules(state) } else { property_rules(state) };
+    Some((ADDRESS_MAP, rules?.join(",")))
+}
+
+fn proxy_rules(state: &State) -> Option<Vec<String>> {
+    let rule = |broker: &NodeState| {
+        let (host, port) = state.advertised(broker.id)?;
+        Some(format!("{}=127.0.0.1:{}", server(&host, port), broker.broker_port))
+    };
+    state.brokers().map(rule).collect()
+}
+
+fn property_rules(state: &State) -> Option<Vec<String>> {
     let properties = planned_properties(state.secure, &state.properties);
     let first = Listeners::read(&properties).ok()?.brokers.into_iter().next()?;
     let mut advertised = list(properties.get("advertised.listeners")?).filter_map(Listener::parse);
@@ -28,7 +43,7 @@ pub fn address_map(state: &State) -> Option<(&'static str, String)> {
         });
         format!("{host}:{port}=127.0.0.1:{}", broker.broker_port)
     };
-    Some((ADDRESS_MAP, state.brokers().map(rule).collect::<Vec<_>>().join(",")))
+    Some(state.brokers().map(rule).collect())
 }
 
 #[cfg(test)]

@@ -338,7 +338,7 @@ fn keep_port(earlier_port: u16, fallback: PortRule) -> PortRule {
 ///
 /// `earlier` is the cluster that it replaces. Its id is kept, and so are its ports unless `spec` has one.
 fn plan_copy(spec: &Spec, saved: &State, earlier: Option<&State>) -> Result<Plan, PlanError> {
-    let state = State { ephemeral: spec.ephemeral, ..state_of_copy(saved, earlier) };
+    let state = State { ephemeral: spec.ephemeral, ephemeral_dir: None, ..state_of_copy(saved, earlier) };
 
     let any_port = Spec { port: Some(0), ..spec.clone() };
     let mut plan = plan::plan(&any_port, None, Some(&state), &BTreeSet::new(), String::new())?;

@@ -3,6 +3,7 @@
 //! ```text
 //! <root>/clusters/dev/  cluster.json   identity, nodes, ports
 //!                       kr-files.jsonl files that `kr` has created here
+//!                       kr-loads.jsonl begin and end of each load of test data
 //!                       lock           held while the cluster runs
 //!                       control.sock   answers `kr dev status` and the like
 //!                       logs/          node-1.log, process.log
@@ -13,11 +14,12 @@
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use kr_os::file::FileId;
 use kr_os::local_socket;
 use kr_os::lock::{LockedFile, UpdateLock, is_locked};
+use kr_os::path::canonical;
 use kr_os::private_file::create_private_dir;
 
 use crate::deletion;
@@ -34,11 +36,21 @@ use crate::symlinks::{Symlinks, refuse_broken_link};
 const CREATE_ATTEMPTS: usize = 100;
 
 /// Directory of a cluster. It need not exist.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct ClusterDir {
     root: PathBuf,
     dir: PathBuf,
+    /// Manifest as far as it was read. Clones share it.
+    manifest: Arc<Mutex<Option<Manifest>>>,
 }
+
+impl PartialEq for ClusterDir {
+    fn eq(&self, other: &Self) -> bool {
+        self.root == other.root && self.dir == other.dir
+    }
+}
+
+impl Eq for ClusterDir {}
 
 /// Lock that allows this process to run the cluster. Released when its last clone is dropped or the process dies.
 #[derive(Clone, Debug)]
@@ -63,12 +75,12 @@ impl ClusterLock {
 impl ClusterDir {
     /// Returns the directory of a cluster below the user's data directory.
     pub fn of(root: &Path, name: &str) -> Self {
-        Self { root: root.to_owned(), dir: root.join("clusters").join(name) }
+        Self { root: root.to_owned(), dir: root.join("clusters").join(name), manifest: Arc::default() }
     }
 
     /// Returns a directory outside the user's data directory, for the files of an exported cluster.
     pub(crate) fn exported(dir: &Path) -> Self {
-        Self { root: dir.to_owned(), dir: dir.to_owned() }
+        Self { root: dir.to_owned(), dir: dir.to_owned(), manifest: Arc::default() }
     }
 
     /// Returns all directories that contain a cluster, ordered by name.
@@ -167,12 +179,19 @@ impl ClusterDir {
         self.root == self.dir
     }
 
-    /// Reads the manifest, and applies a function to it.
+    /// Reads the new lines of the manifest, and applies a function to it.
     pub(crate) fn with_manifest<T>(
         &self,
         action: impl FnOnce(&mut Manifest) -> io::Result<T>,
     ) -> Result<T, UpError> {
-        let outcome = Manifest::read(&self.dir).and_then(|mut manifest| action(&mut manifest));
+        // After a panic or an error, the value is gone, and the whole file is read again.
+        let mut known = self.manifest.lock().unwrap_or_else(PoisonError::into_inner);
+        let current = known.take().map_or_else(|| Manifest::read(&self.dir), Manifest::refreshed);
+        let outcome = current.and_then(|mut manifest| {
+            let value = action(&mut manifest)?;
+            *known = Some(manifest);
+            Ok(value)
+        });
         outcome.map_err(|source| UpError::disk("write", &self.dir, source))
     }
 
@@ -213,7 +232,10 @@ impl ClusterDir {
         self.check_links()?;
         if self.dir.is_dir() {
             let _guard = self.guard();
-            self.with_manifest(|manifest| manifest.check(&[state_file::FILE_NAME, LOCK]))?;
+            self.with_manifest(|manifest| {
+                manifest.catch_up()?;
+                manifest.check(&[state_file::FILE_NAME, LOCK])
+            })?;
         }
 
         let create = || create_private_dir(&self.logs());
@@ -284,9 +306,43 @@ impl ClusterDir {
         self.dir.join(state_file::FILE_NAME).exists()
     }
 
-    /// Reads the state file of the cluster.
+    /// Reads the state file of the cluster. The directory gives it its name. A copied or renamed directory is a cluster of its
+    /// own, which is not ephemeral.
     pub fn state(&self) -> Result<Option<State>, StateError> {
-        State::read(&self.dir)
+        let Some(state) = State::read(&self.dir)? else { return Ok(None) };
+
+        let name = self.name();
+        let is_elsewhere = state.ephemeral_dir.as_ref().is_some_and(|dir| *dir != self.real_path());
+        if state.name == name && !is_elsewhere {
+            return Ok(Some(state));
+        }
+        Ok(Some(State {
+            name,
+            is_relocated: true,
+            ephemeral: false,
+            ephemeral_dir: None,
+            pid: None,
+            ..state
+        }))
+    }
+
+    /// Returns the path of the directory without links.
+    pub(crate) fn real_path(&self) -> String {
+        canonical(&self.dir).as_ref().unwrap_or(&self.dir).display().to_string()
+    }
+
+    /// Returns a running cluster in one of these data directories that clients would take for this stopped one. One is a copy of
+    /// the other, so both have the same id, and they share a port.
+    pub fn running_twin(&self, state: &State, roots: &[PathBuf]) -> Option<Self> {
+        let is_twin = |other: State| {
+            other.cluster_id == state.cluster_id
+                && other.ports().any(|port| state.ports().any(|own| own == port))
+        };
+        if self.is_running() {
+            return None;
+        }
+        let mut others = roots.iter().flat_map(|root| Self::all(root));
+        others.find(|other| other.is_running() && other.state().ok().flatten().is_some_and(is_twin))
     }
 
     /// Returns an entry, relative to the directory, that prevents any new cluster. A log directory may have the data of a
@@ -415,7 +471,7 @@ mod tests {
             cluster_dir.lock().expect("lockable").expect("free");
 
             assert!(!cluster_dir.staging().exists());
-            assert_eq!(cluster_dir.state().expect("readable").expect("a state").name, expected);
+            assert_eq!(State::read(cluster_dir.dir()).expect("readable").expect("a state").name, expected);
             let read = |name| fs::read_to_string(cluster_dir.dir().join(name)).ok();
             let found = ["node-1/a", "node-2/a"].map(read);
             assert_eq!(found.each_ref().map(Option::as_deref), [Some(expected), None]);

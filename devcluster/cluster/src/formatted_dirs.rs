@@ -4,13 +4,11 @@
 //! `formatted/` for each directory that a node has used. Whatever deletes a directory on purpose deletes that file first.
 
 use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::names::FORMATTED;
-use crate::ownership::Manifest;
 use crate::state_file::{NodeState, State};
 use crate::symlinks::refuse_broken_link;
 
@@ -39,16 +37,12 @@ pub(crate) fn check<'a>(
 }
 
 /// Records that a node uses a log directory.
-pub(crate) fn remember(log_dir: &Path) {
+pub(crate) fn remember(cluster_dir: &ClusterDir, log_dir: &Path) {
     // A node must start on a full disk too, and its next start tries again.
-    let _ = write_marker(log_dir);
-}
-
-fn write_marker(log_dir: &Path) -> io::Result<()> {
-    let dir = log_dir.parent().unwrap_or(log_dir);
-    Manifest::read(dir)?.claim(&[marker_name(log_dir)])?;
-    let _ = fs::create_dir(dir.join(FORMATTED));
-    fs::write(marker(log_dir), [])
+    if cluster_dir.claim(&[marker_name(log_dir)]).is_ok() {
+        let _ = fs::create_dir(cluster_dir.dir().join(FORMATTED));
+        let _ = fs::write(marker(log_dir), []);
+    }
 }
 
 /// Returns the marker of a log directory, relative to the directory of the cluster.

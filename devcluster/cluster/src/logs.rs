@@ -12,8 +12,8 @@ use kr_maps::CollectMap;
 use kr_node::Level;
 use kr_server::LogSink;
 
+use crate::cluster_dir::ClusterDir;
 use crate::names::{log_path, rotated_log};
-use crate::ownership::Manifest;
 
 /// Size at which a log is renamed to `.1`. The logs of a node thus take at most twice as much.
 const MAX_BYTES: u64 = 8 << 20;
@@ -24,16 +24,28 @@ pub fn node_log(node: i32) -> String {
 }
 
 /// Claims a file in the directory `logs` of a cluster.
-fn claim(log: &Path) -> io::Result<()> {
+fn claim(cluster_dir: &ClusterDir, log: &Path) -> bool {
+    let name = log.strip_prefix(cluster_dir.dir()).unwrap_or(log);
     // A cluster that was deleted must not get a manifest again.
-    let logs = log.parent().filter(|logs| logs.is_dir());
-    let dir = logs.and_then(Path::parent).ok_or(io::ErrorKind::NotFound)?;
-    Manifest::read(dir)?.claim(&[log.strip_prefix(dir).unwrap_or(log)])
+    cluster_dir.logs().is_dir() && cluster_dir.claim(&[name]).is_ok()
+}
+
+/// Returns true if a file is empty, or begins with a line of a log.
+pub(crate) fn is_log(path: &Path) -> bool {
+    let example = timestamp(UNIX_EPOCH);
+    let has_same_form = |(found, expected): (&u8, u8)| {
+        *found == expected || found.is_ascii_digit() && expected.is_ascii_digit()
+    };
+
+    let mut start = Vec::new();
+    let read = File::open(path).and_then(|file| file.take(example.len() as u64).read_to_end(&mut start));
+    read.is_ok() && start.iter().zip(example.bytes()).all(has_same_form)
 }
 
 /// Returns a sink that appends to a log. Write errors are ignored, because they are no reason to stop a node.
-pub fn sink(dir: &Path, name: &str) -> LogSink {
-    let path = log_path(dir, name);
+pub fn sink(cluster_dir: &ClusterDir, name: &str) -> LogSink {
+    let cluster_dir = cluster_dir.clone();
+    let path = log_path(&cluster_dir.logs(), name);
     let mut file: Option<(File, u64)> = None;
     Box::new(move |level, message| {
         if level > Level::Info {
@@ -43,10 +55,10 @@ pub fn sink(dir: &Path, name: &str) -> LogSink {
             file = None;
             let older = rotated_log(&path);
             // If others have a file with that name, the older lines are dropped.
-            let _ = if claim(&older).is_ok() { fs::rename(&path, older) } else { fs::write(&path, "") };
+            let _ = if claim(&cluster_dir, &older) { fs::rename(&path, older) } else { fs::write(&path, "") };
         }
-        if file.is_none() {
-            file = claim(&path).and_then(|()| open(&path)).ok();
+        if file.is_none() && claim(&cluster_dir, &path) {
+            file = open(&path).ok();
         }
         if let Some((file, size)) = &mut file {
             let line = line(SystemTime::now(), level, message);
@@ -200,12 +212,13 @@ mod tests {
     #[test]
     fn rotation_replaces_only_a_log_that_it_has_written() {
         let dir = tempfile::tempdir().expect("a directory");
-        let logs = dir.path().join("logs");
-        fs::create_dir(&logs).expect("created");
+        let cluster_dir = ClusterDir::of(dir.path(), "dev");
+        let logs = cluster_dir.logs();
+        cluster_dir.create().expect("created");
         fs::write(logs.join("node-2.log.1"), "mine").expect("written");
 
         for name in ["node-1", "node-2"] {
-            let mut sink = sink(&logs, name);
+            let mut sink = sink(&cluster_dir, name);
             sink(Level::Info, &"x".repeat(MAX_BYTES as usize));
             sink(Level::Info, "next");
         }
@@ -218,9 +231,10 @@ mod tests {
     #[test]
     fn reader_returns_lines_written_by_the_sink() {
         let dir = tempfile::tempdir().expect("a directory");
-        let logs = dir.path().join("logs");
-        fs::create_dir(&logs).expect("created");
-        let mut sink = sink(&logs, "node-1");
+        let cluster_dir = ClusterDir::of(dir.path(), "dev");
+        let logs = cluster_dir.logs();
+        cluster_dir.create().expect("created");
+        let mut sink = sink(&cluster_dir, "node-1");
         sink(Level::Info, "hello");
         sink(Level::Debug, "not this");
         let lines = Reader::new(logs, [node_log(1)]).next_lines().expect("readable");

@@ -11,6 +11,8 @@ use crate::state_file::{FILE_NAME, State};
 
 /// List of the files that `kr` has created; see [`crate::ownership`].
 pub(crate) const MANIFEST: &str = "kr-files.jsonl";
+/// Loads of test data; see [`crate::loads`].
+pub(crate) const LOADS: &str = "kr-loads.jsonl";
 /// Description of a snapshot.
 pub const SNAPSHOT_INFO: &str = "snapshot.json";
 
@@ -66,7 +68,7 @@ pub(crate) const AUTHORITY_NAME: &str = "kr dev authority";
 pub fn file_names(state: &State, users: &[String]) -> Vec<PathBuf> {
     let mut paths = needed_by_start(state, users);
     paths.extend(rotated_logs(&paths));
-    paths.extend([MANIFEST, LOCK].into_iter().chain(TEMPORARY_DIRS).map(PathBuf::from));
+    paths.extend([MANIFEST, LOADS, LOCK].into_iter().chain(TEMPORARY_DIRS).map(PathBuf::from));
     paths.push(Path::new(LOGS).join(PROCESS_LOG));
     paths
 }

@@ -6,10 +6,12 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
-use std::fs;
-use std::io::{self, Write};
+use std::fs::{self, File};
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Bound;
 use std::path::{Path, PathBuf};
 
+use kr_os::file::FileId;
 use kr_os::private_file::{ExistingFile, open_private};
 use serde::{Deserialize, Serialize};
 
@@ -52,14 +54,48 @@ pub(crate) struct Manifest {
     deleting: BTreeSet<PathBuf>,
     cluster_id: Option<String>,
     file: ManifestFile,
+    /// `None` unless the file ended with a complete line when it was read.
+    read_up_to: Option<ReadPosition>,
+}
+
+/// End of the lines that were read.
+#[derive(Debug)]
+struct ReadPosition {
+    file: FileId,
+    /// Position of `tail`.
+    start: u64,
+    /// Last bytes. A new file can get the id of a deleted one.
+    tail: Vec<u8>,
+}
+
+impl ReadPosition {
+    const TAIL_BYTES: usize = 256;
+
+    /// Returns the position after bytes that were read from `start` on.
+    fn after(bytes: &[u8], start: u64, file: FileId) -> Self {
+        let skipped = bytes.len().saturating_sub(Self::TAIL_BYTES);
+        Self { file, start: start + skipped as u64, tail: bytes[skipped..].to_vec() }
+    }
+
+    /// Reads the complete lines that were appended, and advances. Returns `None` if the file has changed in another way.
+    fn read_on(&mut self, path: &Path) -> Option<Vec<u8>> {
+        let mut file = File::open(path).ok()?;
+        let mut bytes = Vec::new();
+        file.seek(SeekFrom::Start(self.start)).and_then(|_| file.read_to_end(&mut bytes)).ok()?;
+
+        let is_same = FileId::from_file(&file).ok()? == self.file && bytes.ends_with(b"\n");
+        let appended = bytes.strip_prefix(self.tail.as_slice()).filter(|_| is_same)?.to_vec();
+        *self = Self::after(&bytes, self.start, self.file);
+        Some(appended)
+    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
 enum ManifestFile {
-    /// The file is missing or empty.
-    Unwritten,
+    /// The file is missing, or has only this many bytes of its header.
+    Unwritten(usize),
     Complete,
-    /// A full disk has cut off the last line.
+    /// A full disk or a power loss has cut off the last line.
     Torn,
 }
 
@@ -80,7 +116,8 @@ impl Manifest {
             paths,
             deleting: BTreeSet::new(),
             cluster_id: None,
-            file: ManifestFile::Unwritten,
+            file: ManifestFile::Unwritten(0),
+            read_up_to: None,
         }
     }
 
@@ -98,20 +135,39 @@ impl Manifest {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             Err(error) => return Err(error),
         };
-        if bytes.is_empty() {
-            return Ok(Self::unwritten(dir, derive(dir)));
+        if HEADER.as_bytes().starts_with(&bytes) {
+            return Ok(Self {
+                file: ManifestFile::Unwritten(bytes.len()),
+                ..Self::unwritten(dir, derive(dir))
+            });
         }
         if !bytes.starts_with(HEADER.as_bytes()) {
             return Err(InTheWay(path).into());
         }
 
         let file = if bytes.ends_with(b"\n") { ManifestFile::Complete } else { ManifestFile::Torn };
-        let mut manifest = Self { file, ..Self::unwritten(dir, Vec::new()) };
+        let id = FileId::from_path(&path).ok().filter(|_| file == ManifestFile::Complete);
+        let read_up_to = id.map(|id| ReadPosition::after(&bytes, 0, id));
+        let mut manifest = Self { file, read_up_to, ..Self::unwritten(dir, Vec::new()) };
+        manifest.apply_lines(&bytes);
+        Ok(manifest)
+    }
+
+    /// Returns the manifest with the lines that were appended since it was read, by this process or by others.
+    pub(crate) fn refreshed(mut self) -> io::Result<Self> {
+        let path = self.dir.join(MANIFEST);
+        let Some(appended) = self.read_up_to.as_mut().and_then(|position| position.read_on(&path)) else {
+            return Self::read(&self.dir);
+        };
+        self.apply_lines(&appended);
+        Ok(self)
+    }
+
+    fn apply_lines(&mut self, bytes: &[u8]) {
         // The header and lines that were cut off are no entries.
         for entry in bytes.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice) {
-            manifest.apply(entry);
+            self.apply(entry);
         }
-        Ok(manifest)
     }
 
     fn apply(&mut self, entry: Entry) {
@@ -141,7 +197,8 @@ impl Manifest {
 
     /// Returns true if a directory has a claimed path.
     pub(crate) fn owns_part_of(&self, dir: &Path) -> bool {
-        self.paths.iter().any(|own| own.starts_with(dir))
+        let mut from_dir = self.paths.range::<Path, _>((Bound::Included(dir), Bound::Unbounded));
+        from_dir.next().is_some_and(|own| own.starts_with(dir))
     }
 
     /// Records the id of the cluster before its state is written.
@@ -150,7 +207,8 @@ impl Manifest {
         self.append(Vec::from_iter(is_new.then(|| Entry::Cluster(id.to_owned()))))
     }
 
-    /// Corrects the manifest if an earlier release has deleted, replaced or extended the cluster. Call this before locking.
+    /// Corrects the manifest if it has lost its end, or if an earlier release has deleted, replaced or extended the cluster. Call
+    /// this before locking.
     pub(crate) fn catch_up(&mut self) -> io::Result<()> {
         let is_gone = |name: &str| self.owns(name) && self.dir.join(name).symlink_metadata().is_err();
         let is_deleted = is_gone(LOCK) && is_gone(FILE_NAME);
@@ -167,9 +225,9 @@ impl Manifest {
             let stale = self.paths.iter().filter(|path| !path.ends_with(PROCESS_LOG));
             entries.extend(stale.cloned().map(Entry::Deleted));
         }
-        if other.is_some()
-            || !without_manifest::log_dirs_of_state(&self.dir).iter().all(|name| self.owns(name))
-        {
+        let lacks_entries = self.file == ManifestFile::Torn
+            || without_manifest::has_unlisted_file(&self.dir, |path| self.owns(path));
+        if other.is_some() || lacks_entries {
             entries.extend(without_manifest::cluster_files(&self.dir).into_iter().map(Entry::Created));
         }
         entries.extend(other.map(|state| Entry::Cluster(state.cluster_id)));
@@ -245,9 +303,9 @@ impl Manifest {
         let start = match self.file {
             ManifestFile::Complete => return Ok(()),
             ManifestFile::Torn => "\n".to_owned(),
-            ManifestFile::Unwritten => {
+            ManifestFile::Unwritten(header_bytes) => {
                 let entries: Vec<_> = self.paths.iter().cloned().map(Entry::Created).collect();
-                HEADER.to_owned() + &lines(&entries)?
+                HEADER[header_bytes..].to_owned() + &lines(&entries)?
             }
         };
         self.write(&start)?;
@@ -403,5 +461,21 @@ mod tests {
 
         assert_eq!(manifest().inventory().unwrap().foreign, [progress.join("notes")]);
         assert!(manifest().claim_content(name).is_err());
+    }
+
+    #[test]
+    fn refreshed_manifest_has_the_lines_of_others_and_follows_a_new_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let manifest = || Manifest::read(dir.path()).unwrap();
+        manifest().claim(&["a"]).unwrap();
+        let known = manifest();
+
+        manifest().claim(&["b"]).unwrap();
+        let known = known.refreshed().unwrap();
+        assert!(known.owns("a") && known.owns("b"));
+
+        fs::remove_file(dir.path().join(MANIFEST)).unwrap();
+        manifest().claim(&["c", "d", "e"]).unwrap();
+        assert_eq!(known.refreshed().unwrap().paths, ["c", "d", "e"].map(PathBuf::from).into());
     }
 }

@@ -85,13 +85,13 @@ pub(crate) fn start(
     };
     // The files are read for each connection, so that `kr dev renew` applies.
     let tls = listener.tls.clone().map(|tls| Box::new(move || kr_server::tls_config(&tls)) as TlsLoader);
-    let logs = site.cluster_dir.logs();
+    let cluster_dir = site.cluster_dir.clone();
     let requests = RegistryTraffic {
         rules: site.fault_rules.clone(),
         traffic: Arc::clone(&site.traffic),
-        logs: logs.clone(),
+        cluster_dir: cluster_dir.clone(),
     };
-    let log = Box::new(move |line: &str| logs::sink(&logs, SUPERVISOR)(Level::Warn, line));
+    let log = Box::new(move |line: &str| logs::sink(&cluster_dir, SUPERVISOR)(Level::Warn, line));
     let access =
         ClusterAccess { options: Box::new(options), tls, login, middleware: requests.into_middleware(), log };
     Registry::start(access, sockets).map_err(|error| UpError::Registry { reason: error.to_string() })

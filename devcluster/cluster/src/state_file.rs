@@ -26,8 +26,11 @@ const VERSION: u32 = 2;
 /// Identity, settings and nodes of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct State {
-    /// Name of the cluster.
+    /// Name of the cluster when the file was written. [`crate::ClusterDir::state`] replaces it by that of the directory.
     pub name: String,
+    /// True if the directory was copied or renamed since the last start.
+    #[serde(skip)]
+    pub is_relocated: bool,
     /// `cluster.id` of its nodes.
     pub cluster_id: String,
     /// True if the id is that of another cluster, of which this one is a copy.
@@ -38,6 +41,9 @@ pub struct State {
     pub is_imported: bool,
     /// True if the data is deleted when the cluster ends.
     pub ephemeral: bool,
+    /// Real path of the directory of an ephemeral cluster. A copy in another data directory is not ephemeral.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) ephemeral_dir: Option<String>,
     /// Profile, which selects the timeouts.
     #[serde(with = "profile_text")]
     pub profile: Profile,
@@ -164,10 +170,12 @@ impl State {
     pub fn new(name: String, cluster_id: String, profile: Profile, ephemeral: bool) -> Self {
         Self {
             name,
+            is_relocated: false,
             cluster_id,
             is_copy: false,
             is_imported: false,
             ephemeral,
+            ephemeral_dir: None,
             profile,
             properties: BTreeMap::new(),
             node_properties: BTreeMap::new(),
@@ -251,7 +259,12 @@ impl State {
         addresses.join(",")
     }
 
-    /// Returns host and port that a broker advertises to clients on other machines, if the user chose an address.
+    /// Returns true if all clients are sent to the advertised address, because the brokers listen only on loopback.
+    pub(crate) fn is_proxied(&self) -> bool {
+        self.advertise.is_some() && self.listen.is_none_or(is_localhost)
+    }
+
+    /// Returns host and port that a broker advertises, if the user chose an address.
     pub(crate) fn advertised(&self, node: i32) -> Option<(String, u16)> {
         let advertise = self.advertise.as_ref()?;
         let bound = self.brokers().find(|broker| broker.id == node)?.broker_port;
@@ -294,15 +307,14 @@ impl State {
         Self { broker_positions: positions.collect_map(), ..self.clone() }
     }
 
-    /// Returns the addresses of the brokers for clients on other machines, as in `bootstrap.servers`. `None` if there
-    /// are none, or if they depend on the client: a broker that listens on all addresses advertises the one that the
-    /// client connected to.
+    /// Returns the addresses of the brokers for clients on other machines, or those of a proxy, as in `bootstrap.servers`.
+    /// `None` if there are none, or if they depend on the client: a broker that listens on all addresses advertises the one
+    /// that the client connected to.
     pub fn advertised_servers(&self) -> Option<String> {
-        let listen = self.listen.filter(|address| !is_localhost(*address))?;
+        let listen = self.listen.filter(|address| !is_localhost(*address) && !address.is_unspecified());
         let address = |broker: &NodeState| match self.advertised(broker.id) {
             Some((host, port)) => Some(server(&host, port)),
-            None if listen.is_unspecified() => None,
-            None => Some(server(&listen.to_string(), broker.broker_port)),
+            None => Some(server(&listen?.to_string(), broker.broker_port)),
         };
         let addresses: Option<Vec<_>> = self.brokers().map(address).collect();
         addresses.map(|addresses| addresses.join(","))

@@ -177,6 +177,8 @@ async fn plan_and_reserve(
     let observed = if replaced.is_some() { None } else { existing_state(cluster_dir, spec)? };
     observed.iter().try_for_each(|state| crate::check_log_dirs(cluster_dir, state))?;
 
+    check_advertised_address(spec, cluster_dir)?;
+
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
     let mut plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
@@ -206,6 +208,24 @@ async fn plan_and_reserve(
     let reserved =
         Reserved { state: plan.state, hosts, seed, users, is_new: observed.is_none(), has_free_ports };
     Ok((reserved, replaced))
+}
+
+/// Refuses the address of a proxy or a published port that leads to another running cluster.
+fn check_advertised_address(spec: &Spec, cluster_dir: &ClusterDir) -> Result<(), PlanError> {
+    let Some(address) = spec.advertise.as_ref().filter(|address| address.port.is_some()) else {
+        return Ok(());
+    };
+    let has_address = |other: &ClusterDir| {
+        other.is_running()
+            && matches!(other.state(), Ok(Some(state)) if state.advertise.as_ref() == Some(address))
+    };
+    match ClusterDir::all(cluster_dir.root()).iter().find(|other| *other != cluster_dir && has_address(other))
+    {
+        Some(other) => {
+            Err(PlanError::Conflict(format!("cluster \"{}\" already advertises {address}", other.name())))
+        }
+        None => Ok(()),
+    }
 }
 
 /// Creates the directory and takes its lock. Returns `None` if another process holds the lock and responds.
@@ -322,18 +342,19 @@ pub(crate) async fn start(
     let mut settings = secure::prepare(&cluster_dir, &state)?;
     settings.first_records.splice(..0, users);
     let listeners = usable_listeners(&settings.properties)?;
+    let network = MemoryNetwork::avoiding(former_ports(&cluster_dir, &state));
     let control_socket = publish(&cluster_dir, &mut state)?;
 
     // The site has everything from which nodes are started, now and after a fault.
     let (fault_rules, node_secret) = (kr_node::FaultRules::default(), random_secret());
     let replication_defaults = properties::replication_defaults(&state);
-    let traffic = Arc::new(Traffic::with_log(logs::sink(&cluster_dir.logs(), REQUESTS_LOG)));
+    let traffic = Arc::new(Traffic::with_log(logs::sink(&cluster_dir, REQUESTS_LOG)));
     let site = Site {
         cluster_dir: cluster_dir.clone(),
         state: state.clone(),
         disk: RealDisk::new(file_shares.data_files),
         flush: FlushPool::default(),
-        network: MemoryNetwork::default(),
+        network,
         syncs: syncs(&state),
         shares: file_shares,
         seed,
@@ -383,6 +404,16 @@ pub(crate) async fn start(
     Ok(Cluster::new(inner))
 }
 
+/// Returns the ports that the cluster gives up with this start. Its metadata still names them, and the original of a copied
+/// directory may be listening there.
+fn former_ports(cluster_dir: &ClusterDir, state: &State) -> BTreeSet<u16> {
+    // A new cluster has no earlier state, and a damaged one was refused or deleted before.
+    let earlier = cluster_dir.state().ok().flatten();
+    let current: BTreeSet<u16> = state.nodes.iter().flat_map(NodeState::ports).collect();
+    let nodes = earlier.iter().flat_map(|earlier| &earlier.nodes);
+    nodes.flat_map(NodeState::ports).filter(|port| !current.contains(port)).collect()
+}
+
 /// Returns the policy for syncs. Only the profile `real` makes the quorum wait for the drive.
 fn syncs(state: &State) -> Syncs {
     match state.profile {
@@ -412,6 +443,8 @@ fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<LocalListener,
     cluster_dir.with_manifest(|manifest| manifest.set_cluster(&state.cluster_id))?;
 
     state.pid = Some(std::process::id());
+    state.is_relocated = false;
+    state.ephemeral_dir = state.ephemeral.then(|| cluster_dir.real_path());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
     let path = cluster_dir.control_socket();
     local_socket::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))

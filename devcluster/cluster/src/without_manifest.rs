@@ -1,4 +1,5 @@
-//! Derives the files of a cluster or a snapshot that has no [manifest](crate::ownership), as in releases up to 0.10.0.
+//! Derives the files of a cluster or a snapshot that has no [manifest](crate::ownership), as in releases up to 0.10.0, or
+//! whose manifest has lost its end.
 //!
 //! A readable state file gives their exact names. Without one, only a `meta.properties` shows that there was a cluster.
 
@@ -7,8 +8,11 @@ use std::path::{Path, PathBuf};
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 
-use crate::names::{self, COPIES, LOCK, LOGS, PROCESS_LOG, SNAPSHOT_INFO, TEMPORARY_DIRS, entries};
+use crate::names::{
+    self, CONTROL, COPIES, LOADS, LOCK, LOGS, PROCESS_LOG, SNAPSHOT_INFO, TEMPORARY_DIRS, entries,
+};
 use crate::state_file::{FILE_NAME, State, is_log_dir_name};
+use crate::{loads, logs};
 
 /// Returns the files of a cluster, relative to its directory.
 pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
@@ -16,6 +20,7 @@ pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
         Ok(Some(state)) => {
             let mut paths = names::file_names(&state, &names::users(dir));
             paths.retain(|path| !TEMPORARY_DIRS.map(Path::new).contains(&&**path) || dir.join(path).is_dir());
+            paths.retain(|path| path != Path::new(LOADS) || loads::is_list(&dir.join(path)));
             paths
         }
         Ok(None) => return Vec::new(),
@@ -33,6 +38,10 @@ pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
     };
     paths.extend(progress_files(dir));
     paths.extend(logs_of_nodes(dir));
+    // A cluster writes some of its logs late or never, so others may have used their names.
+    paths.retain(|path| {
+        !path.starts_with(LOGS) || path.ends_with(PROCESS_LOG) || logs::is_log(&dir.join(path))
+    });
     // A log directory that is missing may be put back.
     paths
         .retain(|path| is_log_dir_name(&path.to_string_lossy()) || dir.join(path).symlink_metadata().is_ok());
@@ -49,15 +58,35 @@ pub(crate) fn snapshot_files(dir: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Returns the log directories that the state lists, and that a node of this cluster has formatted.
-pub(crate) fn log_dirs_of_state(dir: &Path) -> Vec<String> {
-    let Ok(Some(state)) = State::read(dir) else { return Vec::new() };
-    let mut log_dirs = names::log_dirs(&state);
-    log_dirs.retain(|name| {
-        let meta = MetaProperties::read(&RealDisk::default(), &dir.join(name));
-        matches!(meta, Ok(Some(meta)) if meta.cluster_id.as_ref() == Some(&state.cluster_id))
-    });
-    log_dirs
+/// Returns true if a file that is evidently one of the cluster in this directory is not listed.
+pub(crate) fn has_unlisted_file(dir: &Path, is_listed: impl Fn(&Path) -> bool) -> bool {
+    let Ok(Some(state)) = State::read(dir) else { return false };
+    let mut paths = names::needed_by_start(&state, &[]);
+    paths.extend([LOCK.into(), LOADS.into(), Path::new(LOGS).join(PROCESS_LOG)]);
+    paths.iter().any(|path| !is_listed(path) && is_written_by_cluster(dir, path, &state))
+}
+
+/// Returns true if a path that the cluster needs exists, and cannot be a file of others.
+fn is_written_by_cluster(dir: &Path, path: &Path, state: &State) -> bool {
+    let found = dir.join(path);
+    let Ok(metadata) = found.symlink_metadata() else { return false };
+
+    if is_log_dir_name(&path.to_string_lossy()) {
+        let meta = MetaProperties::read(&RealDisk::default(), &found);
+        return matches!(meta, Ok(Some(meta)) if meta.cluster_id.as_ref() == Some(&state.cluster_id));
+    }
+    if path.starts_with(LOGS) {
+        return logs::is_log(&found);
+    }
+    if path == Path::new(LOADS) {
+        return loads::is_list(&found);
+    }
+    if path == Path::new(CONTROL) {
+        let is_socket = !(metadata.is_file() || metadata.is_dir() || metadata.is_symlink());
+        return is_socket;
+    }
+    // The first start writes the other files, so their names were never free.
+    metadata.is_file()
 }
 
 fn formatted_log_dirs(dir: &Path) -> Vec<String> {

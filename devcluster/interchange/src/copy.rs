@@ -23,6 +23,9 @@ use crate::error::InterchangeError;
 /// Number of bytes between two checks for an interruption.
 const CHUNK_BYTES: u64 = 16 << 20;
 
+/// Size up to which a file is copied through memory. It is below the size for which allocators map new pages.
+const SMALL_FILE_BYTES: u64 = 120 << 10;
+
 /// Maximum number of log directories that are copied at the same time.
 const PARALLEL_COPIES: usize = 8;
 
@@ -129,34 +132,54 @@ impl LogDir {
         self.files.iter().map(|(_, size)| size).sum()
     }
 
-    fn copy(&self, target: &Path, transfer: &Transfer) -> Result<(), InterchangeError> {
+    /// Copies the files, and returns the content of the target. Listing that would cost a tenth of the copy.
+    fn copy(&self, target: &Path, transfer: &Transfer) -> Result<Self, InterchangeError> {
         create_dir(target)?;
         self.partitions.iter().try_for_each(|name| create_dir(&target.join(name)))?;
-        for (name, _) in &self.files {
-            copy_file(&self.path.join(name), &target.join(name), transfer)?;
+        let mut files = Vec::with_capacity(self.files.len());
+        for (name, listed_size) in &self.files {
+            let copy = if *listed_size <= SMALL_FILE_BYTES { copy_small_file } else { copy_large_file };
+            files.push((name.clone(), copy(&self.path.join(name), &target.join(name), transfer)?));
         }
+
         let disk = RealDisk::default();
         // Releases before 3.7 wrote no id. Later ones add it at their first start.
         if let Some(meta) = MetaProperties::read(&disk, target)?.filter(|meta| meta.directory_id.is_none()) {
             MetaProperties { directory_id: Some(random_directory_id()), ..meta }.write(&disk, target)?;
         }
-        trust_compacted_segments(&disk, target)
+        trust_compacted_segments(&disk, target)?;
+
+        let mut copied =
+            Self { path: target.to_owned(), partitions: self.partitions.clone(), files, ..*self };
+        copied.update_shared_files()?;
+        Ok(copied)
+    }
+
+    /// Lists the files that belong to all partitions again.
+    pub(crate) fn update_shared_files(&mut self) -> Result<(), InterchangeError> {
+        let shared = entries(&self.path, |name| SHARED_FILES.contains(&name))?;
+        self.files.retain(|(path, _)| path.parent() != Some(Path::new("")));
+        self.files.extend(shared.into_iter().map(|(name, metadata)| (name.into(), metadata.len())));
+        Ok(())
     }
 }
 
-/// Copies each log directory to its target.
+/// Copies each log directory to its target, and returns the copies.
 pub(crate) fn copy_log_dirs(
     pairs: &[(&LogDir, PathBuf)],
     transfer: &Transfer,
-) -> Result<(), InterchangeError> {
+) -> Result<Vec<LogDir>, InterchangeError> {
     transfer.total.store(pairs.iter().map(|(dir, _)| dir.stored_bytes).sum(), Ordering::Relaxed);
-    pairs.chunks(PARALLEL_COPIES).try_for_each(|pairs| {
-        std::thread::scope(|scope| {
+    let mut copied = Vec::new();
+    for pairs in pairs.chunks(PARALLEL_COPIES) {
+        let results: Vec<_> = std::thread::scope(|scope| {
             let copies: Vec<_> =
                 pairs.iter().map(|(dir, target)| scope.spawn(|| dir.copy(target, transfer))).collect();
-            copies.into_iter().try_for_each(|copy| copy.join().unwrap_or_else(|panic| resume_unwind(panic)))
-        })
-    })
+            copies.into_iter().map(|copy| copy.join().unwrap_or_else(|panic| resume_unwind(panic))).collect()
+        });
+        copied.extend(results.into_iter().collect::<Result<Vec<_>, _>>()?);
+    }
+    Ok(copied)
 }
 
 /// Moves the recovery points of a crashed broker past the segments that its cleaner has written and flushed. Apache
@@ -176,14 +199,30 @@ fn trust_compacted_segments(disk: &RealDisk, dir: &Path) -> Result<(), Interchan
     Ok(checkpoint::write_offsets(disk, &dir.join(layout::RECOVERY_POINT_CHECKPOINT), &points)?)
 }
 
-fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), InterchangeError> {
+/// Copies a file through memory, with the fewest system calls. Returns its size.
+fn copy_small_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<u64, InterchangeError> {
+    let failed = InterchangeError::at("copy", from);
+    let source = File::open(literal(from)).map_err(&failed)?;
+    let mut content = Vec::with_capacity(SMALL_FILE_BYTES as usize);
+    // A plain file would first ask for its size and position.
+    (&source).take(u64::MAX).read_to_end(&mut content).map_err(&failed)?;
+
+    let mut target = create_file(to)?;
+    target.write_all(&content).map_err(&failed)?;
+    if kind_of(from) == Some(FileKind::Log) {
+        copy_time(&source, &target).map_err(failed)?;
+    }
+    transfer.advance(content.len() as u64)?;
+    Ok(content.len() as u64)
+}
+
+/// Copies a file without its holes. Returns its size.
+fn copy_large_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<u64, InterchangeError> {
     let failed = InterchangeError::at("copy", from);
     let mut source = File::open(literal(from)).map_err(&failed)?;
     let metadata = source.metadata().map_err(&failed)?;
     let mut target = create_file(to)?;
-    let kind =
-        from.file_name().and_then(|name| layout::parse_offset_file(name.to_str()?)).map(|file| file.kind);
-    let is_index = matches!(kind, Some(FileKind::OffsetIndex | FileKind::TimeIndex));
+    let is_index = matches!(kind_of(from), Some(FileKind::OffsetIndex | FileKind::TimeIndex));
 
     let mut position = 0;
     let mut unreported = stored_size(&metadata);
@@ -199,8 +238,17 @@ fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), Intercha
         target.set_len(metadata.len()).map_err(&failed)?;
     }
     transfer.advance(unreported)?;
-    // Retention uses this time for segments without timestamps.
-    metadata.modified().and_then(|time| target.set_modified(time)).map_err(failed)
+    copy_time(&source, &target).map_err(failed)?;
+    Ok(metadata.len())
+}
+
+fn kind_of(file: &Path) -> Option<FileKind> {
+    layout::parse_offset_file(file.file_name()?.to_str()?).map(|file| file.kind)
+}
+
+/// Keeps the time of the last change, which retention uses for segments without timestamps.
+fn copy_time(source: &File, target: &File) -> io::Result<()> {
+    target.set_modified(source.metadata()?.modified()?)
 }
 
 /// Copies bytes to the same position. The zeros at the end of an index are not written, because a copy of the original
@@ -223,12 +271,15 @@ fn copy_range(source: &mut File, target: &mut File, range: Range<u64>, is_index:
 fn entries(dir: &Path, is_wanted: FileFilter) -> Result<Vec<(String, fs::Metadata)>, InterchangeError> {
     let mut found = Vec::new();
     for entry in fs::read_dir(literal(dir)).map_err(InterchangeError::at("read", dir))? {
-        let path = entry.map_err(InterchangeError::at("read", dir))?.path();
+        let entry = entry.map_err(InterchangeError::at("read", dir))?;
+        let path = entry.path();
         if let Some(name) = path.file_name().and_then(|name| name.to_str())
             && is_wanted(name)
         {
-            let metadata = fs::metadata(literal(&path)).map_err(InterchangeError::at("read", &path))?;
-            found.push((name.to_owned(), metadata));
+            // The entry needs no lookup of the whole path, but does not follow links.
+            let own = entry.metadata().ok().filter(|metadata| cfg!(unix) && !metadata.is_symlink());
+            let metadata = own.map_or_else(|| fs::metadata(literal(&path)), Ok);
+            found.push((name.to_owned(), metadata.map_err(InterchangeError::at("read", &path))?));
         }
     }
     found.sort_by(|a, b| a.0.cmp(&b.0));

@@ -12,6 +12,7 @@ mod error;
 mod export;
 mod import;
 mod metadata_log;
+mod recovery;
 mod settings;
 mod snapshots;
 #[cfg(test)]

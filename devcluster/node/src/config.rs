@@ -123,6 +123,8 @@ pub struct NodeConfig {
     pub host: String,
     /// Host and port for clients that connected to an address other than 127.0.0.1 or ::1.
     pub advertised: Option<(String, u16)>,
+    /// Host and port for all clients of the first listener. The nodes still reach each other directly.
+    pub proxy: Option<(String, u16)>,
     /// Port of the first broker listener, if the node is a broker.
     pub broker_port: u16,
     /// Position among the brokers, from 0. It is added to an advertised port whose listener has no fixed port.
@@ -178,6 +180,7 @@ impl NodeConfig {
             roles,
             host: "127.0.0.1".to_owned(),
             advertised: None,
+            proxy: None,
             broker_port: 0,
             broker_position: 0,
             listener_ports: BTreeMap::new(),
@@ -235,6 +238,12 @@ impl NodeConfig {
             listener.bind(if index == 0 { self.broker_port } else { other }, self.broker_position);
         }
         listeners.controller.bind(self.controller_port, 0);
+
+        if let Some((host, port)) = &self.proxy {
+            listeners.brokers[0].advertised_host = Some(host.clone());
+            listeners.brokers[0].advertised_port = *port;
+            listeners.is_custom = true;
+        }
         Ok(listeners)
     }
 

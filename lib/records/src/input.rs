@@ -243,6 +243,20 @@ impl Inputs {
         Ok(false)
     }
 
+    /// Reads all input, and returns its first part that is no record.
+    ///
+    /// # Errors
+    /// Fails if a source cannot be read.
+    pub async fn first_invalid(mut self) -> Result<Option<(Origin, BadInput)>, Unreadable> {
+        while self.receive().await? {
+            let invalid = self.batch.drain(..).find_map(|input| Some((input.origin, input.record.err()?)));
+            if invalid.is_some() {
+                return Ok(invalid);
+            }
+        }
+        Ok(None)
+    }
+
     /// Returns the received records that can be sent: those before the first invalid one.
     pub fn sendable(&mut self) -> impl Iterator<Item = &mut Input> {
         self.batch.iter_mut().take_while(|input| matches!(input.record, Ok(_) | Err(BadInput::TooLong(_))))

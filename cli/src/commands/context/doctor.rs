@@ -345,7 +345,7 @@ fn advice(
 fn dev_cluster_hint(rows: &[Broker], context: &Context) -> Option<String> {
     let chosen = &context.config.context.as_ref()?.value;
     (chosen.is_dev && rows.iter().any(is_unreachable))
-        .then(|| format!("`kr dev status --name {}` shows which nodes run", chosen.cluster()))
+        .then(|| "`kr dev status` shows which nodes run".to_owned())
 }
 
 /// Returns true if the name of a broker cannot be resolved or its port cannot be reached.

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use kr_client::options::Secret;
 use kr_copy::archive::is_archive;
 use kr_devcluster::{
-    ADMIN, ANONYMOUS, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name,
+    ADMIN, ANONYMOUS, ClusterDir, Loads, SecureMode, SecurityDir, State, admin_options, is_valid_name,
     requires_login,
 };
 use kr_kafka::scram::ScramMechanism;
@@ -124,6 +124,8 @@ impl ClusterFiles {
             return Err(CliError::usage("--file cannot authenticate to a cluster with custom security settings")
                 .hint("use --secure, or start the cluster without --file and then run `kr apply` with your credentials"));
         }
+        // Parallel starts take turns, so the later ones find everything in place.
+        let mut loads = Loads::lock(dir).await.map_err(up_error)?;
         let client = Client::connect(admin_options(dir, state).map_err(up_error)?).await?;
         self.adapt(state, context);
         let (cluster, mut failures) = read_to_compare(&client, &self.loaded.manifest, false).await;
@@ -151,8 +153,8 @@ impl ClusterFiles {
             context.print_failures(&failures);
             return Err(CliError::failed("cannot apply the files to the cluster"));
         }
-        test_data::load_archives(&client, &self.archives, (dir, state), context).await?;
-        test_data::load(&client, &self.loaded, state, context).await
+        test_data::load_archives(&client, &self.archives, (dir, state), &mut loads, context).await?;
+        test_data::load(&client, &self.loaded, &mut loads, context).await
     }
 
     /// Removes from the files what this cluster cannot have, and names it.

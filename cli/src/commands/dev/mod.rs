@@ -267,6 +267,20 @@ Examples:
     Supervise(NameArgs),
 }
 
+impl DevCommand {
+    /// Returns false for the verbs that ignore `-c`.
+    fn selects_one_cluster(&self) -> bool {
+        match self {
+            Self::Down(args) => !args.all,
+            Self::Run(_)
+            | Self::List
+            | Self::Fixture(fixture::FixtureCommand::Start(_))
+            | Self::Snapshot(snapshot::SnapshotCommand::List | snapshot::SnapshotCommand::Delete(_)) => false,
+            _ => true,
+        }
+    }
+}
+
 /// Starts a cluster from a metadata snapshot, as `kr dev up` does.
 pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Result<Exit, CliError> {
     context.ui.dev_cluster.get_or_init(|| seeded.name.clone());
@@ -291,6 +305,9 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
 pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, CliError> {
     if matches!(&command, DevCommand::Down(args) if args.all) {
         global_options::warn_of_selection_with_all(context);
+    }
+    if command.selects_one_cluster() {
+        selection::enter_data_directory(context);
     }
     match command {
         DevCommand::Up(mut args) => {

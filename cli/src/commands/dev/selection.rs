@@ -59,6 +59,15 @@ pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<
     }
 }
 
+/// Makes the command use the data directory in which `-c` finds its cluster, as the other commands do.
+pub(super) fn enter_data_directory(context: &mut Context) {
+    // The check fails if the name is ambiguous. It then stands for the cluster in the data directory of this process.
+    let is_named = context.global.context.is_some() && context.config.check().is_ok();
+    if is_named && let Some(root) = context.config.other_data_dir(&context.environment) {
+        context.environment.set("KR_DATA_DIR", root.display().to_string());
+    }
+}
+
 /// Returns the name of the cluster of a context, if `kr dev` manages the context.
 pub(super) fn cluster_of_context(chosen: &ChosenContext, context: &Context) -> Option<String> {
     // If the user already has a context with the name of the cluster, the context of the cluster has a different name.

@@ -90,8 +90,8 @@ pub struct ShapeArgs {
     #[arg(long, value_name = "ADDRESS", help_heading = NETWORK)]
     pub listen: Option<IpAddr>,
 
-    /// Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default:
-    /// the address that the client connected to]
+    /// Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port
+    /// is that of the first broker; the others follow [default: the address that the client connected to]
     #[arg(long, value_name = "HOST[:PORT]", help_heading = NETWORK)]
     #[arg(add = Names::FreeText)]
     pub advertise: Option<AdvertisedAddress>,

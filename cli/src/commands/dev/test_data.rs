@@ -1,19 +1,23 @@
 //! Loads the records and offsets of cluster files and archives into a local cluster.
 //!
 //! Records go only into topics that never had any, and offsets only where a group has none. So starting a cluster again
-//! with the same files changes nothing.
+//! with the same files changes nothing. Files are checked before their first record is written. After a load that was
+//! interrupted nonetheless, the next one fails: others may have written to the topic since, so it cannot be repeated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
+use kr_client::cluster_view::Topic;
 use kr_copy::archive::Archive;
-use kr_devcluster::{ClusterDir, State};
+use kr_devcluster::{ClusterDir, Load, Loads, State, admin_options};
 use kr_maps::CollectMap;
 use kr_ops::apply::positions::{at, file_error};
 use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
+use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source};
+use kr_records::recipe::Recipe;
 use kr_text::list::first_few;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
@@ -43,26 +47,25 @@ pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
 pub(super) async fn load(
     client: &Client,
     loaded: &Loaded,
-    state: &State,
+    loads: &mut Loads,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    let mut started: BTreeSet<&str> = BTreeSet::new();
-    let mut skipped = Vec::new();
+    let mut topics: BTreeMap<&str, Vec<(&RecordFile, &Origin)>> = BTreeMap::new();
     for (records, origin) in loaded.manifest.records.iter().zip(&loaded.record_origins) {
-        if started.contains(records.topic.as_str())
-            || offset_ranges(client, &records.topic, origin).await?.values().all(|(_, end)| end.0 == 0)
-        {
-            started.insert(&records.topic);
-            let written = write_records(client, records, context).await.map_err(|error| at(error, origin));
-            written.map_err(|error| {
-                let hint = format!(
-                    "if topic \"{}\" got some records, no later start loads the rest: delete it, or all data with --fresh",
-                    records.topic
-                );
-                if state.ephemeral { error } else { error.hint(hint) }
-            })?;
+        topics.entry(&records.topic).or_default().push((records, origin));
+    }
+
+    let mut skipped = Vec::new();
+    for (name, files) in topics {
+        let (_, origin) = files[0];
+        let topic = describe(client, name, origin).await?;
+        if loads.is_unfinished(&load_of(&topic)) {
+            return Err(CliError::failed(incomplete(name)).hint(recovery_hint(name)));
+        }
+        if never_had_records(client, &topic).await? {
+            load_topic(client, &topic, &files, loads, context).await?;
         } else {
-            skipped.push(records.path.display().to_string());
+            skipped.extend(files.iter().map(|(records, _)| records.path.display().to_string()));
         }
     }
     if !skipped.is_empty() {
@@ -83,17 +86,99 @@ pub(super) async fn load(
     Ok(())
 }
 
+/// Writes all record files of a topic.
+async fn load_topic(
+    client: &Client,
+    topic: &Topic,
+    files: &[(&RecordFile, &Origin)],
+    loads: &mut Loads,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    for (records, origin) in files.iter().filter(|(records, _)| records.is_json) {
+        check_json(records).await.map_err(|error| at(error, origin))?;
+    }
+
+    let load = load_of(topic);
+    loads.begin(&load).map_err(up_error)?;
+    for (records, origin) in files {
+        if let Err(error) = write_records(client, records, context).await {
+            // If the offsets cannot be read, the load counts as interrupted.
+            if never_had_records(client, topic).await.unwrap_or(false) {
+                loads.end(&load).map_err(up_error)?;
+            }
+            return Err(at(error, origin));
+        }
+    }
+    loads.end(&load).map_err(up_error)
+}
+
+/// Fails if a file of JSON has a part that is no record.
+async fn check_json(records: &RecordFile) -> Result<(), CliError> {
+    let recipe = Recipe {
+        topic: Some(records.topic.as_str().into()),
+        is_json: true,
+        json_layout: JsonLayout::ValuesAndArrays,
+        ..Recipe::default()
+    };
+    let rules = InputRules { cut: Cut::Delimiter(b"\n".to_vec()), recipe, keeps_raw: false };
+    let inputs = Inputs::read(vec![Source::File(records.path.clone())], rules, Box::new(|| LONGEST_BYTES));
+    match inputs.first_invalid().await {
+        Ok(None) => Ok(()),
+        Ok(Some((origin, reason))) => Err(CliError::failed(format!("{origin}: {reason}"))),
+        Err(error) => Err(CliError::failed(error.to_string()).caused_by(error.source)),
+    }
+}
+
+fn load_of(topic: &Topic) -> Load {
+    Load::Topic { name: topic.name.clone(), id: topic.id.map(|id| id.to_string()).unwrap_or_default() }
+}
+
+fn incomplete(topic: &str) -> String {
+    format!("topic \"{topic}\" may have only some of its records, because their load did not finish")
+}
+
+fn recovery_hint(topic: &str) -> String {
+    format!("stop the cluster and add --fresh; or run it without --file, and then `kr topic delete {topic}`")
+}
+
+/// Warns of topics and archives that lack records, for a start that has no files to load.
+pub(super) async fn warn_of_unfinished_loads(dir: &ClusterDir, state: &State, context: &mut Context) {
+    // The cluster is usable without these answers. A start with files reports their errors.
+    let unfinished = dir.unfinished_loads().unwrap_or_default();
+    if unfinished.is_empty() {
+        return;
+    }
+    for load in &unfinished {
+        if let Load::Archive(name) = load {
+            context.warning(format!("the load of {name} did not finish; repeat --file to complete it"));
+        }
+    }
+
+    let Ok(options) = admin_options(dir, state) else { return };
+    let Ok(client) = Client::connect(options).await else { return };
+
+    for topic in client.list_topics().await.unwrap_or_default() {
+        if unfinished.contains(&load_of(&topic)) {
+            context.warning(incomplete(&topic.name));
+        }
+    }
+}
+
+async fn describe(client: &Client, name: &str, origin: &Origin) -> Result<Topic, CliError> {
+    let (_, topic) = client.describe_topics(&[name]).await?.remove(0);
+    topic.map_err(|error| at(error.into(), &origin.key("topic")).hint("list it under topics"))
+}
+
+async fn never_had_records(client: &Client, topic: &Topic) -> Result<bool, CliError> {
+    Ok(offset_ranges(client, topic).await?.values().all(|(_, end)| end.0 == 0))
+}
+
 /// Returns the log start offset and log end offset of each partition of a topic.
 async fn offset_ranges(
     client: &Client,
-    topic: &str,
-    origin: &Origin,
+    topic: &Topic,
 ) -> Result<BTreeMap<TopicPartition, (Offset, Offset)>, CliError> {
-    let described = client.describe_topics(&[topic]).await?.into_iter().map(|(_, topic)| topic);
-    let topics = described.collect::<Result<Vec<_>, _>>();
-    let topics =
-        topics.map_err(|error| at(error.into(), &origin.key("topic")).hint("list it under topics"))?;
-    let partitions = all_partitions(&topics);
+    let partitions = all_partitions(std::slice::from_ref(topic));
     let find = async |spec: OffsetSpec| -> Result<Vec<Offset>, CliError> {
         let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
         let found = client.offsets(&wanted, IsolationLevel::ReadUncommitted).await.into_values();
@@ -109,7 +194,7 @@ async fn resolve(
     wanted: &GroupOffset,
     origin: &Origin,
 ) -> Result<Vec<(TopicPartition, NewOffset)>, CliError> {
-    let mut ranges = offset_ranges(client, &wanted.topic, origin).await?;
+    let mut ranges = offset_ranges(client, &describe(client, &wanted.topic, origin).await?).await?;
     ranges.retain(|partition, _| wanted.partition.is_none_or(|index| index == partition.partition.0));
     if ranges.is_empty() {
         return Err(file_error(
@@ -193,12 +278,13 @@ async fn group_options(
     Ok(if options.is_empty() { vec!["--no-groups".to_owned()] } else { options })
 }
 
-/// Copies archives with `kr copy`. Its progress stays with the cluster. Groups get their offsets only the first time, and
-/// only if they had none in these partitions.
+/// Copies archives with `kr copy`. Its progress stays with the cluster. Groups get their offsets only until the first load has
+/// ended, and only if they had none in these partitions.
 pub(super) async fn load_archives(
     client: &Client,
     archives: &[PathBuf],
     (dir, state): (&ClusterDir, &State),
+    loads: &mut Loads,
     context: &mut Context,
 ) -> Result<(), CliError> {
     if archives.is_empty() {
@@ -208,9 +294,11 @@ pub(super) async fn load_archives(
     let existing = partitions_of_groups(client).await?;
     for archive in archives {
         let progress = dir.progress_dir(archive);
-        let has_progress = std::fs::read_dir(&progress).is_ok_and(|mut files| files.next().is_some());
+        let has_progress = || std::fs::read_dir(&progress).is_ok_and(|mut files| files.next().is_some());
         let mut words: Vec<OsString> = ["kr", "copy", "--yes"].map(OsString::from).into();
-        if has_progress {
+        let load = Load::Archive(archive.file_name().unwrap_or_default().to_string_lossy().into_owned());
+        let is_loaded = has_progress() && !loads.is_unfinished(&load);
+        if is_loaded {
             words.push("--no-groups".into());
         } else {
             words.extend(group_options(archive, &existing, context).await?.into_iter().map(OsString::from));
@@ -219,7 +307,12 @@ pub(super) async fn load_archives(
             words.push("--no-schemas".into());
         }
         let path = std::path::absolute(archive).unwrap_or_else(|_| archive.clone());
-        words.extend(["--from-archive".into(), path.into(), "--progress-dir".into(), progress.into()]);
+        words.extend([
+            "--from-archive".into(),
+            path.into(),
+            "--progress-dir".into(),
+            progress.clone().into(),
+        ]);
         let admin = admin_of(&state.name, &context.global, &context.config.store, &context.environment);
         let config = context.config.select(
             &GlobalArgs { schema_registry_url: state.registry_url(), ..admin },
@@ -227,8 +320,15 @@ pub(super) async fn load_archives(
         )?;
 
         dir.begin_progress(archive).map_err(up_error)?;
+        if !is_loaded {
+            loads.begin(&load).map_err(up_error)?;
+        }
         let outcome = run_nested(words, (config, None), context).await;
         dir.end_progress(archive).map_err(up_error)?;
+        // A copy without progress has written no record.
+        if !is_loaded && (matches!(outcome, Ok(Exit::DONE)) || !has_progress()) {
+            loads.end(&load).map_err(up_error)?;
+        }
         if outcome? != Exit::DONE {
             return Err(CliError::failed(format!("cannot load all of {}", archive.display())));
         }

@@ -19,6 +19,7 @@ use super::security_args::{warn_of_access, warn_of_wrong_certificate};
 use super::set_option::warn_of_visible_secrets;
 use super::shape_args::{NETWORK, ShapeArgs};
 use super::status::warn_of_offline_partitions;
+use super::test_data::warn_of_unfinished_loads;
 use crate::commands::prelude::*;
 use crate::config::dev_context::DevConnection;
 use crate::config::register_dev_context;
@@ -218,6 +219,7 @@ async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context)
         warn_of_access(&state, context);
     }
     warn_of_wrong_certificate(state.wrong_certificate, context);
+    warn_of_unfinished_loads(&cluster_dir, &state, context).await;
     let exit = context.show(&Report::of(vec![ready.clone()]))?;
     if args.container {
         container::print_ready_lines(&state, context)?;

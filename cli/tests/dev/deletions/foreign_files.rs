@@ -115,13 +115,13 @@ fn cluster_and_snapshot_without_a_manifest_are_deleted_by_the_names_in_their_sta
     }
     add_files(&dir, &FOREIGN);
     add_files(&dir, &["security/delegation.key", "copies/seed.kra/seed-0123456789abcdef.jsonl"]);
+    // This is the log of a removed node.
+    fs::copy(dir.join("logs/node-1.log"), dir.join("logs/node-8.log")).unwrap();
 
     user.done(&words("dev snapshot delete base --yes"));
     user.done(&words("dev down --delete --yes"));
 
-    // Here, that is the log of a removed node.
-    let kept =
-        FOREIGN.into_iter().filter(|name| *name != "logs/node-9.log").chain(["security/delegation.key"]);
+    let kept = FOREIGN.into_iter().chain(["security/delegation.key"]);
     assert_eq!(files(&dir), kept.map(|name| dir.join(name)).collect());
     assert!(!snapshot.exists());
 }

@@ -312,7 +312,7 @@ impl Cluster {
     }
 
     pub(crate) fn log(&self, level: Level, message: &str) {
-        logs::sink(&self.inner.cluster_dir.logs(), SUPERVISOR)(level, message);
+        logs::sink(&self.inner.cluster_dir, SUPERVISOR)(level, message);
     }
 
     async fn act_on_all(&self, action: Action) -> Vec<NodeReport> {

@@ -119,7 +119,7 @@ impl Dispatcher {
         unbalanced_restart: watch::Sender<Option<Instant>>,
     ) -> Self {
         let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect_map();
-        let log = logs::sink(&site.cluster_dir.logs(), SUPERVISOR);
+        let log = logs::sink(&site.cluster_dir, SUPERVISOR);
         Self {
             site,
             hosts,

@@ -11,12 +11,13 @@ use kr_maps::CollectMap;
 use kr_node::{
     Event, FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, QuorumMode, Seed, Voter,
 };
+use kr_os::file::make_dir_private;
+use kr_os::private_file::create_private_dir;
 use kr_server::{
-    DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, MemoryNetwork, NodeHandle, RequestSink,
-    ServerConfig, Syncs,
+    DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, MemoryNetwork, NodeHandle, ServerConfig,
+    Syncs,
 };
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
-use kr_wire::time::Now;
 
 use crate::cluster_dir::ClusterDir;
 use crate::deletion::delete_node;
@@ -103,7 +104,8 @@ impl Site {
         NodeConfig {
             more_log_dirs: log_dirs.collect(),
             host: HOST.to_owned(),
-            advertised: self.state.advertised(node.id),
+            advertised: self.state.advertised(node.id).filter(|_| !self.state.is_proxied()),
+            proxy: self.state.advertised(node.id).filter(|_| self.state.is_proxied()),
             broker_port: node.broker_port,
             broker_position: self.state.broker_position(node.id),
             listener_ports: node.listener_ports.clone(),
@@ -214,14 +216,20 @@ impl Host {
             network: self.network.insert(site.network.clone()).clone(),
             limits,
             flush: site.flush.clone(),
-            log: logs::sink(&site.cluster_dir.logs(), &logs::node_log(self.node.id)),
+            log: logs::sink(&site.cluster_dir, &logs::node_log(self.node.id)),
         };
         let real = site.disk.clone();
         let disk = self.disk.get_or_insert_with(|| site.node_disk()).clone();
         // The errors of an earlier run need no further restart.
         disk.take_failure();
         let requests = site.traffic.sink(config.node_id);
-        let start = move |now| start_node(config, &real, disk, requests, now);
+        let cluster_dir = site.cluster_dir.clone();
+        let start = move |now| {
+            let locks = prepare_log_dirs(&config, &real, &disk, &cluster_dir)?;
+            let seed = random_id().as_u128() as u64;
+            let node = Node::start(config, Arc::new(disk), seed, now).map_err(|error| error.to_string())?;
+            Ok(LockedNode { node, locks, requests })
+        };
         let handle = LockedNode::spawn(server, Box::new(start))?;
         let handle = Arc::new(handle);
         self.run += 1;
@@ -294,33 +302,31 @@ impl fmt::Debug for Host {
     }
 }
 
-/// Locks and formats the directories of a node, and starts it.
-fn start_node(
-    config: NodeConfig,
+/// Locks and formats the directories of a node.
+fn prepare_log_dirs(
+    config: &NodeConfig,
     real: &RealDisk,
-    disk: FaultyDisk,
-    requests: RequestSink,
-    now: Now,
-) -> Result<LockedNode, String> {
+    disk: &FaultyDisk,
+    cluster_dir: &ClusterDir,
+) -> Result<Vec<DirLock>, String> {
     let mut locks = vec![lock(real, &config.log_dir)?];
     // If an additional log directory is unusable, the node starts without it.
-    for dir in config.more_log_dirs.iter().filter(|dir| std::fs::create_dir_all(dir).is_ok()) {
+    for dir in config.more_log_dirs.iter().filter(|dir| create_private_dir(dir).is_ok()) {
         locks.push(lock(real, dir)?);
     }
-    let text = |error: kr_node::StartError| error.to_string();
-    kr_node::format(&config, &disk, DirectoryId(random_id())).map_err(text)?;
-    let log_dirs = std::iter::once(&config.log_dir).chain(&config.more_log_dirs);
-    log_dirs.filter(|dir| dir.is_dir()).for_each(|dir| formatted_dirs::remember(dir));
+    kr_node::format(config, disk, DirectoryId(random_id())).map_err(|error| error.to_string())?;
 
-    let seed = random_id().as_u128() as u64;
-    let node = Node::start(config, Arc::new(disk), seed, now).map_err(text)?;
-    Ok(LockedNode { node, locks, requests })
+    let log_dirs = std::iter::once(&config.log_dir).chain(&config.more_log_dirs);
+    log_dirs.filter(|dir| dir.is_dir()).for_each(|dir| formatted_dirs::remember(cluster_dir, dir));
+    Ok(locks)
 }
 
-/// Creates a directory and locks it as Kafka does.
+/// Creates a directory that other users cannot enter, and locks it as Kafka does.
 fn lock(disk: &RealDisk, dir: &Path) -> Result<DirLock, String> {
     let at = |error: io::Error| format!("{}: {error}", dir.display());
-    std::fs::create_dir_all(dir).map_err(at)?;
+    create_private_dir(dir).map_err(at)?;
+    // This fails if the directory has another owner, or the file system has no permissions. New partitions are still private.
+    let _ = make_dir_private(dir);
     disk.lock_dir(dir).map_err(|error| match error.kind() {
         io::ErrorKind::WouldBlock | io::ErrorKind::PermissionDenied => {
             format!("{} is in use by another process", dir.display())

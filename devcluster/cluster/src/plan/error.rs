@@ -129,8 +129,8 @@ pub enum PlanError {
         /// Names the property and its value, and describes the error.
         reason: String,
     },
-    /// An advertised address was given, but the brokers listen only on loopback.
-    #[error("an advertised address has no effect without --listen")]
+    /// The advertised address may be that of another machine, but the brokers listen only on loopback.
+    #[error("the brokers listen only on loopback, but the advertised address is not on loopback")]
     AdvertiseWithoutListen,
     /// The ports would exceed 65535.
     #[error("{count} ports do not fit after {first}")]
@@ -187,7 +187,9 @@ impl PlanError {
                 None
             }
             Self::WrongCertificateWithoutSecure => Some("add --secure, for example --secure tls"),
-            Self::AdvertiseWithoutListen => Some("add --listen, for example --listen 0.0.0.0"),
+            Self::AdvertiseWithoutListen => {
+                Some("add --listen 0.0.0.0 for other machines, or --listen 127.0.0.1 for a proxy on this one")
+            }
             Self::Topic { .. } => Some("correct --topic; no data was deleted"),
             Self::PortRange { .. } => Some("choose a lower --port, or --port 0 for any free ones"),
         }

@@ -17,7 +17,6 @@ use kr_node::{Listeners, Profile, Roles, Seed};
 use crate::plan::error::PlanError;
 use crate::plan::node_ids::{check_count, listed, next_id};
 use crate::plan::running::differing_first_option;
-use crate::spec::listen::is_localhost;
 use crate::spec::secure_mode::{SecureMode, describe_mode};
 use crate::spec::secure_properties::planned_properties;
 use crate::spec::{Layout, MAX_NODES, Spec, is_valid_name};
@@ -96,7 +95,7 @@ pub fn check(spec: &Spec) -> Result<(), PlanError> {
     if !is_valid_name(&spec.name) {
         return Err(PlanError::Name(spec.name.clone()));
     }
-    if spec.advertise.is_some() && spec.listen.is_none_or(is_localhost) {
+    if spec.listen.is_none() && spec.advertise.as_ref().is_some_and(|address| !address.is_loopback()) {
         return Err(PlanError::AdvertiseWithoutListen);
     }
     spec.node_properties.values().try_for_each(properties::check_of_node)?;
@@ -174,7 +173,7 @@ pub fn plan(
 
     let mut plan = match (observed, seed) {
         (Some(state), Some(_)) => return Err(PlanError::Metadata { name: state.name.clone() }),
-        (Some(state), None) => plan_existing(spec, state)?,
+        (Some(state), None) => plan_existing(spec, state, taken)?,
         (None, Some(seed)) => plan_seeded(spec, seed, taken, new_id)?,
         (None, None) => plan_new(spec, taken, new_id)?,
     };
@@ -302,7 +301,7 @@ fn plan_seeded(spec: &Spec, seed: &Seed, taken: &BTreeSet<u16>, new_id: String) 
 
 /// Plans another start of an existing cluster. Its nodes keep their ports unless `--port` names another, and brokers are added
 /// up to `--nodes`. Refuses options that would change the quorum or the racks, or remove brokers or log directories.
-fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
+fn plan_existing(spec: &Spec, observed: &State, taken: &BTreeSet<u16>) -> Result<Plan, PlanError> {
     check_fixed_options(spec, observed)?;
 
     let name = || observed.name.clone();
@@ -319,11 +318,19 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
 
     let mut nodes = nodes_with_added_brokers(observed, wanted, &spec.racks);
     let first_port = observed.brokers().next().map_or(BROKER_PORT, |node| node.broker_port);
+    let leaves_ports_to_original =
+        observed.is_relocated && taken.contains(&first_port) && spec.port != Some(first_port);
     if spec.port.is_some_and(|port| port != 0 && port != first_port) {
         move_ports(&mut nodes, spec, observed)?;
+    } else if leaves_ports_to_original {
+        move_ports(&mut nodes, &Spec { port: Some(0), ..spec.clone() }, observed)?;
     }
 
     let mut state = observed.clone();
+    if leaves_ports_to_original {
+        // The start chooses a port in place of 0.
+        state.registry_port = state.registry_port.map(|_| 0);
+    }
     state.nodes = Vec::new();
     state.log_dirs = log_dirs;
     state.profile = spec.profile.unwrap_or(state.profile);

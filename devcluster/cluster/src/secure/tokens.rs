@@ -159,7 +159,7 @@ impl TokenEndpoint {
         logged.retain(|(_, time)| time.elapsed() < LOG_INTERVAL);
         if logged.len() < MAX_LOG_LINES && logged.iter().all(|(known, _)| *known != cause) {
             let line = format!("authentication failed at the token endpoint: {cause}");
-            logs::sink(&self.cluster_dir.logs(), SUPERVISOR)(Level::Warn, &line);
+            logs::sink(&self.cluster_dir, SUPERVISOR)(Level::Warn, &line);
             logged.push((cause, std::time::Instant::now()));
         }
     }

@@ -32,7 +32,7 @@ pub(crate) fn addresses(address: Option<IpAddr>) -> Vec<IpAddr> {
     }
 }
 
-/// Address advertised to clients on other machines: `HOST[:PORT]`. An IPv6 address with a port is written in brackets.
+/// Address advertised to clients on other machines, or that of a proxy: `HOST[:PORT]`. An IPv6 address with a port is written in brackets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct AdvertisedAddress {
@@ -41,6 +41,14 @@ pub struct AdvertisedAddress {
     /// Port of the first broker; the next brokers have the next ports. If absent, each broker advertises the port that
     /// it listens on.
     pub port: Option<u16>,
+}
+
+impl AdvertisedAddress {
+    /// Returns true if the host is certainly this machine.
+    pub(crate) fn is_loopback(&self) -> bool {
+        self.host.eq_ignore_ascii_case("localhost")
+            || self.host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())
+    }
 }
 
 /// Error for an advertised address with invalid syntax.

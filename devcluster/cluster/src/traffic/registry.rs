@@ -1,6 +1,5 @@
 //! Applies the fault rules to the requests of the schema registry, and passes them to the traces.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +12,7 @@ use kr_wire::time::Now;
 use serde_json::{Value, json};
 
 use super::Traffic;
+use crate::cluster_dir::ClusterDir;
 use crate::logs;
 use crate::names::SUPERVISOR;
 
@@ -26,8 +26,7 @@ const BODY_MAX_BYTES: usize = 1 << 20;
 pub(crate) struct RegistryTraffic {
     pub(crate) rules: FaultRules,
     pub(crate) traffic: Arc<Traffic>,
-    /// Directory of the logs.
-    pub(crate) logs: PathBuf,
+    pub(crate) cluster_dir: ClusterDir,
 }
 
 impl RegistryTraffic {
@@ -44,7 +43,7 @@ impl RegistryTraffic {
         }
         for (rule, action) in &open.hits {
             let message = format!("fault rule {rule} ({action}) hits {:?} of {}", open.line, open.address);
-            logs::sink(&self.logs, SUPERVISOR)(Level::Info, &message);
+            logs::sink(&self.cluster_dir, SUPERVISOR)(Level::Info, &message);
         }
 
         let deciding_fault =

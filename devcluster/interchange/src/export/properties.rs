@@ -6,11 +6,13 @@ use std::path::PathBuf;
 
 use kr_devcluster::NodeState;
 use kr_kafka::features;
+use kr_log::Closing;
 use kr_log::layout;
 use kr_maps::CollectMap;
 use kr_metadata::{bootstrap, snapshot};
 use kr_text::shell::{self, Shell};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+use kr_wire::time::Now;
 
 use super::nodes::{Network, NodeSettings, java_option, to_text};
 use super::source::{Exported, Source, word};
@@ -18,6 +20,7 @@ use super::{cluster_file, empty_replicas};
 use crate::copy::{LogDir, Transfer, copy_log_dirs, create_dir, write_file};
 use crate::detach::{DetachedLog, identify};
 use crate::error::InterchangeError;
+use crate::recovery::close_logs;
 use crate::voters::CopiedVoters;
 
 /// Writes the export. With a transfer, it contains the data.
@@ -80,6 +83,10 @@ fn copy_data(source: &Source<'_>, transfer: &Transfer) -> Result<(), Interchange
         }
     }
     copy_log_dirs(&listed.iter().map(|(dir, target)| (dir, target.clone())).collect::<Vec<_>>(), transfer)?;
+    // Apache Kafka logs an error for each missing index after a clean shutdown.
+    for (_, target) in listed.iter().filter(|(_, target)| target.join(layout::CLEAN_SHUTDOWN).exists()) {
+        close_logs(&LogDir::list(target)?, Closing::Complete, Now::default())?;
+    }
     DetachedLog::new(&source.log, source.state).write(|node| log_dirs(source, node).remove(0))?;
 
     let copied = |node: &NodeState| log_dirs(source, node).into_iter().filter(|dir| dir.exists()).collect();

@@ -5,21 +5,23 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use kr_devcluster::{
-    Adoption, ClusterDir, SNAPSHOT_INFO, Spec, State, copy_security, is_file_manager_file, record_snapshot,
+    Adoption, ClusterDir, Load, SNAPSHOT_INFO, Spec, State, copy_security, is_file_manager_file,
+    record_snapshot,
 };
 use kr_kafka::topic_name;
 use kr_log::layout::{self, Leftover};
+use kr_log::{Closing, RealDisk, clean_shutdown};
 use kr_metadata::ResourceType;
 use kr_os::lock::DirLock;
 use kr_wire::metadata_records::ConfigRecord;
 use kr_wire::time::Now;
 use serde::{Deserialize, Serialize};
 
-use super::recovery::close_logs;
 use crate::copy::{FileFilter, LogDir, Transfer, copy_log_dirs, write_file};
 use crate::detach::{DetachedLog, identify, machine_configs};
 use crate::error::InterchangeError;
 use crate::metadata_log::MetadataLog;
+use crate::recovery::close_logs;
 
 const FORMAT: u32 = 1;
 
@@ -139,12 +141,21 @@ pub(super) fn is_snapshot(dir: &Path) -> bool {
         || matches!(State::read(dir), Ok(Some(_)))
 }
 
-/// Copies the files of a cluster that is stopped or frozen. Returns its state.
+/// Files of a cluster in the directory of a new snapshot.
+#[derive(Debug)]
+pub(super) struct CopiedCluster {
+    state: State,
+    /// Directory of the original.
+    origin: PathBuf,
+    log_dirs: Vec<LogDir>,
+}
+
+/// Copies the files of a cluster that is stopped or frozen.
 pub(super) fn copy_cluster(
     cluster_dir: &ClusterDir,
     target: &Path,
     transfer: &Transfer,
-) -> Result<State, InterchangeError> {
+) -> Result<CopiedCluster, InterchangeError> {
     let state = cluster_dir.state().ok().flatten().ok_or_else(|| {
         let reason = format!("cannot read the state of cluster \"{}\"", cluster_dir.name());
         InterchangeError::refused(reason, "check it with `kr dev list`")
@@ -152,13 +163,60 @@ pub(super) fn copy_cluster(
     kr_devcluster::check_log_dirs(cluster_dir, &state)?;
     let dirs = log_dirs(&state, cluster_dir.dir(), |name| is_cluster_file(name) && !is_cleaner_output(name))?;
     let pairs = dirs.iter().map(|dir| (dir, target.join(dir.path.file_name().unwrap_or_default())));
-    copy_log_dirs(&pairs.collect::<Vec<_>>(), transfer)?;
+    let log_dirs = copy_log_dirs(&pairs.collect::<Vec<_>>(), transfer)?;
     copy_security(&state, cluster_dir.dir(), target)?;
-    Ok(state)
+    refuse_partial_records(cluster_dir, &state, target)?;
+    Ok(CopiedCluster { state, origin: cluster_dir.dir().to_owned(), log_dirs })
+}
+
+/// Fails if the test data in the copy is incomplete. A cluster from the snapshot would take it for complete.
+fn refuse_partial_records(
+    cluster_dir: &ClusterDir,
+    state: &State,
+    copy: &Path,
+) -> Result<(), InterchangeError> {
+    let loads = cluster_dir.unfinished_loads()?;
+    if loads.is_empty() {
+        return Ok(());
+    }
+    let Some(log) = metadata(state, copy)? else { return Ok(()) };
+
+    let exists = |id: &String| log.image.topics().any(|topic| topic.id.to_string() == *id);
+    let partial = loads.iter().find_map(|load| match load {
+        Load::Topic { name, id } => exists(id).then(|| format!("topic \"{name}\"")),
+        Load::Archive(name) => Some(name.clone()),
+    });
+    partial.map_or(Ok(()), |data| {
+        let hint = "wait for `kr dev up --file`, or repeat it if it was interrupted";
+        Err(InterchangeError::refused(format!("the load of {data} has not finished"), hint))
+    })
+}
+
+/// Closes the logs of the brokers as a clean shutdown does. Returns the size of all log directories afterwards.
+///
+/// The mark of the shutdown has no broker epoch. The controller therefore still assumes that the broker may have lost records,
+/// which is true after a simulated power loss.
+fn close_log_dirs(state: &State, log_dirs: Vec<LogDir>, now: Now) -> Result<u64, InterchangeError> {
+    let of_brokers: Vec<String> =
+        state.brokers().flat_map(|node| node.log_dir_names(state.log_dirs)).collect();
+    let mut size = 0;
+    for mut dir in log_dirs {
+        if close_logs(&dir, Closing::for_logs(dir.partitions.len()), now)? {
+            dir = LogDir::list_with_metadata_log(&dir.path, is_cluster_file)?;
+        }
+        let is_of_broker = of_brokers.iter().any(|name| dir.path.ends_with(name));
+        if is_of_broker && !dir.path.join(layout::CLEAN_SHUTDOWN).exists() {
+            clean_shutdown::write(&RealDisk::default(), &dir.path, None)?;
+            dir.update_shared_files()?;
+        }
+        size += dir.size();
+    }
+    Ok(size)
 }
 
 /// Completes the copy of a cluster in `dir` with its state, description and manifest.
-pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<(), InterchangeError> {
+pub(super) fn describe(copied: CopiedCluster, dir: &Path) -> Result<(), InterchangeError> {
+    let CopiedCluster { mut state, origin, log_dirs } = copied;
     let log = metadata(&state, dir)?.ok_or_else(|| {
         let hint = format!("start it once with `kr dev up --name {}`", state.name);
         InterchangeError::refused(format!("cluster \"{}\" has no metadata", state.name), hint)
@@ -166,18 +224,12 @@ pub(super) fn describe(mut state: State, origin: &Path, dir: &Path) -> Result<()
     (state.has_dynamic_quorum, state.pid) = (log.has_dynamic_quorum, None);
     state.write(dir).map_err(InterchangeError::at("write", dir))?;
     let saved_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
-    for path in state.brokers().flat_map(|node| node.log_dir_names(state.log_dirs)).map(|name| dir.join(name))
-    {
-        if path.exists() {
-            close_logs(&path, &LogDir::list(&path)?.partitions, Now { wall_ms: saved_ms, ..Now::default() })?;
-        }
-    }
     let info = SnapshotInfo {
         version: FORMAT,
         saved_ms,
         topics: log.image.topics().filter(|topic| !topic_name::is_reserved(&topic.name)).count(),
-        size_bytes: total_size(&state, dir, is_cluster_file)?,
-        origin: origin.to_owned(),
+        size_bytes: close_log_dirs(&state, log_dirs, Now { wall_ms: saved_ms, ..Now::default() })?,
+        origin,
     };
     let text =
         serde_json::to_vec_pretty(&info).map_err(|error| InterchangeError::at("write", dir)(error.into()))?;

@@ -11,7 +11,6 @@
 //! because nodes append to their segments and truncate them.
 
 mod content;
-mod recovery;
 mod store;
 
 pub use self::content::{Snapshot, SnapshotInfo};

@@ -12,7 +12,7 @@ use kr_log::{Disk, RealDisk};
 use kr_os::lock::{DirLock, is_locked};
 use kr_os::refusals;
 
-use super::content::{self, Snapshot};
+use super::content::{self, CopiedCluster, Snapshot};
 use crate::copy::{Transfer, create_dir};
 use crate::error::InterchangeError;
 
@@ -49,8 +49,7 @@ impl NamedSnapshot {
 pub struct SnapshotDraft {
     snapshots: Snapshots,
     dir: PathBuf,
-    /// State and directory of the cluster, once it is copied.
-    origin: Option<(State, PathBuf)>,
+    copied: Option<CopiedCluster>,
     /// Shows other processes that the directory is not left over.
     _lock: DirLock,
 }
@@ -147,7 +146,7 @@ impl Snapshots {
         let dir = self.temporary();
         create_dir(&dir)?;
         let lock = DirLock::exclusive(&dir).map_err(InterchangeError::at("lock", &dir))?;
-        Ok(SnapshotDraft { snapshots: self.clone(), dir, origin: None, _lock: lock })
+        Ok(SnapshotDraft { snapshots: self.clone(), dir, copied: None, _lock: lock })
     }
 
     /// Deletes a snapshot, after the restores that are reading snapshots. Clusters that began with it keep their data.
@@ -227,8 +226,7 @@ impl SnapshotDraft {
     /// # Errors
     /// Fails if a file cannot be copied.
     pub fn copy(mut self, cluster_dir: &ClusterDir, transfer: &Transfer) -> Result<Self, InterchangeError> {
-        self.origin =
-            Some((content::copy_cluster(cluster_dir, &self.dir, transfer)?, cluster_dir.dir().to_owned()));
+        self.copied = Some(content::copy_cluster(cluster_dir, &self.dir, transfer)?);
         Ok(self)
     }
 
@@ -237,8 +235,7 @@ impl SnapshotDraft {
     /// # Errors
     /// Fails if the name is taken, or the directory cannot be written.
     pub fn commit(mut self, name: &str, earlier: Option<NamedSnapshot>) -> Result<(), InterchangeError> {
-        let (state, origin) = self.origin.take().expect("the cluster is copied first");
-        content::describe(state, &origin, &self.dir)?;
+        content::describe(self.copied.take().expect("the cluster is copied first"), &self.dir)?;
         let snapshots = &self.snapshots;
         let disk = RealDisk::default();
         disk.sync_all(&self.dir).map_err(InterchangeError::at("write", &self.dir))?;

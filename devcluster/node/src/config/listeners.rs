@@ -42,7 +42,7 @@ pub struct Listeners {
     /// True if a listener has TLS or SASL, there is an authorizer, or quotas are enforced. Nodes then log in to each
     /// other.
     pub is_secured: bool,
-    /// True if `listeners` or `advertised.listeners` is set.
+    /// True if `listeners` or `advertised.listeners` is set, or if there is a proxy.
     pub(crate) is_custom: bool,
     /// Index of the listener that other brokers connect to.
     pub(crate) inter_broker: usize,

@@ -2,7 +2,7 @@
 //!
 //! A [`Pipe`] replaces only the socket. Logins, limits and faults work as they do with TCP.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -18,7 +18,10 @@ const BACKLOG: usize = 128;
 
 /// Listeners of the nodes in this process, by address. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct MemoryNetwork(Arc<Mutex<BTreeMap<SocketAddr, mpsc::Sender<Pipe>>>>);
+pub struct MemoryNetwork {
+    listeners: Arc<Mutex<BTreeMap<SocketAddr, mpsc::Sender<Pipe>>>>,
+    avoided_ports: Arc<BTreeSet<u16>>,
+}
 
 /// Counterpart of a listening socket. Dropping it ends the links that were not accepted.
 pub(crate) struct PipeListener {
@@ -36,6 +39,16 @@ pub(crate) struct Pipe {
 pub(crate) struct PipeWriter(mpsc::Sender<Vec<Bytes>>);
 
 impl MemoryNetwork {
+    /// Creates a network whose nodes open no socket to these ports of this machine.
+    pub fn avoiding(ports: BTreeSet<u16>) -> Self {
+        Self { avoided_ports: Arc::new(ports), ..Self::default() }
+    }
+
+    /// Returns true if no socket may be opened to an address.
+    pub(crate) fn avoids(&self, address: SocketAddr) -> bool {
+        address.ip().is_loopback() && self.avoided_ports.contains(&address.port())
+    }
+
     /// Starts to take the links to the address of a socket.
     pub(crate) fn listen(&self, mut address: SocketAddr) -> PipeListener {
         // Nodes reach a socket for all interfaces through loopback.
@@ -63,7 +76,7 @@ impl MemoryNetwork {
 
     fn listeners(&self) -> MutexGuard<'_, BTreeMap<SocketAddr, mpsc::Sender<Pipe>>> {
         // The map is valid even after another thread has panicked.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.listeners.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -69,6 +69,7 @@ async fn connect(hub: &Hub, host: &str, port: u16) -> io::Result<(Stream, Socket
 
     // An IP address needs no resolver, which would start a thread and take longer than the connection itself.
     let socket = match address {
+        Ok(address) if hub.network.avoids(address) => return Err(io::ErrorKind::ConnectionRefused.into()),
         Ok(address) => kr_os::tcp::connect(address).await?,
         Err(_) => TcpStream::connect((host, port)).await?,
     };

@@ -60,6 +60,11 @@ pub(crate) fn create_dirs_for_owner(dir: &Path) -> io::Result<()> {
 /// Prepares an open file for the deletion of its directory. Only Windows needs this.
 pub fn release_name(_path: &Path, _spare_dir: &Path) {}
 
+/// Keeps other users out of an existing directory.
+pub fn make_dir_private(dir: &Path) -> io::Result<()> {
+    fs::set_permissions(dir, PermissionsExt::from_mode(0o700))
+}
+
 /// Lets all users read a file.
 pub fn make_public(path: &Path) -> io::Result<()> {
     fs::set_permissions(path, PermissionsExt::from_mode(0o644))

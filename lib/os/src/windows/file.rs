@@ -96,6 +96,11 @@ pub fn make_public(_path: &Path) -> io::Result<()> {
     Ok(())
 }
 
+/// Does nothing, because a directory keeps the access rules that it has inherited.
+pub fn make_dir_private(_dir: &Path) -> io::Result<()> {
+    Ok(())
+}
+
 /// Returns true if this user may create files in a directory.
 pub fn is_writable(dir: &Path) -> bool {
     !open_with_access(dir, FILE_ADD_FILE).is_err_and(|error| {
