@@ -33,7 +33,12 @@ EXPIRY_TOUR = """
     commit_transaction:orders:0 commit_offset:orders:1 restart:orders:0 expire_offsets:orders:0
     commit_transaction:orders:0 crash:orders:0
 """
-TOURS = [History.from_words(tour.split()) for tour in (MAIN_TOUR, EXPIRY_TOUR)]
+DIRECTORY_TOUR = """
+    dynamic_quorum schema_registry
+    load_in_parallel:orders:1 write:orders:0 copy_directory:orders:0 rename_directory:orders:0 kill_load:events:2
+    load_in_parallel:events:0 crash:orders:0 copy_directory:events:0
+"""
+TOURS = [History.from_words(tour.split()) for tour in (MAIN_TOUR, EXPIRY_TOUR, DIRECTORY_TOUR)]
 REPLAYED = os.environ.get("KR_INTEROP_HISTORY")
 
 

@@ -11,6 +11,7 @@ class Focus(StrEnum):
     # A developer's ordinary steps, on a cluster without traits.
     BASICS = auto()
     ALL = auto()
+    DIRECTORIES = auto()
     DISKS = auto()
     TRANSACTIONS = auto()
 
@@ -27,6 +28,7 @@ ACTIONS = {
         "commit_offset delete_group age stop_node kill_node start_node restart crash save restore"
     ),
     Focus.ALL: list(Action),
+    Focus.DIRECTORIES: _actions(f"{LIFE_CYCLE} copy_directory rename_directory load_in_parallel kill_load commit_offset trim"),
     Focus.DISKS: _actions(
         f"{LIFE_CYCLE} {CLEANUP} purge trim share_jobs move cancel_move elect_unclean fail_log_dir replace_disk change_brokers"
     ),

@@ -7,14 +7,14 @@ from dataclasses import dataclass, field
 from cluster import Cluster
 from confluent_kafka import KafkaException
 
-from .actions import groups, nodes, process, records, replicas, settings, topics, transactions
+from .actions import directories, groups, nodes, process, records, replicas, settings, topics, transactions
 from .session import NotApplicable, Session
 from .steps import Action, History, Step
 from .traits import start_options
 
 FUNCTIONS: dict[Action, Callable[[Session, Step], None]] = {
     action: getattr(module, action)
-    for module in (groups, nodes, process, records, replicas, settings, topics, transactions)
+    for module in (directories, groups, nodes, process, records, replicas, settings, topics, transactions)
     for action in Action
     if hasattr(module, action)
 }

@@ -64,6 +64,10 @@ class Action(StrEnum):
     SET_QUOTA = auto()
     SET_BROKER_CONFIG = auto()
     REGISTER_SCHEMA = auto()
+    COPY_DIRECTORY = auto()
+    RENAME_DIRECTORY = auto()
+    LOAD_IN_PARALLEL = auto()
+    KILL_LOAD = auto()
 
 
 @dataclass(frozen=True)
