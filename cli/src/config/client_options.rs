@@ -23,6 +23,9 @@ impl Config {
         lookup: &mut SecretResolver<'_>,
     ) -> Result<(Options, Vec<String>), CliError> {
         self.check()?;
+        self.dev_cluster
+            .iter()
+            .try_for_each(|cluster_dir| self.refuse_twin(cluster_dir, lookup.environment))?;
         self.check_proxies()?;
 
         let mut options = Options::default();

@@ -8,8 +8,10 @@ use std::sync::Arc;
 use kr_client::expected_cluster::ExpectedCluster;
 use kr_devcluster::{ClusterDir, is_valid_name};
 use kr_maps::CollectMap;
+use kr_ops::error::Kind;
 
 use super::{Config, ValueSource, dev_login, split};
+use crate::error::CliError;
 use crate::process::environment::Environment;
 
 impl Config {
@@ -21,15 +23,27 @@ impl Config {
             return ExpectedCluster::default();
         };
         let name = selected.as_ref().map(ClusterDir::name);
-        let roots = self.known_data_dirs(environment);
-        ExpectedCluster::with_dev_clusters(
-            Arc::new(move || current_ids(&root, selected.as_ref(), &roots)),
-            name,
-        )
+        ExpectedCluster::with_dev_clusters(Arc::new(move || current_ids(&root)), name)
+    }
+
+    /// Fails if a dev cluster is stopped, and its copy or its original runs on its ports. The cluster id would not reveal that.
+    pub(crate) fn refuse_twin(
+        &self,
+        cluster_dir: &ClusterDir,
+        environment: &Environment,
+    ) -> Result<(), CliError> {
+        let Some(twin) = cluster_dir.running_twin(&self.known_data_dirs(environment)) else { return Ok(()) };
+        let message = format!(
+            "cluster \"{}\" is not running, and its addresses lead to the cluster in {}",
+            cluster_dir.name(),
+            twin.dir().display()
+        );
+        Err(CliError::new(Kind::Unreachable, message)
+            .hint("start it on other ports with `kr dev up -d --port 0`"))
     }
 
     /// Returns the data directory of this process, the default one, and those that contexts list.
-    pub(crate) fn known_data_dirs(&self, environment: &Environment) -> Vec<PathBuf> {
+    fn known_data_dirs(&self, environment: &Environment) -> Vec<PathBuf> {
         let listed = self.store.contexts.values().flat_map(|entry| entry.data_dirs.iter().cloned());
         let own = [environment.clusters_dir(), environment.data_dir()].into_iter().flatten();
         Vec::from_iter(own.chain(listed).collect::<BTreeSet<_>>())
@@ -60,15 +74,7 @@ pub(super) fn dev_cluster_at(servers: &[String], environment: &Environment) -> O
     split(&state.bootstrap()).iter().any(|server| servers.contains(server)).then_some(directory)
 }
 
-/// Returns the ids of the clusters in a data directory. `roots` are the directories that may have a copy of the selected one.
-fn current_ids(root: &Path, selected: Option<&ClusterDir>, roots: &[PathBuf]) -> BTreeMap<String, String> {
-    let entry = |directory: ClusterDir| {
-        let mut state = directory.state().ok()??;
-        // A copy has the id of its original, so the id must not match while the other one answers.
-        if selected == Some(&directory) && directory.running_twin(&state, roots).is_some() {
-            state.cluster_id.push_str(", but it is stopped");
-        }
-        Some((state.name, state.cluster_id))
-    };
-    ClusterDir::all(root).into_iter().filter_map(entry).collect_map()
+fn current_ids(root: &Path) -> BTreeMap<String, String> {
+    let states = ClusterDir::all(root).into_iter().filter_map(|directory| directory.state().ok()?);
+    states.map(|state| (state.name, state.cluster_id)).collect_map()
 }

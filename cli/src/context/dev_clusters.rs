@@ -7,6 +7,7 @@ use kr_devcluster::{
     Cluster, ClusterDir, DeletedCluster, RUN_VARIABLE, Spec, StateError, UpError, is_valid_name, name_hint,
     up_temporary,
 };
+use kr_interchange::Snapshots;
 use kr_ops::error::Kind;
 use kr_os::file::{is_own_dir, is_writable, user_dir_in};
 use kr_os::private_file::create_private_dir;
@@ -37,6 +38,11 @@ pub fn root(context: &Context) -> Result<PathBuf, CliError> {
     std::path::absolute(&dir).map_err(|error| {
         CliError::new(Kind::Config, format!("{} is not a valid path", dir.display())).caused_by(error)
     })
+}
+
+/// Returns the snapshots of the user, which belong to no cluster.
+pub fn snapshots(context: &Context) -> Result<Snapshots, CliError> {
+    Ok(Snapshots::of(&context.snapshot_root.clone().map_or_else(|| root(context), Ok)?))
 }
 
 /// Selects a private temporary directory for the clusters if the user's data directory cannot be written, as in many CI

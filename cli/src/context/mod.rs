@@ -56,6 +56,8 @@ pub struct Context {
     pub io: Io,
     /// Output options.
     pub view: ViewOptions,
+    /// Data directory with the snapshots, if `-c` has led to a dev cluster in another one.
+    pub(crate) snapshot_root: Option<std::path::PathBuf>,
     pub(crate) ui: Ui,
     pub(crate) connections: Connections,
     pub(crate) change: ChangeState,
@@ -88,6 +90,7 @@ impl Context {
             environment,
             io,
             view: ViewOptions::default(),
+            snapshot_root: None,
             ui: Ui::default(),
             change: ChangeState::default(),
             watch: WatchState::default(),

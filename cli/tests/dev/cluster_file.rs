@@ -263,6 +263,25 @@ fn archive_gives_offsets_only_to_groups_that_have_none_in_its_partitions() {
 }
 
 #[test]
+fn archives_with_one_file_name_both_bring_their_groups() {
+    let user = User::new();
+    let run = |line: &str| user.done(&super::words(line));
+    run("dev up -d -n 1 --port 0 --topic a:1 --topic b:1");
+    let mut up = "dev up -d --name x -n 1 --port 0".to_owned();
+    for name in ["a", "b"] {
+        user.produce(name, 0..5);
+        run(&format!("group create of-{name} --topic {name} --to 1"));
+        let archive = user.file(&format!("{name}/note"), "").replace("/note", "/data.kra");
+        run(&format!("copy {name} --to-archive {archive}"));
+        up.push_str(&format!(" --file {archive}"));
+    }
+
+    run(&up);
+    assert_eq!(run("group list -c x -o name"), "of-a\nof-b\n");
+    run("dev snapshot save whole --name x");
+}
+
+#[test]
 fn described_topics_can_be_created_again() {
     let user = User::with_cluster_file(FILE, &[]);
     let before = user.done(&["export", "--section", "topics"]);

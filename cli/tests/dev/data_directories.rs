@@ -92,6 +92,9 @@ fn cluster_with_its_own_name_can_be_named_from_another_data_directory() {
         assert!(text(&blog.kr(line).stderr).contains("`kr dev up -c shop`"), "{line}");
     }
     user.done(&words("dev up -d -c shop"));
+    blog.done("dev snapshot save first -c shop");
+    assert_eq!(blog.done("dev snapshot list -o name"), "first\n");
+    blog.done("dev snapshot restore first -c shop --yes");
     assert_eq!(shop.topics(), "shop\n");
 }
 

@@ -24,7 +24,10 @@ fn copy_runs_beside_its_original_and_never_leads_to_it() {
     let user = User::new();
     let run = |line: &str| user.done(&words(line));
     let port = super::lasting_port();
-    run(&format!("dev up -d -n 1 --port {port} --name shop --topic orders:1"));
+    run(&format!(
+        "dev up -d -n 1 --port {port} --name shop --topic orders:1 --schema-registry={}",
+        super::lasting_port()
+    ));
     run("dev down --name shop");
     user.copy_cluster("shop", &user.cluster_path("trial"));
     run("dev up -d --name shop");
@@ -38,7 +41,9 @@ fn copy_runs_beside_its_original_and_never_leads_to_it() {
     // Both have the same cluster id, and now take turns on one port.
     run("dev down --all");
     run(&format!("dev up -d --name trial --port {port}"));
-    assert!(user.fails(&words("-c shop topic delete orders --yes")).1.contains("it is stopped"));
+    for line in ["-c shop topic delete orders --yes", "-c shop schema list"] {
+        assert!(user.fails(&words(line)).1.contains("lead to the cluster in"), "{line}");
+    }
     assert_eq!(run("-c trial topic list -o name"), "experiment\norders\n");
 }
 

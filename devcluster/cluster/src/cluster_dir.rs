@@ -333,14 +333,15 @@ impl ClusterDir {
 
     /// Returns a running cluster in one of these data directories that clients would take for this stopped one. One is a copy of
     /// the other, so both have the same id, and they share a port.
-    pub fn running_twin(&self, state: &State, roots: &[PathBuf]) -> Option<Self> {
+    pub fn running_twin(&self, roots: &[PathBuf]) -> Option<Self> {
+        if self.is_running() {
+            return None;
+        }
+        let state = self.state().ok()??;
         let is_twin = |other: State| {
             other.cluster_id == state.cluster_id
                 && other.ports().any(|port| state.ports().any(|own| own == port))
         };
-        if self.is_running() {
-            return None;
-        }
         let mut others = roots.iter().flat_map(|root| Self::all(root));
         others.find(|other| other.is_running() && other.state().ok().flatten().is_some_and(is_twin))
     }

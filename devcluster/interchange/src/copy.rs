@@ -23,8 +23,8 @@ use crate::error::InterchangeError;
 /// Number of bytes between two checks for an interruption.
 const CHUNK_BYTES: u64 = 16 << 20;
 
-/// Size up to which a file is copied through memory. It is below the size for which allocators map new pages.
-const SMALL_FILE_BYTES: u64 = 120 << 10;
+/// Size up to which copying a file through memory costs less than the calls that let the kernel do it.
+const SMALL_FILE_BYTES: u64 = 16 << 10;
 
 /// Maximum number of log directories that are copied at the same time.
 const PARALLEL_COPIES: usize = 8;

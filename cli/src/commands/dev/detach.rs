@@ -10,7 +10,6 @@ use std::process::Stdio;
 use std::time::Instant;
 
 use kr_devcluster::{ClusterDir, DeletedCluster, PROCESS_LOG, RUN_VARIABLE, check};
-use kr_interchange::Snapshots;
 use kr_ops::error::Kind;
 use kr_os::process::{leave_session, release_stdout, spawn_detached};
 use serde::{Deserialize, Serialize};
@@ -23,7 +22,7 @@ use super::launch::{Launch, abandon, note_deletion, serve, start};
 use super::ready::ReadyCluster;
 use super::transfer::interchange_error;
 use crate::context::Context;
-use crate::context::dev_clusters::{cluster_directory, remove_leftovers, root, up_error};
+use crate::context::dev_clusters::{cluster_directory, remove_leftovers, snapshots, up_error};
 use crate::error::{CliError, Exit};
 use crate::output::json;
 
@@ -54,7 +53,7 @@ pub(super) async fn start_supervisor(
     // Report an invalid spec or a missing snapshot before anything is created.
     check(&launch.spec).map_err(|error| up_error(error.into()))?;
     if let Some(snapshot) = &launch.snapshot {
-        Snapshots::of(&root(context)?).existing(snapshot).map_err(interchange_error)?;
+        snapshots(context)?.existing(snapshot).map_err(interchange_error)?;
     }
 
     remove_leftovers(context).await?;
@@ -140,6 +139,7 @@ pub(super) async fn supervise(context: &mut Context) -> Result<Exit, CliError> {
     let _ = leave_session();
     let began = Instant::now();
     let launch: Launch = serde_json::from_str(&context.io.read_text()?).map_err(CliError::json)?;
+    context.snapshot_root.clone_from(&launch.snapshot_root);
     let mut signals = take_signals()?;
     let mut deleted = None;
     let (outcome, cluster) = match start(&launch, &mut signals, &mut deleted, context, began).await {

@@ -148,17 +148,7 @@ fn with_option(present: &str, option: &str) -> String {
 pub fn run(args: &EnvArgs, context: &mut Context) -> Result<Exit, CliError> {
     let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
     let running = cluster_dir.is_running();
-    if let Some(twin) =
-        cluster_dir.running_twin(&state, &context.config.known_data_dirs(&context.environment))
-    {
-        let message = format!(
-            "cluster \"{}\" is not running, and its addresses lead to the cluster in {}",
-            state.name,
-            twin.dir().display()
-        );
-        let hint = format!("start it with `kr dev up -d --port 0 --name {}`", state.name);
-        return Err(CliError::failed(message).hint(hint));
-    }
+    context.config.refuse_twin(&cluster_dir, &context.environment)?;
     if !running {
         context.status(format!("cluster \"{}\" is not running; start it with `kr dev up`", state.name));
     }

@@ -7,7 +7,7 @@ use kr_devcluster::{
     Cluster, ClusterDir, DeletedCluster, NAME_SUFFIX, Remote, SecurityDir, Spec, TopicSpec, Up, UpError,
     temporary_name, up_and_report,
 };
-use kr_interchange::{InterchangeError, Snapshot, Snapshots};
+use kr_interchange::{InterchangeError, Snapshot};
 use serde::Deserialize;
 
 use super::clusters::remote_error;
@@ -18,7 +18,7 @@ use super::transfer::{interchange_error, with_progress};
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
 use crate::context::dev_clusters::{
-    cluster_directory, ensure_writable_root, remove_leftovers, root, start_temporary, up_error,
+    cluster_directory, ensure_writable_root, remove_leftovers, root, snapshots, start_temporary, up_error,
 };
 use kr_os::signal::Signals;
 
@@ -28,6 +28,8 @@ pub(super) struct Launch {
     pub(super) spec: Spec,
     /// Name of the snapshot that the cluster starts from.
     pub(super) snapshot: Option<String>,
+    /// Data directory with that snapshot, if it is not that of the cluster.
+    pub(super) snapshot_root: Option<PathBuf>,
     /// Maximum time to wait until the cluster is ready.
     pub(super) ready_timeout: Duration,
     /// True if the process ends when the nodes have failed, so that the restart policy of a container applies.
@@ -95,7 +97,7 @@ pub(super) async fn start_for_tests(
 }
 
 fn open_snapshot(name: &str, context: &Context) -> Result<Snapshot, CliError> {
-    Snapshots::of(&root(context)?).open(name).map_err(interchange_error)
+    snapshots(context)?.open(name).map_err(interchange_error)
 }
 
 /// Starts a cluster on a copy of a snapshot.

@@ -63,8 +63,9 @@ pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<
 pub(super) fn enter_data_directory(context: &mut Context) {
     // The check fails if the name is ambiguous. It then stands for the cluster in the data directory of this process.
     let is_named = context.global.context.is_some() && context.config.check().is_ok();
-    if is_named && let Some(root) = context.config.other_data_dir(&context.environment) {
-        context.environment.set("KR_DATA_DIR", root.display().to_string());
+    if is_named && let Some(other) = context.config.other_data_dir(&context.environment) {
+        context.snapshot_root = root(context).ok();
+        context.environment.set("KR_DATA_DIR", other.display().to_string());
     }
 }
 

@@ -15,7 +15,7 @@ use super::up::{self, UpArgs};
 use crate::args::ConfirmArgs;
 use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
-use crate::context::dev_clusters::{root, up_error};
+use crate::context::dev_clusters::{snapshots, up_error};
 
 declare!("dev snapshot save" | "dev snapshot restore", selects: DevCluster, needs: []);
 declare!("dev snapshot list" | "dev snapshot delete", selects: ConfigFile, needs: []);
@@ -155,7 +155,7 @@ published!(DeletedSnapshot, "dev snapshot delete");
 
 /// Runs a verb of `kr dev snapshot`.
 pub async fn run(command: SnapshotCommand, context: &mut Context) -> Result<Exit, CliError> {
-    let snapshots = Snapshots::of(&root(context)?);
+    let snapshots = snapshots(context)?;
     match command {
         SnapshotCommand::Save(args) => save(args, snapshots, context).await,
         SnapshotCommand::Restore(args) => restore(args, &snapshots, context).await,

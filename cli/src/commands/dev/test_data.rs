@@ -292,48 +292,71 @@ pub(super) async fn load_archives(
     }
     // This is read once, so that a later archive can continue an earlier one.
     let existing = partitions_of_groups(client).await?;
-    for archive in archives {
-        let progress = dir.progress_dir(archive);
-        let has_progress = || std::fs::read_dir(&progress).is_ok_and(|mut files| files.next().is_some());
-        let mut words: Vec<OsString> = ["kr", "copy", "--yes"].map(OsString::from).into();
-        let load = Load::Archive(archive.file_name().unwrap_or_default().to_string_lossy().into_owned());
-        let is_loaded = has_progress() && !loads.is_unfinished(&load);
-        if is_loaded {
-            words.push("--no-groups".into());
-        } else {
-            words.extend(group_options(archive, &existing, context).await?.into_iter().map(OsString::from));
-        }
-        if state.registry_url().is_none() {
-            words.push("--no-schemas".into());
-        }
-        let path = std::path::absolute(archive).unwrap_or_else(|_| archive.clone());
-        words.extend([
-            "--from-archive".into(),
-            path.into(),
-            "--progress-dir".into(),
-            progress.clone().into(),
-        ]);
-        let admin = admin_of(&state.name, &context.global, &context.config.store, &context.environment);
-        let config = context.config.select(
-            &GlobalArgs { schema_registry_url: state.registry_url(), ..admin },
-            &context.environment,
-        )?;
+    // Archives with one file name share their progress, so they are one load.
+    let is_loaded =
+        |archive: &PathBuf| has_progress(dir, archive) && !loads.is_unfinished(&load_of_archive(archive));
+    let mut new: Vec<&PathBuf> = archives.iter().filter(|archive| !is_loaded(archive)).collect();
 
-        dir.begin_progress(archive).map_err(up_error)?;
-        if !is_loaded {
-            loads.begin(&load).map_err(up_error)?;
+    for archive in archives {
+        let load = load_of_archive(archive);
+        if !new.contains(&archive) {
+            copy_archive(archive, vec!["--no-groups".to_owned()], (dir, state), context).await?;
+            continue;
         }
-        let outcome = run_nested(words, (config, None), context).await;
-        dir.end_progress(archive).map_err(up_error)?;
+
+        let options = group_options(archive, &existing, context).await?;
+        loads.begin(&load).map_err(up_error)?;
+        let outcome = copy_archive(archive, options, (dir, state), context).await;
+        new.retain(|other| *other != archive);
+
+        let is_whole = outcome.is_ok() && new.iter().all(|other| load_of_archive(other) != load);
         // A copy without progress has written no record.
-        if !is_loaded && (matches!(outcome, Ok(Exit::DONE)) || !has_progress()) {
+        if is_whole || !has_progress(dir, archive) {
             loads.end(&load).map_err(up_error)?;
         }
-        if outcome? != Exit::DONE {
-            return Err(CliError::failed(format!("cannot load all of {}", archive.display())));
-        }
+        outcome?;
     }
     Ok(())
+}
+
+fn load_of_archive(archive: &Path) -> Load {
+    Load::Archive(archive.file_name().unwrap_or_default().to_string_lossy().into_owned())
+}
+
+fn has_progress(dir: &ClusterDir, archive: &Path) -> bool {
+    std::fs::read_dir(dir.progress_dir(archive)).is_ok_and(|mut files| files.next().is_some())
+}
+
+async fn copy_archive(
+    archive: &Path,
+    group_options: Vec<String>,
+    (dir, state): (&ClusterDir, &State),
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let mut words: Vec<OsString> = ["kr", "copy", "--yes"].map(OsString::from).into();
+    words.extend(group_options.into_iter().map(OsString::from));
+    if state.registry_url().is_none() {
+        words.push("--no-schemas".into());
+    }
+    let path = std::path::absolute(archive).unwrap_or_else(|_| archive.to_owned());
+    words.extend([
+        "--from-archive".into(),
+        path.into(),
+        "--progress-dir".into(),
+        dir.progress_dir(archive).into(),
+    ]);
+    let admin = admin_of(&state.name, &context.global, &context.config.store, &context.environment);
+    let config = context
+        .config
+        .select(&GlobalArgs { schema_registry_url: state.registry_url(), ..admin }, &context.environment)?;
+
+    dir.begin_progress(archive).map_err(up_error)?;
+    let outcome = run_nested(words, (config, None), context).await;
+    dir.end_progress(archive).map_err(up_error)?;
+    match outcome? {
+        Exit::DONE => Ok(()),
+        _ => Err(CliError::failed(format!("cannot load all of {}", archive.display()))),
+    }
 }
 
 /// Runs a command in this process, and prints only its warnings and errors.

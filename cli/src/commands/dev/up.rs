@@ -105,6 +105,7 @@ impl UpArgs {
         Launch {
             spec,
             snapshot: self.shape.snapshot.clone(),
+            snapshot_root: None,
             ready_timeout: self.wait.flatten().unwrap_or(READY_TIMEOUT),
             exits_on_failure: self.container,
         }
@@ -132,7 +133,7 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         Some(_) => args.files.read(false, context)?,
         None => args.files.read_for(args.name.as_str(), args.fresh, context)?,
     };
-    let mut launch = args.launch();
+    let mut launch = Launch { snapshot_root: context.snapshot_root.clone(), ..args.launch() };
     if args.fresh {
         launch.spec.fresh = Some(args.name.naming(context)?);
     }

@@ -187,7 +187,7 @@ fn refuse_partial_records(
         Load::Archive(name) => Some(name.clone()),
     });
     partial.map_or(Ok(()), |data| {
-        let hint = "wait for `kr dev up --file`, or repeat it if it was interrupted";
+        let hint = "wait for the start that has --file, or repeat it if it was interrupted";
         Err(InterchangeError::refused(format!("the load of {data} has not finished"), hint))
     })
 }
