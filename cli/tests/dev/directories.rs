@@ -35,8 +35,8 @@ fn copy_runs_beside_its_original_and_never_leads_to_it() {
     assert_eq!(run("dev list -o name"), "shop\ntrial\n");
     assert!(user.fails(&words("dev env --name trial")).1.contains("lead to the cluster in"));
     run("dev up -d --name trial --topic experiment:1");
-    assert_eq!(run("-c shop topic list -o name"), "orders\n");
-    assert_eq!(run("-c trial topic list -o name"), "experiment\norders\n");
+    assert_eq!(run("-c shop topic list -o name"), "_schemas\norders\n");
+    assert_eq!(run("-c trial topic list -o name"), "_schemas\nexperiment\norders\n");
 
     // Both have the same cluster id, and now take turns on one port.
     run("dev down --all");
@@ -44,7 +44,7 @@ fn copy_runs_beside_its_original_and_never_leads_to_it() {
     for line in ["-c shop topic delete orders --yes", "-c shop schema list"] {
         assert!(user.fails(&words(line)).1.contains("lead to the cluster in"), "{line}");
     }
-    assert_eq!(run("-c trial topic list -o name"), "experiment\norders\n");
+    assert_eq!(run("-c trial topic list -o name"), "_schemas\nexperiment\norders\n");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 import json
 import pathlib
 import select
+import shutil
 import socket
 import subprocess
 import unittest
@@ -125,6 +126,29 @@ class RoundTripSuite(InterchangeCase):
         self.work(application, "third", "fourth")
         self.kr("partition", "verify", "orders-0")
         self.assertEqual(exported, files(out))
+
+    def test_logs_that_a_large_broker_leaves_without_indexes_open_in_apache_kafka(self):
+        self.cluster = self.enterContext(Cluster("wide", "--nodes", 1, "--topic", "wide:210", "--topic", "orders:1", *QUICK))
+        self.kr("produce", "wide", "-f", "%p %v\\n", stdin="".join(f"{index} value\n" for index in range(210)).encode())
+        config = self.cluster.home / "librdkafka.properties"
+        config.write_text(f"bootstrap.servers={self.cluster.bootstrap}\n")
+        with Application(config) as application:
+            for value, end in (("aborted", "abort"), ("committed", "commit")):
+                application(f"send orders {value}")
+                application(end)
+        until("the transactions have ended", lambda: self.kr("consume", "orders") == "committed\n")
+        [node] = self.cluster.node_dirs()
+        self.cluster.down()
+        self.assertEqual([], list(node.glob("[wo]*/*.index")))
+
+        out = self.export("--to", "properties", "--data")
+        self.assertEqual(210, len(list(out.glob("node-1/data/wide-*/*.index"))))
+        # Apache Kafka gets this partition as the broker has left it.
+        shutil.rmtree(out / "node-1/data/orders-0")
+        shutil.copytree(node / "orders-0", out / "node-1/data/orders-0")
+        with ApacheNodes(NEWEST, [out / "node-1/server.properties"]):
+            self.assertEqual("value\n" * 210, self.kr("consume", "wide"))
+            self.assertEqual("committed\n", self.kr("consume", "orders"))
 
     def test_export_without_data_has_the_users_and_takes_the_cluster_file(self):
         self.cluster = self.enterContext(Cluster("structure", "--secure", "scram", "--nodes", 1, "--topic", "orders:3"))

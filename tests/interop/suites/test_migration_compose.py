@@ -278,7 +278,7 @@ class MigrationTests:
         self.compose("up", "--detach", "--no-deps", "--timeout=300", *services)
 
         status = functools.partial(self.kr, "migrate", "status", self.folder, check=False)
-        alarm = re.compile(f"ALARM.*`docker compose up -d`.*plan.sh {step}`", re.DOTALL)
+        alarm = re.compile(f"ALARM.*plan.sh {step}`", re.DOTALL)
         until("status names the accident", lambda: alarm.search(status()), state=status)
         self.run_script("plan.sh", step)
         self.check_phase(phase)

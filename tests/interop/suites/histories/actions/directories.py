@@ -71,7 +71,8 @@ def kill_load(session: Session, step: Step) -> None:
     """Kills a start. The next one leaves each record once, or fails until the topic is recreated."""
     command, records = _prepare_load(session, step)
     cluster = session.cluster
-    with Background(command, cluster.home / "killed-load.out", env=cluster.env) as start, contextlib.suppress(subprocess.TimeoutExpired):
+    start = Background(command, cluster.home / "killed-load.out", env=cluster.env)
+    with start, contextlib.suppress(subprocess.TimeoutExpired):
         start.finish(step.pick(LOAD_SECONDS))
 
     repeated = run(command, env=cluster.env, check=False)
