@@ -11,7 +11,7 @@ permissions:
   contents: read
 
 env:
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   program:
@@ -30,6 +30,7 @@ jobs:
       TARGET: ${{ matrix.target }}
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
       - run: sudo apt-get update && sudo apt-get install --yes gcc-mingw-w64-x86-64-win32
         if: contains(matrix.target, 'windows')
@@ -76,10 +77,11 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: actions/download-artifact@v4
         with:
           pattern: program-*
@@ -113,6 +115,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - uses: actions/download-artifact@v4
         with:
           name: program-${{ matrix.target }}
@@ -132,6 +135,7 @@ jobs:
       contents: write
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - uses: actions/download-artifact@v4
         with:
           pattern: packages*
@@ -171,13 +175,14 @@ jobs:
       id-token: write
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - uses: actions/download-artifact@v4
         with:
           name: packages
           path: target/packages
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: packaging/publish npm "$GITHUB_REF_NAME" target/packages
 
   publish-maven:
@@ -190,6 +195,7 @@ jobs:
       packages: write
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - uses: actions/download-artifact@v4
         with:
           name: packages
@@ -198,7 +204,7 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: packaging/publish maven "$GITHUB_REF_NAME" target/packages
         env:
           MAVEN_REPOSITORY: ${{ vars.MAVEN_REPOSITORY }}
@@ -214,6 +220,7 @@ jobs:
       packages: write
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - uses: actions/download-artifact@v4
         with:
           pattern: packages-image-*

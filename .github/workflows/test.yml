@@ -16,7 +16,7 @@ concurrency:
 
 env:
   # Warnings are errors, and each release of Rust has new ones.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   linux:
@@ -29,17 +29,18 @@ jobs:
         parts: ${{ fromJSON(github.event_name == 'schedule' && '["--quick other-programs macos rust-clients random", "nights simulator mutants", "matrices", "interop"]' || '[""]') }}
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: >-
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
           --target aarch64-apple-darwin,aarch64-unknown-linux-gnu
@@ -49,14 +50,15 @@ jobs:
         env:
           KR_INTEROP_SUDO: 1
 
-  promises:
+  dependencies:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" 1.90 --profile minimal
+      - uses: actions/setup-python@v5
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: cargo install cargo-deny --version 0.19.0 --locked
-      - run: .ci/run oldest-rust dependencies
+      - run: .ci/run dependencies
 
   macos:
     runs-on: macos-15
@@ -72,6 +74,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target x86_64-pc-windows-gnu
       - run: sudo apt-get update && sudo apt-get install --yes gcc-mingw-w64-x86-64-win32
       - run: packaging/build --target x86_64-pc-windows-gnu

@@ -40,7 +40,7 @@ class Program:
     machine: str
 
     @staticmethod
-    def read(path: Path) -> "Program":
+    def read(path: Path) -> Program:
         content = path.read_bytes()
         if is_windows_program(content):
             return Program(path, content, "windows", "x86_64")

@@ -59,7 +59,8 @@ def metadata(licences: Files) -> bytes:
         f"License-Expression: {LICENSE}",
         *(f"License-File: {name}" for name in licences),
         "Classifier: Framework :: Pytest",
-        "Requires-Python: >=3.10",
+        # The tests for Windows run under Wine, for which there is no Python 3.15 yet.
+        "Requires-Python: >=3.14",
         "Description-Content-Type: text/markdown",
     ]
     return "\n".join([*fields, "", ""]).encode() + readme.for_registries()

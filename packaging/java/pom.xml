@@ -61,8 +61,9 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.0</version>
+        <version>3.16.0</version>
         <configuration>
+          <!-- Spring Boot 3 scans these classes, and cannot read the class files of newer releases. -->
           <release>11</release>
           <compilerArgs>
             <arg>-Xlint:all,-classfile</arg>

@@ -117,7 +117,7 @@ impl AnswerSource for Terminal {
         if is_in_foreground() {
             ignore_earlier_input()?;
         }
-        Ok(Editor::new().extension(extension).edit(text)?)
+        Ok(Editor::default().extension(extension).edit(text)?)
     }
 }
 

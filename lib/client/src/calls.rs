@@ -1,11 +1,11 @@
 //! APIs that this client uses, with the types of their requests and responses.
 //!
-//! Requests are types of `kafka-protocol`, except for the APIs and versions that the crate lacks. Responses are types of
+//! Requests are types of `kafka-protocol`, except for a few of Kafka 4.2 and later. Responses are types of
 //! `kr-wire`, which decodes them with bounded memory. Produce and Fetch are missing, because `kr-wire` has separate code
 //! for them.
 
 use bytes::{Bytes, BytesMut};
-use kafka_protocol::protocol::{Encodable, Message};
+use kafka_protocol::protocol::Encodable;
 use kr_wire::api::{self, ApiKey, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{self, EncodeError, RequestKind, ResponseKind, StrBytes};
@@ -93,12 +93,9 @@ fn last_for_clients(key: i16) -> i16 {
 }
 
 /// Encodes a request with `kafka-protocol`.
-///
-/// The client uses a version above the last one of the crate only if it has changed nothing but the response, as
-/// DescribeLogDirs 5 has. A test checks this.
-fn encode_with_crate<R: Call + Encodable + Message>(request: &R, version: i16) -> EncodedBody {
+fn encode_with_crate<R: Call + Encodable>(request: &R, version: i16) -> EncodedBody {
     let mut body = BytesMut::new();
-    match request.encode(&mut body, version.min(R::VERSIONS.max)) {
+    match request.encode(&mut body, version) {
         Ok(()) => Ok(body.freeze()),
         Err(error) => Err(EncodeError { key: R::KEY, version, reason: error.to_string() }),
     }
@@ -220,7 +217,7 @@ calls! {
         AlterShareGroupOffsets(91): AlterShareGroupOffsetsRequest -> AlterShareGroupOffsetsResponse, error_code error_message;
         DeleteShareGroupOffsets(92): DeleteShareGroupOffsetsRequest -> DeleteShareGroupOffsetsResponse, error_code error_message;
     }
-    // APIs and request fields that are newer than Kafka 4.1, the release of `kafka-protocol`.
+    // The dev cluster has these types already, and no command needs those of `kafka-protocol`.
     kr_wire {
         ShareFetch(78): ShareFetchRequest -> ShareFetchResponse;
         ShareAcknowledge(79): ShareAcknowledgeRequest -> ShareAcknowledgeResponse;

@@ -339,17 +339,17 @@ impl Source {
         }
     }
 
-    /// Fails if a partition has lost records before `next`, which an earlier run has read in `epoch`. The partition may
+    /// Returns a problem if a partition has lost records before `next`, which an earlier run has read in `epoch`. It may
     /// have grown again since, with other records at these offsets.
     pub(crate) async fn check_kept(
         &mut self,
         partition: &TopicPartition,
         next: i64,
         epoch: Option<i32>,
-    ) -> Result<(), Problem> {
-        match self.first_lost_offset(partition, next, epoch).await? {
-            Some(offset) => Err(Loss::SourceTruncated { partition: partition.clone(), offset }.into()),
-            None => Ok(()),
+    ) -> Option<Problem> {
+        match self.first_lost_offset(partition, next, epoch).await {
+            Ok(lost) => Some(Loss::SourceTruncated { partition: partition.clone(), offset: lost? }.into()),
+            Err(failure) => Some(failure.into()),
         }
     }
 

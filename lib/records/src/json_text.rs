@@ -35,9 +35,10 @@ fn escape_at(text: &[u8]) -> Option<(usize, char)> {
     const UNIT_BYTES: usize = r"\u0000".len();
     let character = match text.get(1)? {
         b'u' => {
-            let unit =
-                |text: &[u8]| u16::from_str_radix(str::from_utf8(text.strip_prefix(br"\u")?).ok()?, 16).ok();
-            let character = char::decode_utf16(text.chunks_exact(UNIT_BYTES).map_while(unit)).next()?.ok()?;
+            let unit = |text: &[u8; UNIT_BYTES]| {
+                u16::from_str_radix(str::from_utf8(text.strip_prefix(br"\u")?).ok()?, 16).ok()
+            };
+            let character = char::decode_utf16(text.as_chunks().0.iter().map_while(unit)).next()?.ok()?;
             return Some((UNIT_BYTES * character.len_utf16(), character));
         }
         b'b' => '\u{8}',

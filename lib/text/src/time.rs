@@ -13,7 +13,7 @@
 use std::fmt;
 
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned, civil};
+use jiff::{Timestamp, ZonedDateTime, civil};
 
 use crate::duration::parse_span;
 
@@ -97,7 +97,7 @@ pub fn parse_time(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, Ti
     {
         // An offset is enough on a machine that lacks the zone.
         let by_offset = || plain.parse::<Timestamp>().ok().filter(|_| TimeZone::get(name).is_err());
-        let timestamp = plain.parse::<Zoned>().ok().map(|zoned| zoned.timestamp()).or_else(by_offset);
+        let timestamp = plain.parse::<ZonedDateTime>().ok().map(|zoned| zoned.timestamp()).or_else(by_offset);
         return timestamp
             .map(Timestamp::as_millisecond)
             .ok_or_else(|| TimeError::WrongZone { text: text.to_owned() });
@@ -107,12 +107,15 @@ pub fn parse_time(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, Ti
     }
     let of_today = time_of_day(plain)
         .filter(|_| is_marked)
-        .map(|time| now.to_zoned(zone.clone()).date().to_datetime(time));
+        .map(|time| now.to_zoned_datetime(zone.clone()).date().to_datetime(time));
     let local = of_today.or_else(|| plain.parse().ok()).ok_or_else(unknown)?;
     if zone.is_unknown() {
         return Err(TimeError::UnknownLocalZone { text: text.to_owned() });
     }
-    local.to_zoned(zone.clone()).map(|local| local.timestamp().as_millisecond()).map_err(|_| unknown())
+    local
+        .to_zoned_datetime(zone.clone())
+        .map(|local| local.timestamp().as_millisecond())
+        .map_err(|_| unknown())
 }
 
 /// Parses `9:15`, `09:15:30` or `09:15:30.123`.
@@ -139,7 +142,7 @@ pub fn show_exact_time(ms: i64, zone: &TimeZone) -> String {
 
 fn show(ms: i64, form: &str, zone: &TimeZone) -> String {
     match Timestamp::from_millisecond(ms) {
-        Ok(at) => at.to_zoned(zone.clone()).strftime(form).to_string(),
+        Ok(at) => at.to_zoned_datetime(zone.clone()).strftime(form).to_string(),
         // Clients may write any number into a record.
         Err(_) => format!("{ms} ms since 1970"),
     }

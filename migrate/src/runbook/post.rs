@@ -329,7 +329,7 @@ mod tests {
             let (model, settings) = (Model::read(&tree), Settings::default());
             let facts = Facts {
                 zookeeper: Some((&tree, &model)),
-                metadata_log: Some(&log).filter(|_| state.is_some()),
+                metadata_log: state.is_some().then_some(&log),
                 ..Facts::new(&settings, now_ms)
             };
             let found = left(&facts);

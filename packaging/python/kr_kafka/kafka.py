@@ -108,7 +108,7 @@ class Kafka:
         """Returns the log and the refused requests since this object was created."""
         return self._run("dev", "fixture", "log", f"--since-ms={self._since_ms}")
 
-    def for_test(self) -> "Kafka":
+    def for_test(self) -> Kafka:
         """Returns the same cluster without remembered topics and faults."""
         return Kafka(self._description)
 

@@ -51,7 +51,7 @@ def kafka(request: pytest.FixtureRequest, kafka_options: Options) -> Iterator[Ka
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any]:
     """Fails a test with a fault rule that never fired, and adds the cluster's log to a failure."""
     report = (yield).get_result()
     cluster = item.stash.get(KAFKA, None)

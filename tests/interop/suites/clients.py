@@ -102,7 +102,7 @@ class Client:
             versions.append(COMPANIONS["kadm"][CLIENTS["franz-go"].index(self.version)])
         source = self._home / "source"
         shutil.copytree(SOURCES / "go", source)
-        (source / "go.mod").write_text("module kr.invalid/interop\n\ngo 1.24.0\n")
+        (source / "go.mod").write_text("module kr.invalid/interop\n\ngo 1.27.0\n")
         _run("go", "get", *(f"{module}@v{version}" for module, version in zip(modules, versions)), folder=source)
         tags = "" if self.is_newest else "older"
         _run("go", "vet", "-tags", tags, f"./{folder}", folder=source)

@@ -52,7 +52,7 @@ def _install_packages():
     _run(sys.executable, "-m", "venv", HOME / "python")
     _run(HOME / "python/bin/pip", "install", "--quiet", "--disable-pip-version-check", *python)
     _run("npm", "install", "--silent", "--no-fund", "--no-audit", "--ignore-scripts", "--prefix", HOME, *node)
-    (HOME / "go/go.mod").write_text("module kr.invalid/testcontainers\n\ngo 1.24.0\n")
+    (HOME / "go/go.mod").write_text("module kr.invalid/testcontainers\n\ngo 1.27.0\n")
     _run("go", "-C", HOME / "go", "get", *go)
     copy = ["dependency:copy-dependencies", "-DincludeScope=runtime", f"-DoutputDirectory={HOME}/jars"]
     _run("mvn", "-q", "-B", "-ntp", "-f", SOURCES / "pom.xml", *copy, *java)

@@ -40,7 +40,7 @@ def _install_packages():
     _run(sys.executable, "-m", "venv", HOME / "python")
     _run(HOME / "python/bin/pip", "install", "--quiet", "--disable-pip-version-check", *python)
     _run("npm", "install", "--silent", "--no-fund", "--no-audit", "--prefix", HOME, *SERIALIZERS["node"])
-    (HOME / "go/go.mod").write_text("module kr.invalid/serializers\n\ngo 1.24.0\n")
+    (HOME / "go/go.mod").write_text("module kr.invalid/serializers\n\ngo 1.27.0\n")
     _run("go", "-C", HOME / "go", "get", *SERIALIZERS["go"])
     done.write_text(wanted)
 

@@ -29,11 +29,11 @@ impl Trace {
 
     /// Adds data of the last event.
     pub fn bytes(&mut self, bytes: &[u8]) {
-        let mut words = bytes.chunks_exact(8);
-        for word in &mut words {
-            self.mix(u64::from_le_bytes(word.try_into().expect("a chunk of 8 is 8 bytes long")));
+        let (words, rest) = bytes.as_chunks();
+        for word in words {
+            self.mix(u64::from_le_bytes(*word));
         }
-        for byte in words.remainder() {
+        for byte in rest {
             self.mix(u64::from(*byte));
         }
         self.mix(bytes.len() as u64);

@@ -32,7 +32,7 @@ impl TraceText {
     /// Formats a request, with the end of the line. A long client name also widens its column for the following lines.
     pub(super) fn line(&mut self, line: &TraceLine) -> String {
         let time = Timestamp::from_millisecond(line.timestamp_ms).unwrap_or_default();
-        let time = time.to_zoned(self.zone.clone()).strftime("%H:%M:%S%.3f").to_string();
+        let time = time.to_zoned_datetime(self.zone.clone()).strftime("%H:%M:%S%.3f").to_string();
         let time = TextStyle::Faint.paint(&time, self.is_coloured);
 
         let mut client =

@@ -294,7 +294,7 @@ fn delimiter(text: &str) -> Option<u8> {
     // The earliest row decides, because names in later rows may contain the other separators.
     rows().find_map(|row| {
         let splits = |delimiter: &u8| row.bytes().filter(|byte| byte == delimiter).count() >= 2;
-        [b',', b';', b'\t'].into_iter().find(splits)
+        (*b",;\t").into_iter().find(splits)
     })
 }
 

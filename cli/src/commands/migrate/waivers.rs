@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use glob::Pattern;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use jiff::civil::Date;
 use kr_migrate::checks::{self, Waiver};
 use kr_migrate::phase::PROGRESS_CHECKS;
@@ -48,7 +48,7 @@ pub(super) fn read(path: &Path, context: &mut Context) -> Result<Vec<Waiver>, Cl
         toml_edit::de::from_str(&text).map_err(|error| wrong(error.message().to_owned()))?;
 
     let mut waivers = Vec::new();
-    let today = Zoned::now().date();
+    let today = ZonedDateTime::now().date();
     for entry in file.waivers {
         let id = &entry.id;
         if PROGRESS_CHECKS.iter().any(|check| check.id.eq_ignore_ascii_case(id)) {

@@ -116,9 +116,10 @@ fn parse_moment(text: &str, (first, end): (Time, Time), zone: &TimeZone) -> Opti
         return Some(Time(end.0 - span(before)?));
     }
     if let Ok(clock) = text.parse::<civil::Time>() {
-        let last = Timestamp::from_millisecond(end.0).ok()?.to_zoned(zone.clone());
-        let same_day = last.date().to_datetime(clock).to_zoned(zone.clone()).ok()?;
-        let day_before = last.date().yesterday().ok()?.to_datetime(clock).to_zoned(zone.clone()).ok()?;
+        let last = Timestamp::from_millisecond(end.0).ok()?.to_zoned_datetime(zone.clone());
+        let same_day = last.date().to_datetime(clock).to_zoned_datetime(zone.clone()).ok()?;
+        let day_before =
+            last.date().yesterday().ok()?.to_datetime(clock).to_zoned_datetime(zone.clone()).ok()?;
         let at = if same_day > last { day_before } else { same_day };
         return Some(Time(at.timestamp().as_millisecond()));
     }

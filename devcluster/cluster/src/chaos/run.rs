@@ -180,7 +180,7 @@ impl Player {
         let mut opening_ends = opening_ends.into_iter().peekable();
 
         let mut schedule_time = Duration::ZERO;
-        for round in 0.. {
+        for round in 0..u64::MAX {
             // Without this wait, the loop would spin through rounds that have no steps.
             advance(&mut schedule_time, Schedule::start_of(round)).await;
             let steps = schedule.round(round);

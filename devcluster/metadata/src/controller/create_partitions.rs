@@ -76,7 +76,7 @@ impl Controller {
         let Some(more) = more.filter(|more| *more > 0) else {
             return Err(Refusal::new(
                 ErrorCode::INVALID_PARTITIONS,
-                format!("topic {} has {current} partitions already", &*request.name),
+                format!("topic {} has {current} partitions already", *request.name),
             ));
         };
         if more > MAX_RECORDS {

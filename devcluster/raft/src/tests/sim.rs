@@ -501,8 +501,7 @@ impl Sim {
         if to.0 < before || to.0 != machine.applied.len() as i64 {
             return Err(format!("high watermark of {node} went from {before} to {to}"));
         }
-        for offset in before as usize..machine.applied.len() {
-            let record = &machine.applied[offset];
+        for (offset, record) in machine.applied.iter().enumerate().skip(before as usize) {
             match self.committed.get(offset) {
                 None => self.committed.push(record.clone()),
                 Some(known) if known == record => {}

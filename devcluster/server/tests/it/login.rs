@@ -156,7 +156,7 @@ impl Running {
     ) -> TlsStream {
         let mut roots = RootCertStore::empty();
         roots.add(self.authority.0.der().clone()).unwrap();
-        let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let builder = ClientConfig::builder_with_provider(Arc::new(kr_client::connection::algorithms()));
         let builder = builder.with_protocol_versions(versions).unwrap().with_root_certificates(roots);
         let config = match identity {
             Some((certificate, key)) => {

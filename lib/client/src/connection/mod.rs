@@ -67,7 +67,7 @@ pub use sasl::kerberos::{Kerberos, KerberosExchange};
 pub use sasl::oauth::{Token, TokenSource};
 pub use tls::certificate::{CertificateView, is_name_of};
 pub use tls::server::{ClientAuth, distinguished_name, server_config};
-pub use tls::{Tls, TlsView, authorities, identity};
+pub use tls::{Tls, TlsView, algorithms, authorities, identity};
 
 /// Maximum number of requests that wait to be sent on a connection.
 const QUEUE: usize = 64;

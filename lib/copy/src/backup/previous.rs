@@ -13,6 +13,8 @@ use crate::contents::Contents;
 
 /// Pairs of digits in a date. The years are few, so that hardly any number of a ticket fits.
 const CENTURY: RangeInclusive<u8> = 20..=20;
+/// First digits of the seconds since 1970.
+const EPOCH: RangeInclusive<u8> = 17..=21;
 const YEAR: RangeInclusive<u8> = 25..=49;
 const MONTH: RangeInclusive<u8> = 1..=12;
 const DAY: RangeInclusive<u8> = 1..=31;
@@ -79,7 +81,7 @@ fn is_date(digits: &str) -> bool {
         let pair = |index: usize| digits.get(2 * index..2 * index + 2)?.parse::<u8>().ok();
         ranges.iter().enumerate().all(|(index, range)| pair(index).is_some_and(|pair| range.contains(&pair)))
     };
-    let is_epoch = matches!(digits.len(), 10 | 13) && fits(&[17..=21]);
+    let is_epoch = matches!(digits.len(), 10 | 13) && fits(&[EPOCH]);
     let has_year_first =
         digits.starts_with("20") && (digits.len() >= "YYYYMMDD".len() || fits(&[CENTURY, YEAR, 0..=53]));
     let orders: [&[_]; 5] = [

@@ -50,7 +50,8 @@ impl ClusterCopy {
     pub(super) async fn plan_resume(&mut self, observer: &mut dyn Observer) -> Result<(), OpsError> {
         for partition in self.existing_partitions() {
             if let Some(known) = self.progress(&partition)
-                && let Err(failure) = self.source.check_kept(&partition, known.next, known.leader_epoch).await
+                && let Some(failure) =
+                    self.source.check_kept(&partition, known.next, known.leader_epoch).await
             {
                 self.tally.fail(partition, failure);
             }

@@ -20,12 +20,12 @@ impl<T: Serialize + DeserializeOwned> PackedList<T> {
     where
         T: 'a,
     {
-        let bytes = postcard::to_stdvec(&Vec::from_iter(items)).expect("plain data can be serialized");
-        Self(lz4_flex::compress_prepend_size(&bytes).into(), PhantomData)
+        let bytes = postcard::to_vec(&Vec::from_iter(items)).expect("plain data can be serialized");
+        Self(lz4_flex::block::compress_prepend_size(&bytes).into(), PhantomData)
     }
 
     pub(super) fn unpack(&self) -> Vec<T> {
-        let bytes = lz4_flex::decompress_size_prepended(&self.0).expect("it was compressed here");
+        let bytes = lz4_flex::block::decompress_size_prepended(&self.0).expect("it was compressed here");
         postcard::from_bytes(&bytes).expect("it was serialized here")
     }
 }

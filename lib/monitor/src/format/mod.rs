@@ -63,7 +63,7 @@ impl Zone {
 
     fn format(&self, time: Time, form: &str) -> String {
         match Timestamp::from_millisecond(time.0) {
-            Ok(stamp) => stamp.to_zoned(self.0.clone()).strftime(form).to_string(),
+            Ok(stamp) => stamp.to_zoned_datetime(self.0.clone()).strftime(form).to_string(),
             Err(_) => "?".to_owned(),
         }
     }

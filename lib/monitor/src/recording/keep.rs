@@ -38,7 +38,7 @@ impl RecordingStore {
             cluster.chars().map(|c| if is_plain(c) { c } else { '_' }).take(NAME_MAX).collect();
         let plain = plain.trim_start_matches(['.', '-']);
         let plain = if kr_os::path::is_reserved(plain) { &plain.replace('.', "_") } else { plain };
-        let stamp = Timestamp::from_millisecond(now.0).unwrap_or_default().to_zoned(TimeZone::UTC);
+        let stamp = Timestamp::from_millisecond(now.0).unwrap_or_default().to_zoned_datetime(TimeZone::UTC);
         let stamp = stamp.strftime("%Y%m%d-%H%M%S");
         let path = |number: u32| match number {
             1 => self.directory.join(format!("{plain}-{stamp}.krs")),

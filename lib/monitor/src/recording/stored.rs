@@ -7,6 +7,7 @@
 //! The inputs of the diagnosis get new fields often, so their entries are stored as JSON instead. There, names must stay,
 //! and new fields need [`kr_health::json_only`].
 
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use kr_wire::ids::{LeaderEpoch, NodeId, TopicId, Uuid};
@@ -76,13 +77,15 @@ struct Appender<'a>(&'a mut Vec<u8>);
 
 impl Flavor for Appender<'_> {
     type Output = ();
+    type PushError = Infallible;
+    type FinalizeError = Infallible;
 
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), Infallible> {
         self.0.push(byte);
         Ok(())
     }
 
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), Infallible> {
         match bytes {
             [byte] => self.0.push(*byte),
             _ => self.0.extend_from_slice(bytes),
@@ -90,7 +93,7 @@ impl Flavor for Appender<'_> {
         Ok(())
     }
 
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }

@@ -334,7 +334,9 @@ impl TimeForm {
         };
         let text = match self {
             Self::Rfc3339 => time.to_string(),
-            Self::Strftime(format) => time.to_zoned(kr_text::zone::current()).strftime(format).to_string(),
+            Self::Strftime(format) => {
+                time.to_zoned_datetime(kr_text::zone::current()).strftime(format).to_string()
+            }
         };
         out.extend_from_slice(text.as_bytes());
     }

@@ -243,7 +243,7 @@ impl SimulatedCluster {
             let seen = KafkaNode { apis: [(api, 1)].into(), is_migration_ready, ..KafkaNode::default() };
             let is_controller = mode == Mode::Controller;
             Node {
-                id: Some(id).filter(|_| !is_controller || self.leader.is_some()),
+                id: (!is_controller || self.leader.is_some()).then_some(id),
                 address: format!("c{id}:9093"),
                 is_controller,
                 seen: if is_running { Ok(seen) } else { Err("connection refused".to_owned()) },

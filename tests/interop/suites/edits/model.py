@@ -44,7 +44,7 @@ class Preview:
     reverted: list[tuple[str, str]]
 
     @classmethod
-    def from_page(cls, page: str) -> "Preview":
+    def from_page(cls, page: str) -> Preview:
         cells = [cell.strip() for line in page.splitlines() for cell in _BORDER.split(line) if cell.strip()]
         changes, reverted = [], []
         section, part = changes, None

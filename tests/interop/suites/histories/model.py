@@ -127,7 +127,7 @@ class Nodes:
     degraded: int | None = None
 
     @classmethod
-    def from_traits(cls, traits: list[Trait]) -> "Nodes":
+    def from_traits(cls, traits: list[Trait]) -> Nodes:
         is_separate = Trait.SEPARATE_CONTROLLERS in traits
         return cls(
             brokers=set(FIRST_BROKERS),

@@ -81,7 +81,7 @@ class Step:
         return f"{self.action}:{self.topic}:{self.choice}"
 
     @classmethod
-    def from_text(cls, text: str) -> "Step":
+    def from_text(cls, text: str) -> Step:
         action, topic, choice = text.split(":")
         return cls(Action(action), topic, int(choice))
 
@@ -104,5 +104,5 @@ class History:
         return [*map(str, self.traits), *map(str, self.steps)]
 
     @classmethod
-    def from_words(cls, words: list[str]) -> "History":
+    def from_words(cls, words: list[str]) -> History:
         return cls([Trait(word) for word in words if ":" not in word], [Step.from_text(word) for word in words if ":" in word])

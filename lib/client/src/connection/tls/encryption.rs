@@ -110,9 +110,10 @@ pub fn decrypt(
 
     let (salt, iterations) = salt_and_iterations(algorithm, budget)?;
     let password = pkcs12_password(password);
-    let key = derive_key::<sha1::Sha1>(&password, salt, Pkcs12KeyType::EncryptionKey, iterations, key_bytes);
-    let iv = derive_key::<sha1::Sha1>(&password, salt, Pkcs12KeyType::Iv, iterations, 8);
-    cipher.decrypt(&key, &iv, data)
+    let derive = |kind, length| {
+        derive_key::<sha1::Sha1>(&password, salt, kind, iterations, length).map_err(|_| Damaged)
+    };
+    cipher.decrypt(&derive(Pkcs12KeyType::EncryptionKey, key_bytes)?, &derive(Pkcs12KeyType::Iv, 8)?, data)
 }
 
 /// Encodes a password for the key derivation of PKCS12: UTF-16BE with a terminator.

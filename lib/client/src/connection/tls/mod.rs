@@ -23,7 +23,7 @@ mod tests;
 use std::io;
 use std::sync::Arc;
 
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::sign::SingleCertAndKey;
 use rustls::{
@@ -230,10 +230,19 @@ fn of_system() -> Result<Vec<CertificateDer<'static>>, PrepareError> {
     Err(PrepareError::Store { location, reason: format!("{why}; set ssl.truststore.location") })
 }
 
+/// Returns all algorithms of TLS that `kr` has.
+#[expect(
+    deprecated,
+    reason = "ring lacks post-quantum key exchange, as Java 25 does, and builds far faster than AWS-LC"
+)]
+pub fn algorithms() -> CryptoProvider {
+    rustls::crypto::ring::default_provider()
+}
+
 /// Returns the crypto provider with only the given cipher suites, or with all if the list is empty. Suites that only
 /// Java or OpenSSL support are ignored. It is an error if none is left.
 fn provider(suites: &[String]) -> Result<CryptoProvider, PrepareError> {
-    let mut provider = ring::default_provider();
+    let mut provider = algorithms();
     if suites.is_empty() {
         return Ok(provider);
     }

@@ -151,6 +151,7 @@ impl Checksum<'_> {
         let password = encryption::pkcs12_password(password);
         let length = <D as Digest>::output_size();
         let key = derive_key::<D>(&password, self.salt, Pkcs12KeyType::Mac, self.iterations, length);
+        let Ok(key) = key else { return false };
         SimpleHmac::<D>::new_from_slice(&key)
             .is_ok_and(|mac| mac.chain_update(content).verify_slice(self.expected).is_ok())
     }

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{ActiveKeyExchange, SupportedKxGroup, ring};
+use rustls::crypto::{ActiveKeyExchange, SupportedKxGroup};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, Error, NamedGroup, SignatureScheme};
 use tokio_rustls::TlsConnector;
@@ -23,7 +23,7 @@ const STOP: Error = Error::InvalidCertificate(CertificateError::ApplicationVerif
 
 /// Returns an error if the server at the other end of a new connection has an unsupported key.
 pub async fn unsupported_key(stream: Box<dyn Duplex>, host: &str) -> Option<SecurityError> {
-    let mut provider = ring::default_provider();
+    let mut provider = super::algorithms();
     provider.kx_groups.push(&P521);
     let builder = ClientConfig::builder_with_provider(Arc::new(provider));
     let builder = builder.with_safe_default_protocol_versions().ok()?.dangerous();
@@ -61,7 +61,7 @@ impl ServerCertVerifier for KeyInspector {
         _: &[u8],
         _: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let supported = ring::default_provider().signature_verification_algorithms.all;
+        let supported = super::algorithms().signature_verification_algorithms.all;
         Err(algorithms::unsupported_key(end_entity, supported).map_or(STOP, verify::wrap))
     }
 
@@ -84,7 +84,7 @@ impl ServerCertVerifier for KeyInspector {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        let mut schemes = ring::default_provider().signature_verification_algorithms.supported_schemes();
+        let mut schemes = super::algorithms().signature_verification_algorithms.supported_schemes();
         schemes.extend(MISSING_SCHEMES.map(SignatureScheme::from));
         schemes
     }

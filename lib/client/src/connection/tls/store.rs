@@ -312,7 +312,7 @@ mod tests {
         ] {
             let identity = own(file, store, key).unwrap();
             assert_eq!(identity.chain[0], pem.chain[0], "{file}");
-            let provider = rustls::crypto::ring::default_provider();
+            let provider = crate::connection::algorithms();
             let signing = provider.key_provider.load_private_key(identity.key).unwrap();
             assert!(rustls::sign::CertifiedKey::new(identity.chain, signing).keys_match().is_ok(), "{file}");
         }

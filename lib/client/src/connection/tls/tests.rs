@@ -40,7 +40,7 @@ fn open(key: &Path, certificate: Option<&str>, password: &str) -> Result<Certifi
         ..TlsOptions::default()
     };
     let identity = identity(&options).map_err(|error| error.to_string())?.unwrap();
-    certified_key(identity, &ring::default_provider())
+    certified_key(identity, &super::algorithms())
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn ec_key_without_public_key_fits_only_its_own_certificate() {
 
 #[test]
 fn unsupported_key_is_named() {
-    let supported = ring::default_provider().signature_verification_algorithms.all;
+    let supported = super::algorithms().signature_verification_algorithms.all;
     for (file, name) in [("p521.pem", "P-521"), ("ed448.pem", "Ed448"), ("rsa1024.pem", "RSA with 1024 bits")]
     {
         let own = open(&data(file), None, PASSWORD).unwrap_err();
@@ -124,7 +124,7 @@ fn unsupported_key_is_named() {
 async fn probe(certificate: &str) -> Option<String> {
     let key = open(&data("p256.pem"), None, PASSWORD).unwrap().key;
     let resolver = SingleCertAndKey::from(CertifiedKey::new(certificates(certificate), key));
-    let builder = rustls::ServerConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let builder = rustls::ServerConfig::builder_with_provider(Arc::new(super::algorithms()));
     let builder = builder.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(builder.with_cert_resolver(Arc::new(resolver))));
 
@@ -142,7 +142,7 @@ async fn probe_names_only_an_unsupported_key() {
 }
 
 fn verify(certificate: &str, trusted: &str) -> Option<String> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(super::algorithms());
     let verifier = CertificateVerifier::of(certificates(trusted), "FILE".to_owned(), true, provider).unwrap();
     let host = ServerName::try_from("localhost").unwrap();
     let in_2096 = UnixTime::since_unix_epoch(std::time::Duration::from_secs(4_000_000_000));

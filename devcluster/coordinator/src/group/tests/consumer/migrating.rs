@@ -25,7 +25,7 @@ pub(super) fn partitions_of(assignment: &[u8]) -> BTreeSet<i32> {
     // data.
     let end = assignment.len().saturating_sub(4);
     let indexes = assignment.get(13..end).unwrap_or_default();
-    indexes.chunks_exact(4).map(|index| i32::from(index[3])).collect()
+    indexes.as_chunks::<4>().0.iter().map(|index| i32::from(index[3])).collect()
 }
 
 impl Rig {

@@ -41,7 +41,7 @@ fn chain(index: usize, change: impl FnOnce(&mut CertificateParams)) -> Vec<Certi
 }
 
 fn all_algorithms() -> Algorithms {
-    rustls::crypto::ring::default_provider().signature_verification_algorithms.all
+    crate::connection::tls::algorithms().signature_verification_algorithms.all
 }
 
 /// Verifies the last certificate. Only the first one is trusted.
