@@ -85,7 +85,7 @@ module completions {
     --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
     --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
     --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
@@ -206,7 +206,7 @@ module completions {
     --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
     --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
     --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
@@ -302,7 +302,7 @@ module completions {
     --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
     --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev fixture start profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
     --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated

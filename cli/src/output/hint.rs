@@ -177,7 +177,10 @@ impl Target {
             return None;
         }
 
-        let (verb, rest) = words.split_at(length);
+        // The name of a gate comes before the folder.
+        let has_gate = words[..length].ends_with(&["gate"])
+            && words.get(length).is_some_and(|word| !word.starts_with('-'));
+        let (verb, rest) = words.split_at(length + usize::from(has_gate));
         let rest = rest.strip_prefix(&["DIR"]).unwrap_or(rest);
         let has_folder = rest.first().is_some_and(|word| *word == "--" || !word.starts_with('-'));
         Some(if has_folder { words.join(" ") } else { [verb, &[folder], rest].concat().join(" ") })

@@ -185,7 +185,7 @@ fn commands_for_a_compose_file_are_valid() {
     transcript.migrate("dry-run old.yml --zk-dump zk.json");
     let plan = transcript.prepare("--properties compose.yml --zk-dump zk.json", "");
 
-    for part in ["while the only broker restarts", "Compose only as", "plan.sh final-file"] {
+    for part in ["while the only broker restarts", "replaces your Compose file", "plan.sh final-file"] {
         assert!(plan.contains(part), "{part} in {plan}");
     }
     transcript.assert_valid(20);

@@ -20,6 +20,7 @@ mod faults;
 mod formatted_dirs;
 mod handover;
 mod leftovers;
+mod load_list;
 mod loads;
 mod logs;
 mod names;

@@ -6,42 +6,20 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use kr_os::lock::{LockedFile, truncate};
 use kr_os::private_file::{ExistingFile, open_private};
-use serde::{Deserialize, Serialize};
 
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
+pub use crate::load_list::Load;
+use crate::load_list::{Entry, unfinished_in};
 use crate::names::LOADS;
 
 /// Pause between two attempts to take the lock.
 const LOCK_POLL: Duration = Duration::from_millis(10);
-
-/// Test data that is loaded as a whole.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Load {
-    /// Record files of a topic.
-    Topic {
-        /// Name of the topic.
-        name: String,
-        /// Id of the topic, so that a recreated one starts anew.
-        id: String,
-    },
-    /// Archive with this file name.
-    Archive(String),
-}
-
-/// Line of the file.
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum Entry {
-    Began(Load),
-    Ended(Load),
-}
 
 /// Permission to load test data into a cluster. It ends when the value is dropped or the process dies.
 #[derive(Debug)]
@@ -118,12 +96,6 @@ impl ClusterDir {
     }
 }
 
-/// Returns true if a file has only the lines of loads.
-pub(crate) fn is_list(path: &Path) -> bool {
-    let is_entry = |line: &str| serde_json::from_str::<Entry>(line).is_ok();
-    fs::read_to_string(path).is_ok_and(|text| text.lines().all(is_entry))
-}
-
 async fn wait_for_lock(file: &File) -> io::Result<LockedFile> {
     loop {
         match LockedFile::try_lock(file.try_clone()?)? {
@@ -131,17 +103,6 @@ async fn wait_for_lock(file: &File) -> io::Result<LockedFile> {
             None => tokio::time::sleep(LOCK_POLL).await,
         }
     }
-}
-
-fn unfinished_in(content: &[u8]) -> BTreeSet<Load> {
-    let mut unfinished = BTreeSet::new();
-    for entry in content.split(|byte| *byte == b'\n').flat_map(serde_json::from_slice) {
-        match entry {
-            Entry::Began(load) => unfinished.insert(load),
-            Entry::Ended(load) => unfinished.remove(&load),
-        };
-    }
-    unfinished
 }
 
 #[cfg(test)]

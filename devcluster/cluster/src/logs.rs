@@ -30,18 +30,6 @@ fn claim(cluster_dir: &ClusterDir, log: &Path) -> bool {
     cluster_dir.logs().is_dir() && cluster_dir.claim(&[name]).is_ok()
 }
 
-/// Returns true if a file is empty, or begins with a line of a log.
-pub(crate) fn is_log(path: &Path) -> bool {
-    let example = timestamp(UNIX_EPOCH);
-    let has_same_form = |(found, expected): (&u8, u8)| {
-        *found == expected || found.is_ascii_digit() && expected.is_ascii_digit()
-    };
-
-    let mut start = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(example.len() as u64).read_to_end(&mut start));
-    read.is_ok() && start.iter().zip(example.bytes()).all(has_same_form)
-}
-
 /// Returns a sink that appends to a log. Write errors are ignored, because they are no reason to stop a node.
 pub fn sink(cluster_dir: &ClusterDir, name: &str) -> LogSink {
     let cluster_dir = cluster_dir.clone();

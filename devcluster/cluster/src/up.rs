@@ -335,9 +335,7 @@ pub(crate) async fn start(
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
     let registry_sockets = registry::listen(&mut state, has_free_ports, others)?;
     let (ended, _) = watch::channel(None);
-    if state.secure == Some(SecureMode::Oauth) {
-        state.token_port = Some(start_token_endpoint(&cluster_dir, &state, others, &ended)?);
-    }
+    start_token_endpoint(&cluster_dir, &mut state, others, &ended)?;
 
     let mut settings = secure::prepare(&cluster_dir, &state)?;
     settings.first_records.splice(..0, users);
@@ -450,20 +448,25 @@ fn publish(cluster_dir: &ClusterDir, state: &mut State) -> Result<LocalListener,
     local_socket::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))
 }
 
-/// Serves tokens until the cluster ends, on the port of the last run if that is free. Returns the port.
+/// With OAuth, serves tokens until the cluster ends, on the port of the last run if that is free.
 fn start_token_endpoint(
     cluster_dir: &ClusterDir,
-    state: &State,
+    state: &mut State,
     others: &BTreeMap<u16, String>,
     ended: &watch::Sender<Option<End>>,
-) -> Result<u16, UpError> {
+) -> Result<(), UpError> {
+    if state.secure != Some(SecureMode::Oauth) {
+        return Ok(());
+    }
+
     let promised = others.keys().copied().chain(state.nodes.iter().flat_map(NodeState::ports)).collect();
     let rule = state.token_port.map_or(PortRule::Any, PortRule::From);
     let mut port = take(rule, &addresses(state.listen), &promised, others)?;
     let endpoint = TokenEndpoint::open(cluster_dir)?;
     endpoint
         .spawn(port.listen().map_err(|source| PortError::Refused { port: port.number(), source })?, ended);
-    Ok(port.number())
+    state.token_port = Some(port.number());
+    Ok(())
 }
 
 /// Rejects a node directory that was formatted for another node or cluster, before anything is changed.

@@ -3,16 +3,18 @@
 //!
 //! A readable state file gives their exact names. Without one, only a `meta.properties` shows that there was a cluster.
 
+use std::fs::File;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
 
+use crate::load_list;
 use crate::names::{
     self, CONTROL, COPIES, LOADS, LOCK, LOGS, PROCESS_LOG, SNAPSHOT_INFO, TEMPORARY_DIRS, entries,
 };
 use crate::state_file::{FILE_NAME, State, is_log_dir_name};
-use crate::{loads, logs};
 
 /// Returns the files of a cluster, relative to its directory.
 pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
@@ -20,7 +22,7 @@ pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
         Ok(Some(state)) => {
             let mut paths = names::file_names(&state, &names::users(dir));
             paths.retain(|path| !TEMPORARY_DIRS.map(Path::new).contains(&&**path) || dir.join(path).is_dir());
-            paths.retain(|path| path != Path::new(LOADS) || loads::is_list(&dir.join(path)));
+            paths.retain(|path| path != Path::new(LOADS) || load_list::is_list(&dir.join(path)));
             paths
         }
         Ok(None) => return Vec::new(),
@@ -39,9 +41,7 @@ pub(crate) fn cluster_files(dir: &Path) -> Vec<PathBuf> {
     paths.extend(progress_files(dir));
     paths.extend(logs_of_nodes(dir));
     // A cluster writes some of its logs late or never, so others may have used their names.
-    paths.retain(|path| {
-        !path.starts_with(LOGS) || path.ends_with(PROCESS_LOG) || logs::is_log(&dir.join(path))
-    });
+    paths.retain(|path| !path.starts_with(LOGS) || path.ends_with(PROCESS_LOG) || is_log(&dir.join(path)));
     // A log directory that is missing may be put back.
     paths
         .retain(|path| is_log_dir_name(&path.to_string_lossy()) || dir.join(path).symlink_metadata().is_ok());
@@ -76,10 +76,10 @@ fn is_written_by_cluster(dir: &Path, path: &Path, state: &State) -> bool {
         return matches!(meta, Ok(Some(meta)) if meta.cluster_id.as_ref() == Some(&state.cluster_id));
     }
     if path.starts_with(LOGS) {
-        return logs::is_log(&found);
+        return is_log(&found);
     }
     if path == Path::new(LOADS) {
-        return loads::is_list(&found);
+        return load_list::is_list(&found);
     }
     if path == Path::new(CONTROL) {
         let is_socket = !(metadata.is_file() || metadata.is_dir() || metadata.is_symlink());
@@ -93,6 +93,18 @@ fn formatted_log_dirs(dir: &Path) -> Vec<String> {
     let is_formatted =
         |name: &str| matches!(MetaProperties::read(&RealDisk::default(), &dir.join(name)), Ok(Some(_)));
     entries(dir).filter(|name| is_log_dir_name(name) && is_formatted(name)).collect()
+}
+
+/// Returns true if a file is empty, or begins with a line of a log.
+fn is_log(path: &Path) -> bool {
+    let example = "1970-01-01T00:00:00.000Z";
+    let has_same_form = |(found, expected): (&u8, u8)| {
+        *found == expected || found.is_ascii_digit() && expected.is_ascii_digit()
+    };
+
+    let mut start = Vec::new();
+    let read = File::open(path).and_then(|file| file.take(example.len() as u64).read_to_end(&mut start));
+    read.is_ok() && start.iter().zip(example.bytes()).all(has_same_form)
 }
 
 /// Returns the logs of all nodes, including removed ones, which the state does not list.

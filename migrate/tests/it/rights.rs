@@ -18,6 +18,9 @@ use serde_json::{Value, json};
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/rights");
 const SUPER_USERS: &str = "super.users";
 
+/// Finding for files with which Kafka runs, but gives anonymous clients more access than before.
+const WIDER_ACCESS: &str = "S09 blocker";
+
 /// A broker and three controllers, with Kafka's verdict.
 #[derive(Clone, Deserialize)]
 struct Case {
@@ -110,7 +113,8 @@ fn checks_find_a_blocker_exactly_if_kafka_stops() {
         let mut files = case.generate().migrating();
         files.iter_mut().for_each(|node| node.set(SUPER_USERS, &case.super_users[role(node)], None));
         let is_stopped = case.kafka == "stops";
-        let found = case.findings(&files, if is_stopped { Severity::Blocker } else { Severity::Error });
+        let mut found = case.findings(&files, if is_stopped { Severity::Blocker } else { Severity::Error });
+        found.retain(|finding| finding != WIDER_ACCESS);
         assert_eq!(!found.is_empty(), is_stopped, "{}: {found:?}", case.name);
     }
     assert!(cases().count() >= 14);
@@ -132,9 +136,12 @@ fn generated_super_users_are_those_with_which_kafka_migrated() {
 }
 
 #[test]
-fn generated_files_repair_every_case() {
+fn generated_files_repair_every_case_unless_they_would_widen_access() {
     for case in cases() {
-        assert_eq!(case.findings(&case.generate().migrating(), Severity::Error), [""; 0], "{}", case.name);
+        let needs_anonymous = case.name.ends_with("everyone is allowed, no super users")
+            || case.name == "generated: everyone is allowed";
+        let left = Vec::from_iter(needs_anonymous.then_some(WIDER_ACCESS));
+        assert_eq!(case.findings(&case.generate().migrating(), Severity::Error), left, "{}", case.name);
     }
 }
 
@@ -150,12 +157,12 @@ fn brokers_get_super_users_only_if_they_would_refuse_the_controllers() {
 }
 
 #[test]
-fn anonymous_never_becomes_a_super_user_of_brokers_and_is_a_warning_on_controllers() {
+fn anonymous_never_becomes_a_super_user_of_brokers_and_is_a_blocker_on_controllers() {
     let case = changed("anonymous super user", &[(SUPER_USERS, "User:admin")]);
     let files = case.generate();
     assert_eq!(written(&files, Stage::Migrate), Some("User:admin"));
     assert_eq!(written(&files, Stage::Finalize), Some("User:admin;User:ANONYMOUS"));
-    assert_eq!(case.findings(&files.migrating(), Severity::Warning), ["S02 blocker", "S09 warning"]);
+    assert_eq!(case.findings(&files.migrating(), Severity::Warning), ["S02 blocker", WIDER_ACCESS]);
 }
 
 #[test]

@@ -50,7 +50,7 @@ impl Authority {
     /// # Errors
     /// Fails if the system has no random numbers.
     pub fn generate(name: &str) -> Result<Self, Error> {
-        Self::with_key(name, KeyPair::generate()?)
+        Self::with_key(name, KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?)
     }
 
     /// Restores an authority from its name and key.
@@ -104,7 +104,7 @@ impl Authority {
         if subject.is_expired {
             params.not_after = params.not_before + DAY * (BACKDATED_DAYS - 1);
         }
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let certificate = params.signed_by(&key, &Issuer::from_params(&self.params, &self.key))?;
         Ok(CertifiedKey { key, certificate })
     }

@@ -62,7 +62,10 @@ impl TokenEndpoint {
         let dir = SecurityDir::of(cluster_dir);
         let path = dir.path().join(TOKEN_KEY_FILE);
         if !path.exists() {
-            dir.write_private(&path, &rcgen::KeyPair::generate()?.serialize_pem())?;
+            dir.write_private(
+                &path,
+                &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem(),
+            )?;
         }
         let unusable = |why: String| UpError::State { path: path.clone(), why };
         let pem =

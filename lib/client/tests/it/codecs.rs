@@ -72,8 +72,9 @@ crate_apis! {
     ShareGroupHeartbeatRequest ShareGroupDescribeRequest ShareFetchRequest ShareAcknowledgeRequest
     AddRaftVoterRequest RemoveRaftVoterRequest UpdateRaftVoterRequest InitializeShareGroupStateRequest
     ReadShareGroupStateRequest WriteShareGroupStateRequest DeleteShareGroupStateRequest
-    ReadShareGroupStateSummaryRequest DescribeShareGroupOffsetsRequest AlterShareGroupOffsetsRequest
-    DeleteShareGroupOffsetsRequest
+    ReadShareGroupStateSummaryRequest StreamsGroupHeartbeatRequest StreamsGroupDescribeRequest
+    DescribeShareGroupOffsetsRequest AlterShareGroupOffsetsRequest
+    DeleteShareGroupOffsetsRequest StreamsGroupTopologyDescriptionUpdateRequest UnregisterControllerRequest
 }
 
 /// Returns API key, version and frame of the recorded requests or responses.

@@ -37,8 +37,10 @@ impl LocalListener {
     }
 }
 
-/// Returns this path if it is short enough for a socket, and otherwise a path in `/tmp` that stands for it.
+/// Returns this path if it is short enough for a socket, and otherwise a path in `/tmp` that stands for it. All
+/// spellings of a path lead to the same socket.
 pub fn usable_path(path: PathBuf) -> PathBuf {
+    let path = resolved(&path).unwrap_or(path);
     if path.as_os_str().len() <= PATH_MAX_BYTES { path } else { short_path(&path) }
 }
 
@@ -95,8 +97,11 @@ fn short_path(path: &Path) -> PathBuf {
 
 /// Returns the same short path for all spellings of a path, or `None` if its directory does not exist.
 fn fallback_path(path: &Path) -> Option<PathBuf> {
-    let dir = path.parent()?.canonicalize().ok()?;
-    Some(short_path(&dir.join(path.file_name()?)))
+    Some(short_path(&resolved(path)?))
+}
+
+fn resolved(path: &Path) -> Option<PathBuf> {
+    Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?))
 }
 
 fn belongs_to_user(path: &Path) -> bool {
@@ -122,6 +127,15 @@ fn fingerprint(text: &OsStr) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_path_and_a_link_to_it_name_one_socket() {
+        let root = tempfile::tempdir().unwrap();
+        let (long, link) = (root.path().join("a".repeat(PATH_MAX_BYTES)), root.path().join("link"));
+        fs::create_dir(&long).unwrap();
+        std::os::unix::fs::symlink(&long, &link).unwrap();
+        assert_eq!(usable_path(link.join("s")), usable_path(long.join("s")));
+    }
 
     #[tokio::test]
     async fn socket_is_closed_to_other_users() {

@@ -151,14 +151,17 @@ fn open_object_can_be_added_to_one_of() {
 
 #[test]
 fn validation_ends_at_the_limit_of_its_work() {
-    for (keyword, minimum) in [("allOf", 0), ("anyOf", 2)] {
+    let ending_with = |last: Value| {
         let link = |n: usize| json!({"$ref": format!("#/definitions/{}", n + 1)});
         let mut links: serde_json::Map<_, _> =
-            (0..40).map(|n| (n.to_string(), json!({keyword: [link(n), link(n)]}))).collect();
-        links.insert("40".to_owned(), json!({"minimum": minimum}));
-        let schema = with_imports(&json!({"$ref": "#/definitions/0", "definitions": links}), &[]).unwrap();
-        assert!(encode(&schema, "1").unwrap_err().starts_with("the schema is too complex"), "{keyword}");
-    }
+            (0..40).map(|n| (n.to_string(), json!({"allOf": [link(n), link(n)]}))).collect();
+        links.insert("40".to_owned(), last);
+        with_imports(&json!({"$ref": "#/definitions/0", "definitions": links}), &[]).unwrap()
+    };
+    assert!(encode(&ending_with(json!({"minimum": 0})), "1").is_ok());
+    // The library remembers no result within a cycle.
+    let cycle = ending_with(json!({"$ref": "#/definitions/0"}));
+    assert!(encode(&cycle, "1").unwrap_err().starts_with("the schema is too complex"));
 }
 
 #[test]

@@ -231,6 +231,8 @@ mod tests {
         for size in [BlockSize::Max64KB, BlockSize::Max256KB, BlockSize::Max1MB, BlockSize::Max4MB] {
             let mut encoder = FrameEncoder::with_frame_info(FrameInfo::new().block_size(size), Vec::new());
             std::io::Write::write_all(&mut encoder, &message(0, 3, 0, b"a")).unwrap();
+            // Without this, the header would get the size of the content, which Kafka's clients omit.
+            std::io::Write::flush(&mut encoder).unwrap();
             let mut frame = encoder.finish().unwrap();
             frame[6] ^= 0xff;
             assert_eq!(read_all(&message(0, 3, Codec::Lz4.number(), &frame)).unwrap(), ["3 -1 a"]);

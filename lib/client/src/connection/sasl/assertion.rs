@@ -191,7 +191,7 @@ mod tests {
 
     #[tokio::test]
     async fn assertion_carries_claims_of_properties_and_template_under_a_valid_signature() {
-        let pair = KeyPair::generate().unwrap();
+        let pair = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let key = file(&pair.serialize_pem());
         let template = file(r#"{"header":{"kid":"k1"},"payload":{"role":"reader","aud":"of-template"}}"#);
         let options = AssertionOptions {
@@ -221,7 +221,7 @@ mod tests {
 
     #[test]
     fn key_of_another_algorithm_is_rejected_with_its_property() {
-        let key = file(&KeyPair::generate().unwrap().serialize_pem());
+        let key = file(&KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem());
         let options = AssertionOptions { key: Some(key.path().to_owned()), ..AssertionOptions::default() };
         let error = Assertion::of(&options).unwrap_err().to_string();
         assert!(error.contains(KEY_FILE) && error.ends_with("not a PKCS8 key for RS256"), "{error}");

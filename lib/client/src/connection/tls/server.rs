@@ -247,7 +247,8 @@ mod tests {
         params.distinguished_name.push(DnType::CommonName, "a,OU=admins");
         let email = DnType::CustomDnType(vec![1, 2, 840, 113_549, 1, 9, 1]);
         params.distinguished_name.push(email, DnValue::Ia5String("a@b".try_into().unwrap()));
-        let certificate = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
+        let certificate =
+            params.self_signed(&KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap()).unwrap();
         assert_eq!(
             distinguished_name(certificate.der()).unwrap(),
             r"1.2.840.113549.1.9.1=#1603614062,CN=a\,OU\=admins,O=\ Acme\, Inc.,C=DE"

@@ -37,14 +37,20 @@ impl Authority {
     pub fn new(name: &str) -> Self {
         let mut params = named(name, &[]);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        Self { issuer: CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap() }
+        Self {
+            issuer: CertifiedIssuer::self_signed(
+                params,
+                KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(),
+            )
+            .unwrap(),
+        }
     }
 
     /// Creates an intermediate authority.
     pub fn under(name: &str, root: &Self) -> Self {
         let mut params = named(name, &[]);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         Self { issuer: CertifiedIssuer::signed_by(params, key, &root.issuer).unwrap() }
     }
 
@@ -86,7 +92,7 @@ impl Authority {
     }
 
     pub fn issue_as(&self, params: CertificateParams) -> Leaf {
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let certificate = params.signed_by(&key, &self.issuer).unwrap();
         Leaf { certificate: certificate.der().clone(), chain: Vec::new(), pem: certificate.pem(), key }
     }
@@ -94,7 +100,7 @@ impl Authority {
 
 /// Creates a self-signed certificate.
 pub fn self_signed(name: &str, hosts: &[&str]) -> Leaf {
-    let key = KeyPair::generate().unwrap();
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let certificate = named(name, hosts).self_signed(&key).unwrap();
     Leaf { certificate: certificate.der().clone(), chain: Vec::new(), pem: certificate.pem(), key }
 }

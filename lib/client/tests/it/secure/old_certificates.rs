@@ -107,7 +107,10 @@ async fn common_name_cannot_evade_the_name_constraints_of_an_issuer() {
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let permitted_subtrees = vec![GeneralSubtree::DnsName("team.example.org".to_owned())];
     params.name_constraints = Some(NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
-    let (team_key, key) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
+    let (team_key, key) = (
+        KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(),
+        KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(),
+    );
     let chain = vec![root.sign_for(params.clone(), &team_key)];
     let issued = named("localhost", &[]).signed_by(&key, &Issuer::new(params, &team_key)).unwrap();
     let server = Leaf { certificate: issued.der().clone(), chain, pem: String::new(), key };
@@ -149,9 +152,9 @@ async fn chain_dates_and_signature_of_version_1_are_verified() {
     assert!(message.contains("not signed by the authority with this name in ssl.ca.pem"), "{message}");
 
     // The issuer is not a certificate authority.
-    let key = KeyPair::generate().unwrap();
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let shown = authority.sign_for(named("no authority", &[]), &key);
-    let own = KeyPair::generate().unwrap();
+    let own = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let issuer = Issuer::new(named("no authority", &[]), &key);
     let issued = named("localhost", &[]).signed_by(&own, &issuer).unwrap();
     let certificate = version_1(issued.der(), &key);
@@ -177,7 +180,7 @@ async fn client_certificate_may_be_version_1() {
     let own = [("ssl.certificate.pem", certificate.as_str()), ("ssl.key.pem", key.as_str())];
     let server = authority.issue("broker", &["localhost"]);
     connect(&cluster, &server, &authority.pem(), &own).await.unwrap();
-    let other = KeyPair::generate().unwrap().serialize_pem();
+    let other = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem();
     let wrong = [own[0], ("ssl.key.pem", other.as_str())];
     let error = connect(&cluster, &server, &authority.pem(), &wrong).await.unwrap_err();
     assert!(error.to_string().ends_with("the key does not belong to the certificate"), "{error}");

@@ -150,7 +150,7 @@ async fn signed_assertion_is_exchanged_for_a_token() {
                            urn%3Aietf%3Aparams%3Aoauth%3Aclient-assertion-type%3Ajwt-bearer&client_assertion=";
     let cluster = FakeCluster::start(1);
     let proxy = Proxy::start(&cluster, requirements(&["OAUTHBEARER"])).await;
-    let key = file(&rcgen::KeyPair::generate().unwrap().serialize_pem());
+    let key = file(&rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem());
     let key = key.path().display().to_string();
     for (retriever, start, end) in
         [(RETRIEVER, GRANT, "&scope=kafka"), ("", INSTEAD, "&grant_type=client_credentials&scope=kafka")]

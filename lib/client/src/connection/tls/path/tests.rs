@@ -24,7 +24,8 @@ fn authority(name: &str) -> CertificateParams {
 
 /// Signs each certificate with the one before it. The first one signs itself.
 fn sign(chain: &[CertificateParams]) -> Vec<CertificateDer<'static>> {
-    let keys: Vec<KeyPair> = chain.iter().map(|_| KeyPair::generate().unwrap()).collect();
+    let keys: Vec<KeyPair> =
+        chain.iter().map(|_| KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap()).collect();
     let signed = |index: usize| {
         let above = index.saturating_sub(1);
         let issuer = Issuer::from_params(&chain[above], &keys[above]);
@@ -121,7 +122,8 @@ fn signed_and_outer_algorithm_must_agree() {
             self.0.sign(&message)
         }
     }
-    let (root, key) = (authority("root"), Mislabelled(KeyPair::generate().unwrap()));
+    let (root, key) =
+        (authority("root"), Mislabelled(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap()));
     let leaf = authority("leaf").signed_by(&key.0, &Issuer::from_params(&root, &key)).unwrap();
     let mut chain = [root.self_signed(&key.0).unwrap().der().clone(), leaf.der().clone()];
     patch(&mut chain[1], ECDSA_SHA256, ECDSA_SHA384);
