@@ -4,6 +4,7 @@ module completions {
   export extern kr [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -18,7 +19,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     --version(-V)             # Print version
   ]
@@ -34,6 +34,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -41,7 +42,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -107,7 +107,6 @@ module completions {
     --detach(-d)              # Run the cluster in the background
     --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
     --ready-fd: string        # Write one line of JSON to this file descriptor when the cluster is ready
-    --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr dev up output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -122,6 +121,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -156,6 +156,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -163,7 +164,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -226,6 +226,7 @@ module completions {
     --restarts: string        # Also kill the command and all its processes with SIGKILL, and start it again, up to this many times
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -233,7 +234,6 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -256,6 +256,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -263,7 +264,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -320,6 +320,7 @@ module completions {
     --fresh                   # Start a new cluster even inside `kr dev run`
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -327,7 +328,6 @@ module completions {
     --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -354,6 +354,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -361,7 +362,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -378,6 +378,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -385,7 +386,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -411,6 +411,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -418,7 +419,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -445,13 +445,13 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -469,6 +469,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -477,7 +478,6 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
@@ -498,6 +498,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -505,7 +506,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -539,6 +539,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -546,7 +547,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -572,6 +572,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -579,7 +580,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     node: string              # Id of the node
   ]
@@ -607,6 +607,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -614,7 +615,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     node: string              # Id of the node
   ]
@@ -630,6 +630,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -637,7 +638,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -664,13 +664,13 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     snapshot: string          # Name of the snapshot
   ]
@@ -697,6 +697,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -704,7 +705,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     snapshot: string          # Name of the snapshot
   ]
@@ -723,6 +723,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -731,7 +732,6 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
@@ -755,6 +755,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
@@ -763,7 +764,6 @@ module completions {
     --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
@@ -789,13 +789,13 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...nodes: string          # Only show the logs of these nodes: 1, 1-3 or 1,3 [default: all]
   ]
@@ -836,6 +836,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -843,7 +844,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -860,7 +860,6 @@ module completions {
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
     --since: string           # Also show clients that disconnected within this time, and omit older findings
     --fail-on: string@"nu-complete kr dev clients fail_on" # Exit with code 3 if a finding has at least this severity; all findings are warnings
-    --fail                    # Older form of --fail-on warning
     --ignore: string          # Leave out a finding, or `all`, of every client or of those with this client id, in which `*` is any text; may be repeated
     --reset                   # Afterwards, forget all findings, counts and disconnected clients
     --output(-o): string@"nu-complete kr dev clients output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -878,6 +877,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -885,7 +885,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -900,6 +899,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -907,7 +907,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -961,6 +960,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -968,7 +968,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -994,6 +993,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1001,7 +1001,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1027,6 +1026,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1034,7 +1034,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Ids of the rules [default: all]
   ]
@@ -1062,6 +1061,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1069,7 +1069,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Ids of the rules
   ]
@@ -1097,6 +1096,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1104,7 +1104,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1132,6 +1131,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1139,7 +1139,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1168,6 +1167,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1175,7 +1175,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1202,6 +1201,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1209,7 +1209,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1236,6 +1235,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1243,7 +1243,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1271,6 +1270,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1278,7 +1278,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1305,6 +1304,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1312,7 +1312,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1339,6 +1338,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1346,7 +1346,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...groups: string         # Nodes that can still reach each other, separated by commas, such as 1,2 or @leader:orders-0. A single group is cut off from all other nodes
   ]
@@ -1376,6 +1375,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1383,7 +1383,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1412,6 +1411,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1419,7 +1419,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1448,6 +1447,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1455,7 +1455,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK
   ]
@@ -1484,6 +1483,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1491,7 +1491,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...groups: string         # Groups of any protocol
   ]
@@ -1518,6 +1517,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1525,7 +1525,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1555,13 +1554,13 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1587,6 +1586,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1594,7 +1594,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     user: string              # Name of the user; CN=NAME gives a certificate the principal User:CN=NAME, as in Strimzi
   ]
@@ -1626,6 +1625,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1633,7 +1633,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1666,13 +1665,13 @@ module completions {
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1706,7 +1705,6 @@ module completions {
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --detach(-d)              # Run the cluster in the background
     --wait: string            # Maximum time to wait until the cluster is ready, after the copy [default: 60s]
-    --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr dev import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -1721,6 +1719,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1744,6 +1743,7 @@ module completions {
     --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
@@ -1751,7 +1751,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1759,6 +1758,7 @@ module completions {
   export extern "kr context" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -1773,7 +1773,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1791,6 +1790,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -1805,7 +1805,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1813,6 +1812,7 @@ module completions {
   export extern "kr context use" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -1827,7 +1827,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the context
   ]
@@ -1846,6 +1845,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -1860,7 +1860,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -1878,6 +1877,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -1892,7 +1892,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name?: string             # Name of the context [default: the current one]
   ]
@@ -1961,6 +1960,7 @@ module completions {
     --partitioner: string@"nu-complete kr context add partitioner" # Hash function with which the producers select the partition of a key
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -1975,7 +1975,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the new context
   ]
@@ -2044,6 +2043,7 @@ module completions {
     --partitioner: string@"nu-complete kr context edit partitioner" # Hash function with which the producers select the partition of a key
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2058,7 +2058,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the context
   ]
@@ -2068,6 +2067,7 @@ module completions {
     --yes(-y)                 # Do not ask for confirmation
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2082,7 +2082,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Names of the contexts
   ]
@@ -2091,6 +2090,7 @@ module completions {
   export extern "kr context rename" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2105,7 +2105,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     from: string              # Current name
     to: string                # New name
@@ -2133,6 +2132,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2147,7 +2147,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     format: string@"nu-complete kr context import format" # Client or tool that the file belongs to
     file: path                # File to import
@@ -2164,6 +2163,7 @@ module completions {
     --replace                 # Overwrite FILE if it exists
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2178,7 +2178,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name?: string             # Context to export as it is stored [default: the current one, with the variables of this shell]
   ]
@@ -2197,6 +2196,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2211,7 +2211,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name?: string             # Name of the context [default: the current one]
   ]
@@ -2221,6 +2220,7 @@ module completions {
     --yes(-y)                 # Do not ask for confirmation
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2235,7 +2235,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -2243,6 +2242,7 @@ module completions {
   export extern "kr topic" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2257,7 +2257,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -2287,6 +2286,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2301,7 +2301,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name?: string             # Only show the topic with this name
   ]
@@ -2334,6 +2333,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2348,7 +2348,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -2377,6 +2376,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2391,7 +2391,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -2420,6 +2419,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2434,7 +2434,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic: string             # Topic
   ]
@@ -2465,6 +2464,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2479,7 +2479,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -2506,6 +2505,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2520,7 +2520,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic
     count?: string            # New total number of partitions
@@ -2554,6 +2553,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2568,7 +2568,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic; add more with -t
     replicas: string          # New number of replicas per partition
@@ -2578,6 +2577,7 @@ module completions {
   export extern "kr topic config" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2592,7 +2592,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -2615,6 +2614,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2629,7 +2629,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -2658,6 +2657,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2672,7 +2672,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
@@ -2700,6 +2699,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2714,7 +2714,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic; add more with -t
     ...keys: string           # Keys to remove
@@ -2744,6 +2743,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2758,7 +2758,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
@@ -2787,6 +2786,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2801,7 +2801,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...given: string          # Topics, then KEY=VALUE pairs
   ]
@@ -2820,6 +2819,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2834,48 +2834,9 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic: string             # Name of the topic
     other?: string            # Topic to compare with [default: the defaults of the cluster]
-  ]
-
-  def "nu-complete kr topic offsets output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Same as `kr offset list`
-  export extern "kr topic offsets" [
-    --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
-    --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970 [default: latest]
-    --partition(-p): string   # Only show these partitions, such as 0,2,4-7
-    --output(-o): string@"nu-complete kr topic offsets output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...names: string          # Topic names; `-` reads them from standard input
   ]
 
   def "nu-complete kr topic trim unsafe" [] {
@@ -2905,6 +2866,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2919,7 +2881,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -2941,6 +2902,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2955,7 +2917,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -2979,6 +2940,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -2993,7 +2955,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -3013,6 +2974,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3027,7 +2989,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -3117,6 +3078,7 @@ module completions {
     --sync                    # Keep the order and wait for all acknowledgements, as the console producer can
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3131,7 +3093,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic?: string            # Topic to write to. With -J, or %t in -f, use - to let each record name its topic
     ...files: path            # Files to read; - is standard input [default: -]
@@ -3214,6 +3175,7 @@ module completions {
     --value-deserializer: string # Same as the property value.deserializer
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3228,15 +3190,15 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topics to read
   ]
 
-  # List consumer groups, show their lag, reset their offsets
+  # Show the lag of consumer groups, and reset it
   export extern "kr group" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3251,7 +3213,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -3276,6 +3237,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3290,7 +3252,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     pattern?: string          # Only show the group with this name
   ]
@@ -3318,6 +3279,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3332,7 +3294,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
@@ -3358,6 +3319,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3372,50 +3334,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Group names; `-` reads them from standard input
-  ]
-
-  def "nu-complete kr group explain fail_on" [] {
-    [ "alarm" ]
-  }
-
-  def "nu-complete kr group explain output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Measure the progress of groups, in more detail than `kr explain`
-  export extern "kr group explain" [
-    --group(-g): string       # Same as GROUP
-    --regex                   # Treat GROUP as regular expressions that match whole names
-    --prefix                  # Treat GROUP as name prefixes
-    --all-groups              # Select all groups
-    --between: string         # Time between two measurements; should exceed the members' auto.commit.interval.ms
-    --fail-on: string@"nu-complete kr group explain fail_on" # Exit with code 3 only for an alarm, and for every alarm
-    --output(-o): string@"nu-complete kr group explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
@@ -3459,6 +3377,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3473,7 +3392,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
   ]
@@ -3506,6 +3424,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3520,47 +3439,7 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Group names; `-` reads them from standard input
-  ]
-
-  def "nu-complete kr group export output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Same as `kr offset export`
-  export extern "kr group export" [
-    --group(-g): string       # Same as GROUP
-    --regex                   # Treat GROUP as regular expressions that match whole names
-    --prefix                  # Treat GROUP as name prefixes
-    --all-groups              # Select all groups
-    --topic(-t): string       # Only export this topic, or some of its partitions; may be repeated
-    --csv                     # Write CSV as Kafka's own tools do (the default)
-    --json                    # Write one JSON document; same as -o json
-    --output(-o): string@"nu-complete kr group export output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -3592,6 +3471,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3606,7 +3486,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the group
   ]
@@ -3633,6 +3512,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3647,7 +3527,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     from: string              # Group to copy offsets from
     to: string                # Group to copy offsets to; created if it does not exist
@@ -3679,6 +3558,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3693,78 +3573,15 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
-  ]
-
-  # Delete committed offsets, as `kr offset delete` does
-  export extern "kr group offsets" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr group offsets delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
-  }
-
-  def "nu-complete kr group offsets delete output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Same as `kr offset delete`
-  export extern "kr group offsets delete" [
-    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
-    --all-topics              # All topics in which the group has committed offsets
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --unsafe: string@"nu-complete kr group offsets delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr group offsets delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    group: string             # Name of the group
   ]
 
   # Remove members from a group
   export extern "kr group member" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3779,7 +3596,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -3807,6 +3623,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3821,7 +3638,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
   ]
@@ -3844,6 +3660,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3858,7 +3675,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
@@ -3867,6 +3683,7 @@ module completions {
   export extern "kr group internal-topics" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3881,7 +3698,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -3907,6 +3723,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3921,7 +3738,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
@@ -3930,6 +3746,7 @@ module completions {
   export extern "kr group regex" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3944,7 +3761,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -3962,6 +3778,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3976,7 +3793,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...patterns: string       # Regular expressions with the syntax of RE2
   ]
@@ -3985,6 +3801,7 @@ module completions {
   export extern "kr group config" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -3999,7 +3816,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -4017,6 +3833,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4031,7 +3848,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
     ...keys: string           # Only show these configs
@@ -4057,6 +3873,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4071,7 +3888,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
     ...configs: string        # Configs to set
@@ -4097,6 +3913,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4111,7 +3928,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
     ...keys: string           # Configs to remove
@@ -4132,6 +3948,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4146,7 +3963,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
@@ -4155,6 +3971,7 @@ module completions {
   export extern "kr partition" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4169,7 +3986,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -4197,6 +4013,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4211,7 +4028,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -4233,6 +4049,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4247,7 +4064,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
@@ -4256,6 +4072,7 @@ module completions {
   export extern "kr partition leaders" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4270,7 +4087,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -4300,6 +4116,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4314,88 +4131,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...partition_names: string # Partitions, as TOPIC-NUMBER
-  ]
-
-  def "nu-complete kr partition elect unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
-  }
-
-  def "nu-complete kr partition elect output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Same as `kr partition leaders elect`
-  export extern "kr partition elect" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
-    --preferred               # Elect the preferred leader: the first replica, if it is in sync
-    --unclean                 # Elect the most complete live replica of offline partitions; records that only others have are lost
-    --all                     # Select all partitions that need an election
-    --file: string            # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --unsafe: string@"nu-complete kr partition elect unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr partition elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...partition_names: string # Partitions, as TOPIC-NUMBER
-  ]
-
-  def "nu-complete kr partition explain output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Measure the progress of replicas, in more detail than `kr explain`
-  export extern "kr partition explain" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
-    --interval: string        # Time between the two measurements of each replica
-    --output(-o): string@"nu-complete kr partition explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
@@ -4417,6 +4152,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4431,15 +4167,15 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
-  # List, export, import and delete offsets
+  # List, reset, export and import offsets
   export extern "kr offset" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4454,7 +4190,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -4478,6 +4213,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4492,7 +4228,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -4505,7 +4240,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Same as `kr group reset`
+  # Reset committed offsets, as `kr group reset` does
   export extern "kr offset reset" [
     --group(-g): string       # Same as GROUP
     --regex                   # Treat GROUP as regular expressions that match whole names
@@ -4525,6 +4260,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4539,8 +4275,7 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
@@ -4564,6 +4299,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4578,7 +4314,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Group names; `-` reads them from standard input
   ]
@@ -4606,6 +4341,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4620,7 +4356,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     file: string              # File with the offsets; `-` is standard input
     ...names: string          # Group names; `-` reads them from standard input
@@ -4648,6 +4383,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4662,7 +4398,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     group: string             # Name of the group
   ]
@@ -4671,6 +4406,7 @@ module completions {
   export extern "kr schema" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4685,7 +4421,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -4707,6 +4442,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4721,7 +4457,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     subject?: string          # List the versions of this subject
   ]
@@ -4749,6 +4484,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4763,7 +4499,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     schema: string            # SUBJECT for its latest version, SUBJECT@VERSION, the id or GUID of a schema, or a file
   ]
@@ -4789,6 +4524,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4803,7 +4539,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     old: string               # Earlier schema: SUBJECT[@VERSION], an id or a file. Alone, it is compared with the version before it
     new?: string              # Later schema
@@ -4835,6 +4570,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4849,7 +4585,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...schemas: string        # A subject, or earlier schemas from the oldest (files, ids or SUBJECT@VERSION); then the new schema. - is standard input
   ]
@@ -4882,6 +4617,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4896,7 +4632,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     subject: string           # Subject, such as orders-value for the values of the topic orders
     file: path                # Schema file: Avro, Protobuf or JSON Schema; - is standard input
@@ -4923,6 +4658,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4937,7 +4673,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # SUBJECT for all its versions, or SUBJECT@VERSION
   ]
@@ -4946,6 +4681,7 @@ module completions {
   export extern "kr schema compatibility" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4960,7 +4696,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -4978,6 +4713,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -4992,7 +4728,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     subject?: string          # Subject [default: the default of the registry]
   ]
@@ -5022,6 +4757,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5036,7 +4772,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     subject?: string          # Subject, which need not exist yet
     level: string@"nu-complete kr schema compatibility set level" # Compatibility level
@@ -5062,6 +4797,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5076,7 +4812,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     subject: string           # Subject
   ]
@@ -5085,6 +4820,7 @@ module completions {
   export extern "kr connect" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5099,7 +4835,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -5122,6 +4857,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5136,7 +4872,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     pattern?: string          # Only connectors with this name, in which * stands for any text
   ]
@@ -5155,6 +4890,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5169,7 +4905,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Connectors to show
   ]
@@ -5197,6 +4932,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5211,7 +4947,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Connectors to change
   ]
@@ -5238,6 +4973,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5252,7 +4988,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...files: string          # JSON or properties files of connectors; - is standard input
   ]
@@ -5279,6 +5014,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5293,7 +5029,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Connectors to change
   ]
@@ -5320,6 +5055,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5334,7 +5070,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Connectors to change
   ]
@@ -5361,6 +5096,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5375,7 +5111,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Connectors to change
   ]
@@ -5400,6 +5135,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5414,7 +5150,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Connectors to delete
   ]
@@ -5423,6 +5158,7 @@ module completions {
   export extern "kr connect offset" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5437,7 +5173,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -5455,6 +5190,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5469,7 +5205,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the connector
   ]
@@ -5494,6 +5229,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5508,7 +5244,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the connector
   ]
@@ -5528,6 +5263,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5542,7 +5278,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -5631,6 +5366,7 @@ module completions {
     --sync                    # Keep the order and wait for all acknowledgements, as the console producer can
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5645,7 +5381,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic?: string            # Topic to write to. With -J, or %t in -f, use - to let each record name its topic
     ...files: path            # Files to read; - is standard input [default: -]
@@ -5728,6 +5463,7 @@ module completions {
     --value-deserializer: string # Same as the property value.deserializer
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5742,7 +5478,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topics to read
   ]
@@ -5824,6 +5559,7 @@ module completions {
     --value-deserializer: string # Same as the property value.deserializer
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5838,7 +5574,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topics to read
   ]
@@ -5876,6 +5611,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5890,7 +5626,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     topic: string             # Topic with the dead letters
   ]
@@ -5950,6 +5685,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5964,7 +5700,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topic names; `-` reads them from standard input
   ]
@@ -5973,6 +5708,7 @@ module completions {
   export extern "kr key" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -5987,7 +5723,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6016,6 +5751,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6030,7 +5766,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...keys: string           # Keys
   ]
@@ -6070,6 +5805,7 @@ module completions {
     --json-style: string@"nu-complete kr decode json_style" # Spelling of values in JSON [default: readable]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6084,7 +5820,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...sources: string        # __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata; or files, or the directory of a partition
   ]
@@ -6133,6 +5868,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6147,7 +5883,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6171,6 +5906,7 @@ module completions {
     --press: string           # Keys to press before the export, such as "5 down enter" [default: the recorded page]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6185,7 +5921,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6211,6 +5946,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6225,7 +5961,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6239,6 +5974,9 @@ module completions {
 
   # Explain the problems of one topic, partition, group or broker
   export extern "kr explain" [
+    --group(-g): string       # Explain this group, also if a topic has its name
+    --topic(-t): string       # Explain this topic, also if a group has its name
+    --interval: string        # Time between two measurements; for a group, exceed its auto.commit.interval.ms [default: 6s, and 2s for replicas]
     --fail-on: string@"nu-complete kr explain fail_on" # Exit with code 3 only for an alarm, and for every alarm
     --output(-o): string@"nu-complete kr explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -6248,6 +5986,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6262,7 +6001,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name?: string             # Partition (orders-0), topic, group, connector or node id [default: the whole cluster]
   ]
@@ -6287,6 +6025,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6301,7 +6040,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6327,6 +6065,7 @@ module completions {
     --output(-o): string@"nu-complete kr watch form" # Output format
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6341,7 +6080,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6360,6 +6098,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6374,7 +6113,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6382,6 +6120,7 @@ module completions {
   export extern "kr cluster" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6396,7 +6135,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6414,6 +6152,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6428,7 +6167,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6446,6 +6184,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6460,42 +6199,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr cluster nodes output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List brokers and controllers, including fenced and lost ones
-  export extern "kr cluster nodes" [
-    --fenced                  # Only show fenced brokers
-    --controllers             # Only show controllers
-    --ghosts                  # Only show controllers that are registered but not part of the quorum
-    --output(-o): string@"nu-complete kr cluster nodes output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6513,6 +6216,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6527,7 +6231,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...nodes: string          # Broker ids [default: all]
   ]
@@ -6551,6 +6254,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6565,7 +6269,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6573,6 +6276,7 @@ module completions {
   export extern "kr broker" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6587,7 +6291,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6606,6 +6309,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6620,7 +6324,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6638,6 +6341,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6652,7 +6356,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
   ]
@@ -6673,6 +6376,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6687,7 +6391,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...nodes: string          # Ids of the brokers or controllers that would be stopped together
   ]
@@ -6714,6 +6417,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6728,7 +6432,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Brokers that should lead nothing: 3, 1-3 or 0,2-4
   ]
@@ -6737,6 +6440,7 @@ module completions {
   export extern "kr broker config" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6751,7 +6455,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -6772,6 +6475,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6786,7 +6490,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4; keys may follow
   ]
@@ -6813,6 +6516,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6827,7 +6531,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
@@ -6853,6 +6556,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6867,7 +6571,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then keys
   ]
@@ -6894,6 +6597,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6908,7 +6612,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
@@ -6935,6 +6638,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6949,7 +6653,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
   ]
@@ -6969,6 +6672,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -6983,7 +6687,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4 [default: all]
   ]
@@ -6992,6 +6695,7 @@ module completions {
   export extern "kr broker logger" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7006,7 +6710,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7024,6 +6727,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7038,7 +6742,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
     ...loggers: string        # Only show this logger; may be repeated
@@ -7064,6 +6767,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7078,7 +6782,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
     ...levels: string         # Loggers with their new level: FATAL, ERROR, WARN, INFO, DEBUG or TRACE
@@ -7104,6 +6807,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7118,7 +6822,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
     ...loggers: string        # Loggers
@@ -7144,6 +6847,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7158,7 +6862,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     broker: string            # Broker id
   ]
@@ -7167,6 +6870,7 @@ module completions {
   export extern "kr controller" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7181,7 +6885,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7199,6 +6902,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7213,7 +6917,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7237,6 +6940,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7251,7 +6955,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     controller: string        # Controller id
   ]
@@ -7260,6 +6963,7 @@ module completions {
   export extern "kr quorum" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7274,7 +6978,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7292,6 +6995,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7306,39 +7010,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr quorum replication output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List all replicas of the metadata log, one per row
-  export extern "kr quorum replication" [
-    --output(-o): string@"nu-complete kr quorum replication output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7364,6 +7035,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7378,7 +7050,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     controller: string        # Controller id; the controller must be running
   ]
@@ -7404,6 +7075,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7418,235 +7090,15 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     controller: string        # Id of the voter
-  ]
-
-  # Get and set configs of topics, brokers, groups and client metrics
-  export extern "kr config" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr config get output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show configs and the source of each value
-  export extern "kr config get" [
-    --all                     # Include defaults and inherited values
-    --key(-k): string         # Only show this key, even if it has its default value; may be repeated
-    --output(-o): string@"nu-complete kr config get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...entities: string       # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME; keys may follow
-  ]
-
-  def "nu-complete kr config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
-  }
-
-  def "nu-complete kr config set output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Set configs: KEY=VALUE..
-  export extern "kr config set" [
-    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --unsafe: string@"nu-complete kr config set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...pairs: string          # Keys with their new values
-  ]
-
-  def "nu-complete kr config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
-  }
-
-  def "nu-complete kr config unset output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove overrides, so that the default applies again
-  export extern "kr config unset" [
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --unsafe: string@"nu-complete kr config unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...keys: string           # Keys to remove
-  ]
-
-  def "nu-complete kr config append unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
-  }
-
-  def "nu-complete kr config append output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Add items to list configs: KEY=ITEM,..
-  export extern "kr config append" [
-    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --unsafe: string@"nu-complete kr config append unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...pairs: string          # Keys with their new values
-  ]
-
-  def "nu-complete kr config subtract unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
-  }
-
-  def "nu-complete kr config subtract output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove items from list configs: KEY=ITEM,..
-  export extern "kr config subtract" [
-    --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --unsafe: string@"nu-complete kr config subtract unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...pairs: string          # Keys with their new values
   ]
 
   # Move partitions between brokers
   export extern "kr reassign" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7661,7 +7113,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7669,6 +7120,7 @@ module completions {
   export extern "kr reassign plan" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7683,7 +7135,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7713,6 +7164,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7727,7 +7179,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Brokers to empty: 3, 1-3 or 0,2-4
   ]
@@ -7757,6 +7208,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7771,7 +7223,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # New brokers: 4, 4-6 or 4,6-8
   ]
@@ -7802,6 +7253,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7816,7 +7268,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7846,6 +7297,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7860,7 +7312,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     factor: string            # New number of replicas per partition
   ]
@@ -7891,6 +7342,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7905,7 +7357,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7935,6 +7386,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7949,7 +7401,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -7967,6 +7418,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -7981,7 +7433,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     file: string              # Plan file; `-` reads standard input
   ]
@@ -8012,6 +7463,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8026,7 +7478,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...file: string           # Plan of `kr reassign plan` or `kafka-reassign-partitions`, or assignments such as orders-0=2,3,1; `-` reads standard input
   ]
@@ -8045,6 +7496,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8059,7 +7511,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8085,6 +7536,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8099,7 +7551,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...file: string           # Cancel the reassignments of this plan, given as for `kr reassign run`; `-` reads it from standard input
   ]
@@ -8108,6 +7559,7 @@ module completions {
   export extern "kr throttle" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8122,7 +7574,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8141,6 +7592,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8155,7 +7607,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8181,6 +7632,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8195,7 +7647,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8203,6 +7654,7 @@ module completions {
   export extern "kr logdir" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8217,16 +7669,11 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr logdir list by" [] {
     [ "dir" "broker" "topic" ]
-  }
-
-  def "nu-complete kr logdir list sort" [] {
-    [ "name" "size" ]
   }
 
   def "nu-complete kr logdir list output" [] {
@@ -8237,7 +7684,6 @@ module completions {
   export extern "kr logdir list" [
     --broker: string          # Only show these brokers: 1, 1-3 or 0,2-4
     --by: string@"nu-complete kr logdir list by" # Sum up by directory, broker or topic
-    --sort: string@"nu-complete kr logdir list sort" # Older form of --sort-by
     --output(-o): string@"nu-complete kr logdir list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -8246,6 +7692,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8260,7 +7707,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8279,6 +7725,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8293,7 +7740,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...brokers: string        # Only show these brokers: 1, 1-3 or 0,2-4
   ]
@@ -8320,6 +7766,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8334,7 +7781,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...moves: string          # Replica and its new directory: TOPIC-PARTITION@BROKER:/DIR
   ]
@@ -8343,6 +7789,7 @@ module completions {
   export extern "kr txn" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8357,7 +7804,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8370,7 +7816,6 @@ module completions {
     --state: string           # Only show transactions in this state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort, Dead
     --producer-id: string     # Only show transactions of this producer id; may be repeated
     --older-than: string      # Only show transactions that run longer than this (Kafka 3.8 and newer)
-    --duration-filter: string # Same as --older-than, in milliseconds, as in Kafka's own tool
     --id-pattern: string      # Only show transactional ids that match this regular expression as a whole
     --output(-o): string@"nu-complete kr txn list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -8380,6 +7825,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8394,7 +7840,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8412,6 +7857,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8426,43 +7872,8 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Transactional ids
-  ]
-
-  def "nu-complete kr txn producers output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List the active producers of a partition
-  export extern "kr txn producers" [
-    --broker: string          # Ask this broker instead of the partition leader
-    --output(-o): string@"nu-complete kr txn producers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...partitions: string     # Partitions, as TOPIC-PARTITION
   ]
 
   def "nu-complete kr txn hung unsafe" [] {
@@ -8477,7 +7888,6 @@ module completions {
   export extern "kr txn hung" [
     --topic(-t): string       # Only search this topic; may be repeated [default: all]
     --older-than: string      # Ignore transactions with writes within this time; use transaction.max.timeout.ms of the brokers
-    --max-transaction-timeout: string # Same as --older-than, in minutes, as in Kafka's own tool
     --abort                   # Abort the hanging transactions
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -8489,6 +7899,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8503,7 +7914,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8528,6 +7938,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8542,7 +7953,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     partition: string         # Partition, as TOPIC-PARTITION
   ]
@@ -8567,6 +7977,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8581,7 +7992,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     id: string                # Transactional id, see `kr txn list`
   ]
@@ -8590,6 +8000,7 @@ module completions {
   export extern "kr feature" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8604,7 +8015,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8623,6 +8033,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8637,7 +8048,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8662,6 +8072,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8676,7 +8087,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...features: string       # Features with their new level; 0 disables a feature
   ]
@@ -8702,6 +8112,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8716,7 +8127,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...features: string       # Features with their new level; 0 disables a feature
   ]
@@ -8735,6 +8145,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8749,7 +8160,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     release: string           # Release such as 4.1 or 3.9.2, or a metadata.version such as 4.0-IV1
   ]
@@ -8768,6 +8178,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8782,7 +8193,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...features: string       # Features and levels
   ]
@@ -8802,6 +8212,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8816,7 +8227,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8824,6 +8234,7 @@ module completions {
   export extern "kr client-metrics" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8838,7 +8249,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8856,6 +8266,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8870,7 +8281,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -8888,6 +8298,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8902,7 +8313,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Names of the subscriptions [default: all]
   ]
@@ -8930,6 +8340,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8944,7 +8355,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the subscription
   ]
@@ -8969,6 +8379,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -8983,7 +8394,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Names of the subscriptions
   ]
@@ -8992,6 +8402,7 @@ module completions {
   export extern "kr migrate" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9006,7 +8417,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -9053,6 +8463,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9067,7 +8478,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
     ...more_files: string     # Further files of nodes, if DIR is such a file
@@ -9123,6 +8533,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9137,7 +8548,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder to create or update [default with --sample: sample-migration]
   ]
@@ -9186,6 +8596,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9200,7 +8611,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
@@ -9247,6 +8657,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9261,7 +8672,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
@@ -9302,6 +8712,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9316,7 +8727,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
@@ -9369,6 +8779,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9383,7 +8794,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
@@ -9443,6 +8853,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9457,7 +8868,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
     ...more_files: string     # Further files of nodes, if DIR is such a file
@@ -9515,6 +8925,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9529,7 +8940,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     gate: string@"nu-complete kr migrate gate gate" # Step to check
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
@@ -9565,6 +8975,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9579,7 +8990,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
@@ -9616,6 +9026,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9630,7 +9041,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -9638,6 +9048,7 @@ module completions {
   export extern "kr migrate rollback" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9652,7 +9063,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -9698,6 +9108,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9712,7 +9123,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     folder?: path             # Folder of `kr migrate prepare`, in place of the inputs; options override it
   ]
@@ -9742,6 +9152,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9756,7 +9167,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -9776,6 +9186,7 @@ module completions {
     --out: path               # File to write, readable only by you; compressed if it ends with .gz [default: standard output]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9790,7 +9201,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -9798,6 +9208,7 @@ module completions {
   export extern "kr acl" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9812,7 +9223,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -9843,7 +9253,6 @@ module completions {
     --producer                # All ACLs of a producer: write, describe and create topics, use transactional ids
     --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
-    --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr acl list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -9852,6 +9261,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9897,7 +9307,6 @@ module completions {
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr acl add unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr acl add output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -9905,6 +9314,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9958,7 +9368,6 @@ module completions {
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr acl remove unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --context(-c): string     # Context to use, see `kr context list`
     --output(-o): string@"nu-complete kr acl remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -9966,6 +9375,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -9998,6 +9408,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10012,7 +9423,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     principal: string         # Principal: NAME or User:NAME
     operation: string         # Operation: read, write, create, delete, alter, describe, ...
@@ -10033,6 +9443,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10047,7 +9458,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     operation: string         # Operation: read, write, create, delete, alter, describe, ...
     resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
@@ -10064,7 +9474,6 @@ module completions {
   # Find ACLs without effect and ACLs that allow too much
   export extern "kr acl lint" [
     --fail-on: string@"nu-complete kr acl lint fail_on" # Exit with code 3 if a finding has at least this severity; all findings are warnings
-    --fail                    # Older form of --fail-on warning
     --output(-o): string@"nu-complete kr acl lint output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -10073,6 +9482,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10087,7 +9497,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10095,6 +9504,7 @@ module completions {
   export extern "kr user" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10109,7 +9519,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10127,6 +9536,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10141,42 +9551,8 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Only show these users, without `User:`
-  ]
-
-  def "nu-complete kr user describe output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the SCRAM credentials of users
-  export extern "kr user describe" [
-    --output(-o): string@"nu-complete kr user describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # User names, without `User:`
   ]
 
   def "nu-complete kr user set mechanisms" [] {
@@ -10207,6 +9583,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10221,7 +9598,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     name: string              # User name, without `User:`
   ]
@@ -10251,6 +9627,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10265,7 +9642,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # User names, without `User:`
   ]
@@ -10274,6 +9650,7 @@ module completions {
   export extern "kr token" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10288,7 +9665,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10305,7 +9681,6 @@ module completions {
     --owner: string           # Create the token for this principal instead of yourself (Kafka 3.3 and newer)
     --renewer: string         # Principal that may renew the token; may be repeated
     --max-lifetime: string    # Maximum lifetime, including renewals [default and limit: delegation.token.max.lifetime.ms of the brokers]
-    --max-life-time-period: string # Same as --max-lifetime, in milliseconds, as in Kafka's own tool
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr token create unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -10316,6 +9691,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10330,7 +9706,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10349,6 +9724,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10363,7 +9739,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10379,7 +9754,6 @@ module completions {
   export extern "kr token renew" [
     --hmac-stdin              # Read the secret (HMAC) of one token from standard input, in base64
     --period: string          # New lifetime from now [default and limit: delegation.token.expiry.time.ms of the brokers]
-    --renew-time-period: string # Same as --period, in milliseconds, as in Kafka's own tool
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr token renew unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -10390,6 +9764,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10404,7 +9779,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Token ids
   ]
@@ -10421,7 +9795,6 @@ module completions {
   export extern "kr token expire" [
     --hmac-stdin              # Read the secret (HMAC) of one token from standard input, in base64
     --after: string           # Time until the token expires [default: now]
-    --expiry-time-period: string # Same as --after, in milliseconds, as in Kafka's own tool
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr token expire unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -10432,6 +9805,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10446,7 +9820,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...ids: string            # Token ids
   ]
@@ -10455,6 +9828,7 @@ module completions {
   export extern "kr quota" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10469,7 +9843,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10493,6 +9866,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10507,45 +9881,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr quota describe output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the quotas set for one user, client id or address
-  export extern "kr quota describe" [
-    --user: string            # User name, without `User:`
-    --user-default            # Default for users without a quota of their own
-    --client-id: string       # Client id
-    --client-default          # Default for client ids without a quota of their own
-    --ip: string              # Client address
-    --ip-default              # Default for addresses without a quota of their own
-    --output(-o): string@"nu-complete kr quota describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10575,6 +9910,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10589,7 +9925,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...values: string         # Quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate, connection_creation_rate. Byte rates accept units such as 10MiB
   ]
@@ -10621,6 +9956,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10635,7 +9971,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...keys: string           # Quotas to remove
   ]
@@ -10657,6 +9992,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10671,7 +10007,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10693,6 +10028,7 @@ module completions {
     --schema                  # Print the JSON schema of the file instead
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10707,7 +10043,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10731,6 +10066,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10745,7 +10081,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     left: string              # Cluster file or folder (- is standard input), or the first of two clusters: a context, or HOST:PORT of a broker
     ...others: string         # Second cluster, or more files
@@ -10780,6 +10115,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10794,7 +10130,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...files: path            # Cluster files, or folders of them; - is standard input
   ]
@@ -10815,6 +10150,7 @@ module completions {
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10829,7 +10165,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
   ]
 
@@ -10856,6 +10191,7 @@ module completions {
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -10870,116 +10206,8 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     id?: string               # Id of the change or its first characters; required with --yes [default: the last change]
-  ]
-
-  def "nu-complete kr undo list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List the changes that can be undone
-  export extern "kr undo list" [
-    --output(-o): string@"nu-complete kr undo list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr undo show output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show what undoing a change would do
-  export extern "kr undo show" [
-    --output(-o): string@"nu-complete kr undo show output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    id: string                # Id of the change or its first characters, or `last`
-  ]
-
-  def "nu-complete kr undo apply unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
-  }
-
-  def "nu-complete kr undo apply output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Same as `kr undo`, but the id is required
-  export extern "kr undo apply" [
-    --secret: string          # Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
-    --throttle: string        # Move replicas back at this rate per broker, such as 50MiB/s [default: the throttle of the change]
-    --no-throttle             # Move replicas back at full speed, and do not wait for them
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --unsafe: string@"nu-complete kr undo apply unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr undo apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
-    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
-    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
-    --schema-registry-url: string # Schema registry, as URLs separated by commas: https://HOST:PORT
-    --connect-url: string     # Workers of Kafka Connect, as URLs separated by commas: http://HOST:8083
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
-    --quiet(-q)               # Print only errors and warnings to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    id?: string               # Id of the change or its first characters, or `last`
   ]
 
   def "nu-complete kr completion shell" [] {
@@ -10990,6 +10218,7 @@ module completions {
   export extern "kr completion" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -11004,7 +10233,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     shell: string@"nu-complete kr completion shell" # Shell to generate the script for
   ]
@@ -11014,6 +10242,7 @@ module completions {
     --install: path           # Write all pages to a directory [default: ~/.local/share/man/man1]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --context(-c): string     # Context to use, see `kr context list`
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -11028,7 +10257,6 @@ module completions {
     --verbose(-v)             # Show the details of a verdict, or else log requests; -vv always logs them
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...command: string        # Command to show the page of, such as `topic list` [default: kr itself]
   ]

@@ -93,7 +93,7 @@ jobs:
         run: |
           python3 -m venv target/venv
           target/venv/bin/pip install --no-index --find-links target/packages "kr-kafka==${GITHUB_REF_NAME#v}"
-          target/venv/bin/kr dev run -- target/venv/bin/kr cluster nodes
+          target/venv/bin/kr dev run -- target/venv/bin/kr broker list
       - uses: actions/upload-artifact@v4
         with:
           name: packages

@@ -98,7 +98,7 @@ pub struct GlobalArgs {
     pub quiet: bool,
 
     /// Disable colors
-    #[arg(long = "no-color", global = true, alias = "no-colour")]
+    #[arg(long = "no-color", global = true)]
     pub no_color: bool,
 
     /// Part of the context of `$KR_CONTEXT` that applies to `bootstrap`.
@@ -238,7 +238,7 @@ pub(crate) fn overrides(matches: &ArgMatches) -> Overrides {
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub struct ConfirmArgs {
     /// Do not ask for confirmation
-    #[arg(short = 'y', long = "yes", aliases = ["force", "execute", "no-confirm", "noconfirm", "skip-confirm"])]
+    #[arg(short = 'y', long = "yes", alias = "no-confirm")]
     pub yes: bool,
 }
 

@@ -21,7 +21,6 @@ pub mod declaration;
 pub mod error;
 pub mod inputs;
 mod kafka_scripts;
-mod offer;
 pub mod output;
 pub mod parse;
 pub mod process;
@@ -46,11 +45,9 @@ use context::program::{NestedRun, Program};
 use context::{Context, suggest};
 use declaration::{Declaration, rights};
 use kafka_scripts::Invocation;
-use offer::Offer;
 use output::{ViewOptions, schemas, watch_option};
-use parse::guess::{self, Guess, Surroundings, has_foreign_value};
+use parse::guess::{self, Guess, has_foreign_value};
 use parse::piped_names::{self, ExpandedLine};
-use parse::tree::Parsed;
 use parse::{mistyped_secret, output_schema, pasted_comment, repeated_options, stray_words, tree};
 use syntax::help;
 
@@ -89,28 +86,18 @@ pub fn run(args: impl IntoIterator<Item = OsString>, environment: Environment, m
         Err(error) => return error::report(error, &mut io),
     };
 
-    let parsed = tree::parse(&line.args);
-    let may_offer = !line.selects_nothing && guess::is_guess(&parsed) && io.can_ask();
-    let surroundings = Surroundings { environment: &environment, stdin_is_terminal: io.stdin_is_terminal };
-    let offer = if may_offer { Offer::new(&line.args, &parsed, PROGRAM, surroundings) } else { None };
-    match offer.map(|offer| offer.ask(&mut io)) {
-        Some(Ok(translation)) => run(translation, environment, io),
-        Some(Err(exit)) => exit,
-        None => run_parsed(parsed, line, environment, io),
-    }
+    run_expanded(line, environment, io)
 }
 
 /// Loads the configuration and runs a line, or prints its help or its error.
-fn run_parsed(
-    parsed: Parsed,
+fn run_expanded(
     ExpandedLine { args, selects_nothing }: ExpandedLine,
     environment: Environment,
     mut io: Io,
 ) -> Exit {
-    let surroundings = Surroundings { environment: &environment, stdin_is_terminal: io.stdin_is_terminal };
-    let (mut cli, matches) = match parsed {
+    let (mut cli, matches) = match tree::parse(&args) {
         Ok(parsed) => parsed,
-        Err(error) => return finish_parse(&error, &args, surroundings, &mut io),
+        Err(error) => return finish_parse(&error, &args, &mut io),
     };
 
     let view = ViewOptions::of(&matches);
@@ -131,7 +118,7 @@ fn run_parsed(
         Err(mut error) => {
             // The user may have meant an option of another tool, so the translation is the first hint.
             if has_foreign_value(&cli.global) {
-                let guess = Guess::of(&tree::full(), &typed_words(&args), surroundings);
+                let guess = Guess::of(&tree::full(), &typed_words(&args));
                 error.hints.splice(0..0, guess.hints());
             }
             return error::report(error, &mut io);
@@ -276,10 +263,9 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
 }
 
 /// Commands whose usual view is an answer. Their subcommands count too.
-const COMMANDS_WITH_ANSWER: [&str; 11] = [
+const COMMANDS_WITH_ANSWER: [&str; 10] = [
     "doctor",
     "explain",
-    "group explain",
     "migrate check",
     "migrate dry-run",
     "migrate gate",
@@ -319,7 +305,7 @@ impl FormatTime for LogTime {
 }
 
 /// Prints help and version to stdout, and usage errors to stderr.
-fn finish_parse(error: &clap::Error, args: &[OsString], surroundings: Surroundings<'_>, io: &mut Io) -> Exit {
+fn finish_parse(error: &clap::Error, args: &[OsString], io: &mut Io) -> Exit {
     let words = typed_words(args);
     let page = || help::page(&tree::full(), &words, io.screen().map(|screen| screen.columns));
     let (text, is_wanted) = match error.kind() {
@@ -327,7 +313,7 @@ fn finish_parse(error: &clap::Error, args: &[OsString], surroundings: Surroundin
         ErrorKind::DisplayVersion => (error.to_string(), true),
         ErrorKind::DisplayHelp => (page(), true),
         ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => (page(), false),
-        _ => (usage_error(error, &words, surroundings), false),
+        _ => (usage_error(error, &words), false),
     };
     let stream = if is_wanted { &mut io.stdout } else { &mut io.stderr };
     // There is nowhere left to report a failure of this stream.
@@ -340,7 +326,7 @@ fn typed_words(args: &[OsString]) -> Vec<String> {
     args.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect()
 }
 
-fn usage_error(error: &clap::Error, words: &[String], surroundings: Surroundings<'_>) -> String {
+fn usage_error(error: &clap::Error, words: &[String]) -> String {
     if let Some(text) = mistyped_secret::surplus_password(error, words) {
         return text;
     }
@@ -349,7 +335,7 @@ fn usage_error(error: &clap::Error, words: &[String], surroundings: Surroundings
     if let Some(cause) = std::error::Error::source(error).filter(|cause| cause.is::<ParseIntError>()) {
         text = text.replace(&cause.to_string(), "use a whole number, such as 1000");
     }
-    let guess = Guess::of(&tree::full(), words, surroundings);
+    let guess = Guess::of(&tree::full(), words);
     if let Some(message) = &guess.message {
         text = format!("error: {}", output::escape::escape(message));
     }

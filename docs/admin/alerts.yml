@@ -82,7 +82,7 @@ groups:
           cause: late-group
           target: "group {{ $labels.group }}"
         annotations:
-          summary: "group {{ $labels.group }} is late; run kr group explain"
+          summary: "group {{ $labels.group }} is late; run kr explain --group {{ $labels.group }}"
           description: >-
             {{ $group := printf "{cluster_id=%q, group=%q}" $labels.cluster_id $labels.group -}}
             {{ $cause := printf "{cluster_id=%q, target=%q, explains='late-group'}" $labels.cluster_id (print "group " $labels.group) -}}

@@ -4,7 +4,6 @@
 //! it has a value that is neither the original one nor that of one of the node's phases.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 use std::path::Path;
 
 use kr_kafka::finding::{Severity, Symptom};
@@ -62,10 +61,7 @@ pub fn of_stages(files: &[PhaseFile], stages: &[Stage]) -> Vec<Properties> {
 
 /// Returns the SHA-256 of a content in hexadecimal.
 pub fn fingerprint(content: &[u8]) -> String {
-    digest(&SHA256, content).as_ref().iter().fold(String::new(), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    hex::encode(digest(&SHA256, content))
 }
 
 /// Returns the fingerprint of each node's file.

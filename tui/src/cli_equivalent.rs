@@ -46,19 +46,21 @@ fn command_of_page(model: &Model) -> String {
         Page::List { screen, scope } => list_command(model, *screen, scope.as_ref()),
         Page::Detail(Entity::Partition(topic_partition)) => {
             let has_problem = model.cluster_state().health(topic_partition).is_some_and(Health::is_problem);
-            let (verb, more) = if has_problem { ("explain", "") } else { ("describe", " --epochs") };
-            format!(
-                "partition {verb} {} -p {}{more}",
-                shell::option("-t", &topic_partition.topic),
-                topic_partition.partition
-            )
+            let (topic, partition) = (&topic_partition.topic, topic_partition.partition);
+            match has_problem {
+                true => format!("explain {}", operand(&topic_partition.to_string())),
+                false => format!("partition describe {} -p {partition} --epochs", shell::option("-t", topic)),
+            }
         }
         Page::Detail(Entity::Broker(id)) => format!("broker describe {id}"),
         Page::Detail(Entity::Voter(_)) => "quorum status".to_owned(),
         Page::Detail(Entity::Group(id)) => {
             let status = groups::status(model.cluster_state(), id);
             let has_problem = status.is_some_and(|status| status.tone >= Tone::Note);
-            format!("group {} {}", if has_problem { "explain" } else { "describe" }, operand(id))
+            match has_problem {
+                true => format!("explain {}", shell::option("--group", id)),
+                false => format!("group describe {}", operand(id)),
+            }
         }
         Page::Detail(Entity::Topic(name)) => format!("topic describe {}", operand(name)),
         Page::Detail(Entity::Transaction(TransactionKey::Id(id))) => format!("txn describe {}", operand(id)),

@@ -6,7 +6,6 @@ pub mod broker;
 pub mod client_metrics;
 pub mod cluster;
 pub mod completion;
-pub mod config;
 pub mod connect;
 pub mod consume;
 pub mod context;
@@ -55,7 +54,6 @@ use crate::args::GlobalArgs;
 use crate::context::Context;
 use crate::declaration::Names;
 use crate::error::{CliError, Exit};
-use crate::inputs::selection::topics::TopicSelection;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -74,7 +72,7 @@ pub struct Cli {
     pub command: Command,
 }
 
-/// Commands of `kr`, in the order of the help, which `help.rs` divides under headings.
+/// Commands of `kr`. `help.rs` arranges them in the first help.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Run a local Kafka cluster and inject faults
@@ -94,25 +92,25 @@ pub enum Command {
     ///
     /// Most verbs take several topics, and read the names as patterns with --regex or --prefix. Preview a
     /// change with --dry-run. To write and read records, use `kr produce` and `kr consume`.
-    #[command(subcommand, aliases = ["topics", "t"])]
+    #[command(subcommand, alias = "topics")]
     Topic(TopicOrRecordsCommand),
-    /// List consumer groups, show their lag, reset their offsets
+    /// Show the lag of consumer groups, and reset it
     ///
     /// Works with classic, consumer, share and streams groups. Start with `kr group lag` to see how far
-    /// they are behind, and `kr explain GROUP` to find out why. A group must have no members before you can
+    /// they are behind, and `kr explain --group GROUP` to find out why. A group must have no members before you can
     /// reset or delete it.
-    #[command(subcommand, aliases = ["groups", "g", "consumer-group", "consumer-groups"])]
+    #[command(subcommand, visible_alias = "consumer-group", aliases = ["groups", "consumer-groups"])]
     Group(group::GroupCommand),
     /// List and describe partitions, elect leaders, compare replicas
     ///
     /// Partitions are written as TOPIC-NUMBER, such as orders-0. To add partitions, use
     /// `kr topic add-partitions`. To move their replicas, use `kr reassign`.
-    #[command(subcommand, aliases = ["partitions", "p"])]
+    #[command(subcommand, alias = "partitions")]
     Partition(partition::PartitionCommand),
-    /// List, export, import and delete offsets
+    /// List, reset, export and import offsets
     ///
     /// Each partition has a range of offsets, and each consumer group commits the offset that it reads next.
-    /// To move committed offsets, use `kr group reset`. For a summary of unread records, use `kr group lag`.
+    /// To move committed offsets, use `kr offset reset`. For a summary of unread records, use `kr group lag`.
     #[command(subcommand, alias = "offsets")]
     Offset(OffsetCommand),
     /// List, check, register and delete schemas in a registry
@@ -192,8 +190,8 @@ pub enum Command {
     /// Explain the problems of one topic, partition, group or broker
     ///
     /// Shows each cause that concerns it, with evidence, effects and the next step, and exits with 3 if one
-    /// is an alarm. For measurements of single replicas and members, use `kr partition explain` and
-    /// `kr group explain`.
+    /// is an alarm. A group is observed up to five times, and the replicas of a partition twice. For a topic or
+    /// the whole cluster, -v and -o json also measure up to 20 unhealthy partitions.
     Explain(explain::ExplainArgs),
     /// Print the key figures of the cluster, or serve them as metrics
     ///
@@ -222,7 +220,7 @@ pub enum Command {
     ///
     /// Brokers are selected by the ids that `kr broker list` shows. Run `kr broker can-stop` before a
     /// restart. For the nodes of the metadata quorum, use `kr controller`.
-    #[command(subcommand, aliases = ["brokers", "b"])]
+    #[command(subcommand, alias = "brokers")]
     Broker(broker::BrokerCommand),
     /// List controllers and unregister lost ones
     ///
@@ -237,13 +235,6 @@ pub enum Command {
     /// `kr feature list`.
     #[command(subcommand)]
     Quorum(quorum::QuorumCommand),
-    /// Get and set configs of topics, brokers, groups and client metrics
-    ///
-    /// Resources are written as TYPE/NAME, such as topic/orders or broker/1. `kr topic config`,
-    /// `kr broker config` and `kr group config` do the same for one type each.
-    #[command(subcommand, alias = "configs")]
-    #[command(hide = true)]
-    Config(config::ConfigCommand),
     /// Move partitions between brokers
     ///
     /// Write a plan with `kr reassign plan`, execute it with `kr reassign run`, and follow it with
@@ -267,7 +258,7 @@ pub enum Command {
     ///
     /// Consumers with read_committed cannot read past an open transaction. `kr txn hung` finds those that
     /// no coordinator will end. `kr txn terminate` aborts one that its coordinator still knows.
-    #[command(subcommand, aliases = ["tx", "transaction", "transactions"])]
+    #[command(subcommand, aliases = ["transaction", "transactions"])]
     Txn(txn::TxnCommand),
     /// List, upgrade and downgrade features such as metadata.version
     ///
@@ -294,13 +285,13 @@ pub enum Command {
     /// An ACL allows or denies a principal an operation on a resource, and a denial takes precedence. The
     /// cluster needs an authorizer. Test access with `kr acl can`, or let `kr dev acls` find the ACLs that
     /// an application needs.
-    #[command(subcommand, aliases = ["acls", "a"])]
+    #[command(subcommand, alias = "acls")]
     Acl(acl::AclCommand),
     /// Manage users with SCRAM credentials
     ///
     /// Users who authenticate with certificates, PLAIN or OAuth are not managed here. Credentials only let a user
     /// authenticate; grant access with `kr acl add`.
-    #[command(subcommand, aliases = ["users", "u"])]
+    #[command(subcommand, alias = "users")]
     User(user::UserCommand),
     /// Create, list, renew and expire delegation tokens
     ///
@@ -313,7 +304,7 @@ pub enum Command {
     /// Quotas limit the throughput and requests of users and client ids, and the connection rate of IP
     /// addresses. Each broker enforces them separately. `kr quota effective` shows which ones apply to a
     /// client.
-    #[command(subcommand, aliases = ["quotas", "q"])]
+    #[command(subcommand, alias = "quotas")]
     Quota(quota::QuotaCommand),
     /// Print the topics, ACLs, quotas and users as a cluster file
     ///
@@ -380,11 +371,10 @@ pub enum TopicOrRecordsCommand {
 pub enum OffsetCommand {
     /// List the offsets of topics, or the committed offsets of groups
     ///
-    /// Shows the start and the end of each partition, or the offset at the position in --at. For a group,
-    /// shows the committed offsets with their lag, as `kr group lag --per-partition` does. A name stands for
-    /// a group if no topic has it, or with --group. Without a name, all topics are listed.
+    /// Shows the start and the end of each partition, or the offset at the position in --at. With --group,
+    /// shows the committed offsets with their lag, as `kr group lag --per-partition` does. Without a name, all
+    /// topics are listed.
     #[command(aliases = ["ls", "get"], after_help = OFFSET_LIST_EXAMPLES)]
-    #[command(mut_arg("names", |names| names.add(Names::AnyOf(&[Names::TOPICS, Names::GROUPS]))))]
     List {
         #[command(flatten)]
         of_topics: topic::offsets::OffsetsArgs,
@@ -402,19 +392,13 @@ Examples:
   kr offset list orders
   kr offset list orders --at earliest,latest -p 0-2
   kr offset list orders --at -1h -o json
-  kr offset list billing
+  kr offset list --group billing
   kr offset list orders --group billing";
 
 async fn run_offset(command: OffsetCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
         OffsetCommand::List { of_topics, groups } if groups.is_empty() => {
-            let topics = of_topics.find_topics(context).await?;
-            if !of_topics.has_topic_options()
-                && let Some(groups) = group::select::named_instead(&topics, context).await?
-            {
-                return group::lag::of_partitions(groups, &TopicSelection::default(), context).await;
-            }
-            topic::offsets::show(&of_topics, topics, context).await
+            topic::offsets::run(&of_topics, context).await
         }
         OffsetCommand::List { of_topics, groups } => {
             group::lag::of_partitions(groups, &of_topics.topics, context).await
@@ -512,7 +496,6 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Group(command) => Box::pin(group::run(command, context)).await,
         Command::Offset(command) => Box::pin(run_offset(command, context)).await,
         Command::Broker(command) => Box::pin(broker::run(command, context)).await,
-        Command::Config(command) => Box::pin(config::run(command, context)).await,
         Command::ClientMetrics(command) => Box::pin(client_metrics::run(command, context)).await,
         Command::Controller(command) => Box::pin(controller::run(command, context)).await,
         Command::Feature(command) => Box::pin(feature::run(command, context)).await,

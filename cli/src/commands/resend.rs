@@ -159,7 +159,7 @@ impl Item for ResendRow {
                 row.groups.iter().map(String::as_str).chain((!row.knows_all_groups).then_some("unknown")),
             )
         }),
-        ("OUTCOME|RESULT", |row| Cell::done(if row.topic.is_some() { "sent" } else { "skipped" })),
+        ("OUTCOME", |row| Cell::done(if row.topic.is_some() { "sent" } else { "skipped" })),
     ];
     const IF_EMPTY: &str = "no records to send";
 }

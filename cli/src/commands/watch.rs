@@ -119,7 +119,6 @@ enum KindArg {
     /// Broker registrations
     Broker,
     /// Changes of the active controller
-    #[value(alias = "ctrl")]
     Controller,
     /// Changes of the quorum's voters
     Voters,

@@ -13,21 +13,14 @@ pub(super) struct Request {
     line: String,
     /// End of the line, which Bash replaces by a candidate.
     replaced: String,
-    /// Separator of the candidates.
-    separator: String,
 }
 
 impl Request {
-    /// Reads the request from the arguments and the environment. Installed scripts of release 0.1 pass no line, but all
-    /// words, the index of the current one and a separator.
+    /// Reads the request from the arguments and the environment.
     pub(super) fn of(mut words: Vec<String>, environment: &Environment) -> Self {
-        if let Some(index) = environment.var("_CLAP_COMPLETE_INDEX").and_then(|at| at.parse::<usize>().ok()) {
-            words.truncate(index.saturating_add(1));
-        }
         Self {
-            line: environment.var(LINE).map_or_else(|| join_split_words(&words), str::to_owned),
+            line: environment.var(LINE).unwrap_or_default().to_owned(),
             replaced: words.pop().unwrap_or_default(),
-            separator: environment.var("_CLAP_IFS").unwrap_or("\n").to_owned(),
         }
     }
 
@@ -56,7 +49,7 @@ impl Request {
                 }),
             }
         };
-        candidates.filter_map(insertion).collect::<Vec<_>>().join(&self.separator)
+        candidates.filter_map(insertion).collect::<Vec<_>>().join("\n")
     }
 }
 
@@ -64,21 +57,6 @@ impl Request {
 fn with_backslashes(text: &str) -> String {
     let is_special = |c: char| c.is_ascii() && !c.is_ascii_alphanumeric() && !"._-/:,@=+%".contains(c);
     text.chars().flat_map(|c| is_special(c).then_some('\\').into_iter().chain([c])).collect()
-}
-
-/// Restores a line from words that Bash has also split within `host:9092` and `key=value`.
-fn join_split_words(words: &[String]) -> String {
-    let mut line = String::new();
-    let mut follows_separator = true;
-    for word in words {
-        let is_separator = word == ":" || word == "=";
-        if !is_separator && !follows_separator {
-            line.push(' ');
-        }
-        line.push_str(word);
-        follows_separator = is_separator;
-    }
-    line
 }
 
 #[cfg(test)]
@@ -98,14 +76,8 @@ mod tests {
             ("kr ", "", "~/a", r"\~/a"),
             ("kr ~/", "~/", "~/a b", r"~/a\ b"),
         ] {
-            let request = Request { line: line.into(), replaced: replaced.into(), separator: "\n".into() };
+            let request = Request { line: line.into(), replaced: replaced.into() };
             assert_eq!(request.response([candidate].into_iter()), inserted, "{line}");
         }
-    }
-
-    #[test]
-    fn words_split_by_bash_are_joined() {
-        let words = ["kr", "-b", "a", ":", "1", "-X", "k", "=", "v", ""].map(str::to_owned);
-        assert_eq!(join_split_words(&words), "kr -b a:1 -X k=v ");
     }
 }

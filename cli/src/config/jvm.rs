@@ -73,7 +73,7 @@ fn names_identity(sasl: &SaslOptions) -> bool {
 /// Uses the section `KafkaClient` if its login module is the one for the mechanism.
 fn apply_jaas_file(options: &mut Options, file: &Path, environment: &Environment) -> Result<(), String> {
     let file = file.to_str().map_or(file, |name| Path::new(kerberos::without_file_scheme(name)));
-    let text = kr_text::file::read_or_latin1(file).map_err(|error| error.to_string())?;
+    let text = kr_text::file::read_settings(file).map_err(|error| error.to_string())?;
     let Some(section) = jaas::section(&text, "KafkaClient") else { return Ok(()) };
     let jaas::JaasEntry { module, options: mut login } = jaas::parse(&section)?;
     let is_suitable = match options.security.sasl().mechanism.as_deref().unwrap_or(kerberos::MECHANISM) {

@@ -78,7 +78,6 @@ pub use safety::Safety;
 pub use secrets::SecretResolver;
 pub use servers::split;
 pub(crate) use servers::{are_among, is_local};
-pub(crate) use sources::reads_pipe;
 pub use store::{Color, ContextEntry, Store};
 
 /// Default address of a development cluster.
@@ -417,7 +416,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let text = "\u{feff}bootstrap.servers=named:1\r\nclient.id=ops\r\n";
         let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for bytes in [text.as_bytes(), &utf16, b"bootstrap.servers=named:1\nclient.id=K\xe4se\n"] {
+        for bytes in [text.as_bytes(), &utf16, b"bootstrap.servers=named:1\n# K\xe4se\n"] {
             let file = dir.path().join("client.properties");
             std::fs::write(&file, bytes).unwrap();
             let flags = GlobalArgs { command_config: Some(file), ..GlobalArgs::default() };

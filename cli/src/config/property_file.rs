@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use kr_ops::error::Kind;
-use kr_text::file::{self, NotText};
+use kr_text::file;
 use kr_text::properties;
 
 use crate::error::CliError;
@@ -69,10 +69,7 @@ impl Syntax {
 
 /// Reads the text of a properties file.
 pub fn read(path: &Path) -> Result<String, CliError> {
-    let text = file::read_at_most(path, MAX_BYTES).and_then(|bytes| {
-        let text = file::decode_settings(bytes)?;
-        if text.contains('\0') { Err(NotText::Binary.into()) } else { Ok(text) }
-    });
+    let text = file::read_at_most(path, MAX_BYTES).and_then(|bytes| Ok(file::decode_settings(bytes)?));
     text.map_err(|error| {
         CliError::new(Kind::Config, format!("cannot read {}", path.display())).caused_by(error)
     })
@@ -125,10 +122,10 @@ fn parse_plain_lines(text: &str) -> Vec<(String, String)> {
     lines.map(pair).collect()
 }
 
-/// Reads a file with secrets. If it is a properties file, it may have Java's encoding.
+/// Reads a file with secrets.
 pub fn read_secret_file(path: &Path, is_properties: bool) -> Result<String, String> {
     let bytes = file::read_at_most(path, SECRET_MAX_BYTES).map_err(|error| error.to_string())?;
-    let decode = if is_properties { file::decode_or_latin1 } else { file::decode };
+    let decode = if is_properties { file::decode_settings } else { file::decode };
     decode(bytes).map_err(|error| error.to_string())
 }
 

@@ -10,7 +10,6 @@ use kr_text::causes::with_causes;
 use super::project::{self, IgnoredProject};
 use super::store::{self, Store};
 use super::{dev_context, property_file};
-use crate::args::GlobalArgs;
 use crate::error::CliError;
 use crate::process::environment::Environment;
 
@@ -110,10 +109,4 @@ impl Sources {
 /// Returns true for a file that exists, but may have no content when it is read again.
 fn is_pipe(file: &Path) -> bool {
     file.exists() && !file.is_file()
-}
-
-/// Returns true if loading the configuration would use up a pipe.
-pub(crate) fn reads_pipe(global: &GlobalArgs, environment: &Environment) -> bool {
-    let file = store::path(global.config.as_deref(), environment);
-    file.iter().chain(&global.command_config).any(|file| is_pipe(file))
 }

@@ -1,4 +1,4 @@
-//! Exit code of `kr doctor`, `kr explain`, `kr group explain` and `kr pulse`, and the last line that explains a failure.
+//! Exit code of `kr doctor`, `kr explain` and `kr pulse`, and the last line that explains a failure.
 //!
 //! Each command has its own default condition. With `--fail-on alarm`, all have the same.
 

@@ -48,6 +48,19 @@ impl Context {
         Ok(Exit::of(report))
     }
 
+    /// Like [`Context::show_answer`], but adds the field `summary` to the document.
+    pub(crate) fn show_answer_with_summary<T: Item>(
+        &mut self,
+        report: &Report<T>,
+        answer: &Answer,
+        summary: &impl serde::Serialize,
+    ) -> Result<Exit, CliError> {
+        let answer = self.wants_answer().then_some(answer);
+        let summary = serde_json::to_value(summary).map_err(CliError::json)?;
+        self.show_contents(AnyReport { answer, summary: Some(&summary), ..AnyReport::of(report) }, None)?;
+        Ok(Exit::of(report))
+    }
+
     /// Like [`Context::show`], but adds the field `summary` to the document.
     pub(crate) fn show_with_summary<T: Item>(
         &mut self,

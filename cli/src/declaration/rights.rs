@@ -56,7 +56,6 @@ impl CommandRight {
 
 const MOVES: &str = "reassign run|topic set-rf";
 const RESETS: &str = "group reset|offset reset";
-const CONFIG_EDITS: &str = "config set|config unset|config append|config subtract";
 
 /// Rights of all commands.
 pub const RIGHTS: &[CommandRight] = &[
@@ -79,7 +78,7 @@ pub const RIGHTS: &[CommandRight] = &[
     needs("topic create", Topic, &[Describe, DescribeConfigs]).named_by("like"),
     needs("topic delete|topic trim|group internal-topics delete", Topic, &[Delete]),
     needs("topic add-partitions", Topic, &[Alter]),
-    needs("topic producers|txn producers|txn hung|txn abort", Topic, &[Read]),
+    needs("topic producers|txn hung|txn abort", Topic, &[Read]),
     needs("topic describe", Topic, &[Describe, DescribeConfigs])
         .when(&[("sections", Given::Value("configs"))]),
     needs("topic describe", Topic, &[Read]).when(&[("sections", Given::Value("producers"))]),
@@ -90,8 +89,8 @@ pub const RIGHTS: &[CommandRight] = &[
     needs("group create", Group, &[Read]).named_by("name"),
     needs("group clone", Group, &[Read]).named_by("to"),
     needs("offset import|group member remove", Group, &[Read]),
-    needs("group delete|offset delete|group offsets delete", Group, &[Delete]),
-    needs("group create|group clone|offset import|offset delete|group offsets delete", Topic, &[Read]),
+    needs("group delete|offset delete", Group, &[Delete]),
+    needs("group create|group clone|offset import|offset delete", Topic, &[Read]),
     // Configs
     needs("topic config", Topic, &[Describe, DescribeConfigs]),
     needs(
@@ -107,9 +106,6 @@ pub const RIGHTS: &[CommandRight] = &[
     needs("broker logger set|broker logger reset|quota set|quota unset", Cluster, &[AlterConfigs]),
     needs("client-metrics set|client-metrics delete|throttle clear", Cluster, &[AlterConfigs]),
     needs("group config set|group config unset", Group, &[AlterConfigs]),
-    needs(CONFIG_EDITS, Topic, &[AlterConfigs]),
-    needs(CONFIG_EDITS, Group, &[AlterConfigs]),
-    needs(CONFIG_EDITS, Cluster, &[AlterConfigs]),
     // Cluster
     needs("acl add|acl remove|user set|user delete|quorum add|quorum remove", Cluster, &[Alter]),
     needs(

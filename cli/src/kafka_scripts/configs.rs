@@ -57,10 +57,8 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     }
 
     let (description, entity) = match &name {
-        EntityName::Named(name) => (format!("config for {kind} {name}"), format!("{kind}/{name}")),
-        EntityName::Default => {
-            (format!("default config for {kind}s in the cluster"), format!("{kind}/default"))
-        }
+        EntityName::Named(name) => (format!("config for {kind} {name}"), ["--", name]),
+        EntityName::Default => (format!("default config for {kind}s in the cluster"), ["--default", "--"]),
         EntityName::All => return Err(options.missing("--entity-name").into()),
     };
 
@@ -68,7 +66,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         users::alter(call, kind, &name, &edits).await?;
     } else {
         call.connect().await?;
-        edits.apply(call, "config", &["--", &entity]).await?;
+        edits.apply(call, &[kind, "config"], &entity).await?;
     }
     call.print_success(&format!("Completed updating {description}."))
 }
@@ -146,7 +144,7 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
     Ok(())
 }
 
-/// Asks the cluster directly, because `kr config get` does not show synonyms.
+/// Asks the cluster directly, because `kr topic config get` does not show synonyms.
 async fn entries(call: &mut Call, target: &ConfigTarget) -> Result<Vec<ConfigEntry>, CliError> {
     let detail = ConfigDetail { synonyms: true, ..ConfigDetail::default() };
     let mut described =

@@ -36,7 +36,7 @@ use crate::config::Config;
 use crate::context::Context;
 use crate::context::program::Program;
 use crate::error::{self, CliError, Exit};
-use crate::parse::guess::{Guess, Surroundings, is_only_run};
+use crate::parse::guess::{Guess, is_only_run};
 use crate::process::environment::Environment;
 use crate::process::io::Io;
 
@@ -159,10 +159,7 @@ impl Invocation<'_> {
         let has_password =
             typed.iter().any(|word| word.split('=').any(is_secret_name) || has_secret_url(word));
         if !has_password && let Some(at) = error.hints.iter().position(|hint| *hint == self.hint()) {
-            // These decide only about lines of other tools.
-            let surroundings =
-                Surroundings { environment: &Environment::default(), stdin_is_terminal: false };
-            let guess = Guess::of(&crate::parse::tree::full(), &typed, surroundings);
+            let guess = Guess::of(&crate::parse::tree::full(), &typed);
             if error.hints.len() > 1 {
                 // The other hint names the equivalent.
                 error.hints.splice(at..=at, guess.hints());

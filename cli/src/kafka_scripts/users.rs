@@ -40,7 +40,7 @@ impl ConfigEdits {
     pub(super) async fn apply(
         &self,
         call: &mut Call,
-        noun: &str,
+        noun: &[&str],
         entity: &[&str],
     ) -> Result<(), ScriptError> {
         let added: Vec<String> = self.added.iter().map(|(key, value)| format!("{key}={value}")).collect();
@@ -49,7 +49,7 @@ impl ConfigEdits {
         call.require_one_command(commands.len(), "use --add-config and --delete-config in separate calls")?;
 
         for (verb, entries) in commands {
-            call.change(&[&[noun, verb], entity, &words(entries)].concat()).await?;
+            call.change(&[noun, &[verb], entity, &words(entries)].concat()).await?;
         }
         Ok(())
     }
@@ -96,7 +96,7 @@ pub(super) async fn alter(
         _ => format!("--{kind}-default"),
     };
     call.connect().await?;
-    edits.apply(call, "quota", &[&entity, "--"]).await
+    edits.apply(call, &["quota"], &[&entity, "--"]).await
 }
 
 /// Sets and deletes the SCRAM credentials of a user. In a broker's container whose cluster does not run yet, stores new

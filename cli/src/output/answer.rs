@@ -6,7 +6,7 @@
 
 pub(crate) use kr_text::sentence::sentence;
 
-use super::{Page, TextStyle};
+use super::{Page, Table, TextStyle};
 
 /// Columns for the name of a field in a block.
 const FIELD_WIDTH: usize = 10;
@@ -20,6 +20,8 @@ pub(crate) struct Answer {
     pub(crate) facts: Vec<(&'static str, String)>,
     /// Findings, worst first.
     pub(crate) blocks: Vec<Block>,
+    /// Measurements behind the findings.
+    pub(crate) tables: Vec<Table>,
     /// Sentences about what was left out or assumed.
     pub(crate) remarks: Vec<String>,
     /// Subjects that were not checked, each with the option that adds it.
@@ -76,6 +78,10 @@ impl Answer {
         for block in &self.blocks {
             page.gap();
             block.write(&block.lines, indent, page);
+        }
+        for table in &self.tables {
+            page.gap();
+            page.table(table);
         }
 
         if !self.remarks.is_empty() || !self.not_checked.is_empty() || self.next.is_some() {

@@ -100,7 +100,7 @@ fn select(page: &mut Page, names: &[String], fields: &ItemFields) -> Result<(), 
         PagePart::Table(table) => {
             let columns: Vec<usize> = names.iter().filter_map(|name| table.column(name)).collect();
             table.select(&columns);
-            table.restore_headings(names);
+            table.name_as_selected(names);
             !columns.is_empty()
         }
     });
@@ -136,7 +136,7 @@ fn extend(table: &mut Table, names: &[String], fields: &ItemFields) {
         })
         .collect();
     table.select(&columns);
-    table.restore_headings(names);
+    table.name_as_selected(names);
 }
 
 /// Adds the fields of the items that a list does not show, except nested ones and those that have no value in any item.

@@ -6,7 +6,7 @@
 //!     ("PARTITIONS", |row| Cell::number(row.partitions)),
 //! ];
 //! ```
-//! One thing has the same heading in all tables. The name after `|` is that of an earlier release, or that of the field
+//! One thing has the same heading in all tables. The name after `|` is that of the field
 //! that the column shows. `--columns` and `--sort-by` accept it, and `-o wide` does not add such a field again.
 
 use super::{Cell, Table};
@@ -20,7 +20,7 @@ pub type Columns<T> = &'static [Column<'static, T>];
 impl Table {
     /// Creates a table with one row for each item.
     pub fn of_items<'a, T: 'a>(items: impl IntoIterator<Item = &'a T>, columns: &[Column<'_, T>]) -> Self {
-        let mut table = Self::with_former_headings(columns.iter().map(|(heading, _)| *heading));
+        let mut table = Self::with_fields(columns.iter().map(|(heading, _)| *heading));
         for item in items {
             table.push(columns.iter().map(|(_, cell)| cell(item)).collect());
         }

@@ -12,7 +12,7 @@ pub(crate) fn severity_parser() -> impl TypedValueParser<Value = Severity> {
         .try_map(|text| Severity::parse(&text).ok_or("unknown severity"))
 }
 
-/// Returns the severities as values of an option. Help shows one spelling of each.
+/// Returns the severities as values of an option.
 pub(crate) fn severity_values() -> Vec<PossibleValue> {
     let value = |severity: Severity| {
         let help = match severity {
@@ -21,7 +21,7 @@ pub(crate) fn severity_values() -> Vec<PossibleValue> {
             Severity::Error => "Causes problems, or very likely will",
             Severity::Blocker => "Makes a migration fail or loses metadata",
         };
-        PossibleValue::new(severity.short_name()).aliases(&severity.spellings()[1..]).help(help)
+        PossibleValue::new(severity.short_name()).help(help)
     };
     Severity::ALL.map(value).into()
 }
@@ -32,15 +32,12 @@ pub(crate) struct FailOnWarningArgs {
     /// Exit with code 3 if a finding has at least this severity; all findings are warnings
     #[arg(long, value_name = "SEVERITY", value_parser = severity_parser(), default_value = "error")]
     fail_on: Severity,
-    /// Older form of --fail-on warning
-    #[arg(long, alias = "check", hide = true, conflicts_with = "fail_on")]
-    fail: bool,
 }
 
 impl FailOnWarningArgs {
     /// Returns true if a warning fails the command.
     pub(crate) fn fails_on_warning(&self) -> bool {
-        self.fail || self.fail_on <= Severity::Warning
+        self.fail_on <= Severity::Warning
     }
 }
 

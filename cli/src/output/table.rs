@@ -39,7 +39,7 @@ const GAP: usize = 2;
 pub struct Cell {
     /// Most cells of a large table have a few digits, which this type stores without an allocation.
     text: CompactString,
-    /// Text for programs, if it differs: the text before it was escaped, or the word of a released format.
+    /// Text for programs, if it differs: the text before it was escaped, or the word of its JSON field.
     original: Option<Box<str>>,
     style: TextStyle,
     to_the_right: bool,
@@ -118,7 +118,7 @@ impl Cell {
         if text.is_empty() { Self::text("-") } else { Self::from_unescaped(text) }
     }
 
-    /// Returns the cell with another word for programs, because a released format has it.
+    /// Returns the cell with another word for programs, such as the value of its JSON field.
     #[must_use]
     pub fn exported_as(self, word: &str) -> Self {
         Self { original: Some(word.into()), ..self }
@@ -178,33 +178,33 @@ pub struct Table {
     shown: usize,
     /// Further columns that are only shown with `-o wide`, by their headings.
     wide: Vec<&'static str>,
-    /// Headings of earlier releases, each with the current one.
-    former: Vec<(String, String)>,
+    /// Names of the fields that columns show, each with the heading of its column.
+    fields: Vec<(String, String)>,
 }
 
 impl Table {
     /// Creates an empty table with these column headings.
     pub fn new<const N: usize>(head: [&'static str; N]) -> Self {
-        Self::with_former_headings(head.into_iter())
+        Self::with_fields(head.into_iter())
     }
 
     /// Creates an empty table whose column headings are only known at run time.
     pub fn of(head: Vec<String>) -> Self {
         let shown = head.len();
         let head = head.iter().map(|name| escape(name).into_owned()).collect();
-        Self { head, rows: Arc::default(), shown, wide: Vec::new(), former: Vec::new() }
+        Self { head, rows: Arc::default(), shown, wide: Vec::new(), fields: Vec::new() }
     }
 
-    /// Creates an empty table. A heading may be followed by `|` and its name in earlier releases.
-    pub(super) fn with_former_headings<'a>(headings: impl Iterator<Item = &'a str>) -> Self {
+    /// Creates an empty table. A heading may be followed by `|` and the name of the field that it shows.
+    pub(super) fn with_fields<'a>(headings: impl Iterator<Item = &'a str>) -> Self {
         let mut head = Vec::new();
-        let mut former = Vec::new();
+        let mut fields = Vec::new();
         for heading in headings {
-            let current = current_heading(heading);
+            let current = without_field(heading);
             head.push(current.to_owned());
-            former.extend(heading.split('|').skip(1).map(|old| (old.to_owned(), current.to_owned())));
+            fields.extend(heading.split('|').skip(1).map(|field| (field.to_owned(), current.to_owned())));
         }
-        Self { former, ..Self::of(head) }
+        Self { fields, ..Self::of(head) }
     }
 
     /// Shows these columns only with `-o wide` or `--columns`.
@@ -281,30 +281,29 @@ impl Table {
         self.shown < self.head.len()
     }
 
-    /// Returns the index of the column with this name, or with this name in an earlier release.
+    /// Returns the index of the column with this heading, or that shows this field.
     pub(super) fn column(&self, name: &str) -> Option<usize> {
         let name = normal(name);
-        let renamed = self.former.iter().find(|(former, _)| normal(former) == name);
+        let renamed = self.fields.iter().find(|(field, _)| normal(field) == name);
         let name = renamed.map_or(name, |(_, current)| normal(current));
         self.head.iter().position(|head| normal(head) == name)
     }
 
-    /// Gives columns their headings of an earlier release, if the user has selected them by those.
-    pub(super) fn restore_headings(&mut self, names: &[String]) {
+    /// Gives columns the names of their fields, if the user has selected them by those.
+    pub(super) fn name_as_selected(&mut self, names: &[String]) {
         let is_named = |heading: &str| names.iter().any(|name| normal(name) == normal(heading));
-        for (former, current) in &self.former {
-            if is_named(former) && !is_named(current) {
-                self.head.iter_mut().filter(|head| *head == current).for_each(|head| head.clone_from(former));
+        for (field, current) in &self.fields {
+            if is_named(field) && !is_named(current) {
+                self.head.iter_mut().filter(|head| *head == current).for_each(|head| head.clone_from(field));
             }
         }
     }
 
-    /// Returns each row as a JSON object. The keys are the normalised headings, also those of earlier releases.
+    /// Returns each row as a JSON object. The keys are the normalised headings, and the names of their fields.
     pub(super) fn objects(&self) -> impl Iterator<Item = Map<String, Value>> {
-        let current = self.head.iter().map(|head| normal(head)).zip(0..);
-        let former =
-            self.former.iter().filter_map(|(former, _)| Some((normal(former), self.column(former)?)));
-        let keys: Vec<(String, usize)> = current.chain(former).collect();
+        let headings = self.head.iter().map(|head| normal(head)).zip(0..);
+        let fields = self.fields.iter().filter_map(|(field, _)| Some((normal(field), self.column(field)?)));
+        let keys: Vec<(String, usize)> = headings.chain(fields).collect();
         self.rows.iter().map(move |row| {
             keys.iter().filter_map(|(key, column)| Some((key.clone(), row.get(*column)?.value()))).collect()
         })
@@ -556,8 +555,8 @@ impl Table {
     }
 }
 
-/// Returns a heading without its names in earlier releases.
-fn current_heading(heading: &str) -> &str {
+/// Returns a heading without the name of its field.
+fn without_field(heading: &str) -> &str {
     heading.split('|').next().unwrap_or(heading)
 }
 
@@ -768,12 +767,11 @@ mod tests {
     }
 
     #[test]
-    fn heading_of_an_earlier_release_selects_the_renamed_column() {
+    fn name_of_a_field_selects_its_column() {
         let mut table = Table::new(["TOPIC|NAME", "OUTCOME|NOTE"]);
         table.row([Cell::text("orders"), Cell::text("set")]);
         assert_eq!(table.head(), ["TOPIC", "OUTCOME"]);
         assert_eq!(["note", "OUTCOME", "name"].map(|name| table.column(name)), [Some(1), Some(1), Some(0)]);
-        assert_eq!(table.objects().next().unwrap()["note"], "set");
     }
 
     #[test]

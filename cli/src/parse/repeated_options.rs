@@ -7,7 +7,6 @@ use std::path::PathBuf;
 use clap::{ArgMatches, Args as _, Command, FromArgMatches as _};
 use kr_os::path::canonical;
 
-use super::tree::OTHER_NAMES;
 use crate::args::{self, GlobalArgs};
 use crate::config::are_among;
 use crate::error::CliError;
@@ -80,8 +79,6 @@ fn leading_options(args: &[OsString], depth: usize) -> Vec<GlobalArgs> {
     let mut words = args.to_vec();
     for _ in 0..depth {
         let parser = GlobalArgs::augment_args(Command::new("kr")).allow_external_subcommands(true);
-        let parser = parser.mut_arg("context", |arg| arg.aliases(OTHER_NAMES));
-        // This fails only for an option of the noun itself, as in `kr undo --yes apply`.
         let Ok(matches) = parser.try_get_matches_from(&words) else { break };
         let Some((word, rest)) = matches.subcommand() else { break };
         found.extend(GlobalArgs::from_arg_matches(&matches));

@@ -7,7 +7,6 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
 
 use crate::args::GlobalArgs;
-use crate::commands::acl::AclCommand;
 use crate::commands::connect::ConnectCommand;
 use crate::commands::{self, Cli, dev};
 use crate::output::options::{ViewArgs, with_metrics};
@@ -90,14 +89,9 @@ fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Parsed {
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?;
 
     // Clap does not report which alias was typed.
-    let typed =
-        || -> Vec<String> { words[1..].iter().map(|word| word.to_string_lossy().into_owned()).collect() };
-    match &mut cli.command {
-        commands::Command::Acl(AclCommand::Add(args)) => args.rules.note_host_aliases(&typed()),
-        commands::Command::Connect(ConnectCommand::Apply(args)) => {
-            args.is_create = SplitLine::of(tree, &typed()).typed_name == "create";
-        }
-        _ => {}
+    if let commands::Command::Connect(ConnectCommand::Apply(args)) = &mut cli.command {
+        let typed: Vec<String> = words[1..].iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        args.is_create = SplitLine::of(tree, &typed).typed_name == "create";
     }
     Ok((cli, matches))
 }
@@ -142,7 +136,6 @@ fn for_line(root: Command, words: &[OsString]) -> Command {
         let mut names = std::iter::once(command.get_name()).chain(command.get_all_aliases());
         names.any(|name| words.iter().any(|word| word == name))
     };
-    let root = with_other_names_of_context(root, is_named);
     let globals = global_options(&root);
     root.mut_subcommands(|inner| {
         if !is_named(&inner) {
@@ -155,7 +148,7 @@ fn for_line(root: Command, words: &[OsString]) -> Command {
 
 /// Returns the tree with all commands and their common options.
 pub fn full() -> Command {
-    let root = with_other_names_of_context(Cli::command(), |_| true);
+    let root = Cli::command();
     let globals = global_options(&root);
     finish(root, &mut Vec::new(), &globals)
 }
@@ -176,27 +169,6 @@ fn hide_unused_options(command: Command, path: &str, globals: &[Arg]) -> Command
             command.arg(global.clone().hide(true))
         }
     })
-}
-
-/// Other names of `--context`, as used by rpk, kcl and kaf. They are accepted if the command has no option with that
-/// name.
-pub(super) const OTHER_NAMES: [&str; 2] = ["profile", "cluster"];
-
-fn with_other_names_of_context(root: Command, is_needed: impl Fn(&Command) -> bool) -> Command {
-    let context = root.get_arguments().find(|arg| arg.get_id() == "context").cloned();
-    let Some(context) = context else { return root };
-    let root = root.mut_arg("context", |arg| arg.aliases(OTHER_NAMES));
-    root.mut_subcommands(|inner| if is_needed(&inner) { keep_own_names(inner, &context) } else { inner })
-}
-
-/// Makes sure that the other names of `--context` do not conflict with options of the command: a command with such an
-/// option gets its own `--context` without that name.
-fn keep_own_names(command: Command, context: &Arg) -> Command {
-    let is_own =
-        |name: &&str| command.get_arguments().flat_map(vocabulary::long_names).any(|own| own == *name);
-    let (own, free): (Vec<&str>, Vec<&str>) = OTHER_NAMES.into_iter().partition(is_own);
-    let command = if own.is_empty() { command } else { command.arg(context.clone().aliases(free)) };
-    command.mut_subcommands(|inner| keep_own_names(inner, context))
 }
 
 /// Command that runs without a further verb.
@@ -227,7 +199,7 @@ pub fn leaves(root: &Command) -> Vec<Leaf<'_>> {
     found
 }
 
-/// Adds what commands have in common: output options, `--watch` and other spellings.
+/// Adds what commands have in common: output options, `--watch` and the spellings of `delete`.
 fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command {
     let command = command.mut_subcommands(|inner| {
         path.push(inner.get_name().to_owned());
@@ -236,7 +208,7 @@ fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command 
         finished
     });
     let command = if needs_verb(&command) { command } else { with_output_options(command, path) };
-    vocabulary::accept_other_spellings(hide_unused_options(command, &path.join(" "), globals))
+    vocabulary::accept_spellings_of_delete(hide_unused_options(command, &path.join(" "), globals))
 }
 
 /// Adds the output options if the command prints items, and `--watch` if it supports that.
@@ -265,30 +237,20 @@ mod tests {
     }
 
     #[test]
-    fn context_accepts_names_of_other_tools_unless_the_command_uses_them() {
-        let parse = |args: &[&str]| {
-            let matches =
-                full().try_get_matches_from([&["kr"], args].concat()).expect("the command line is valid");
-            Cli::from_arg_matches(&matches).expect("the command line is valid").global.context
-        };
-        for args in [
-            &["--profile", "prod", "topic", "list"][..],
-            &["topic", "list", "--cluster", "prod"],
-            &["dev", "up", "--profile", "real", "--context", "prod"],
-            &["dev", "up", "--profile", "real", "--cluster", "prod"],
-        ] {
-            assert_eq!(parse(args).as_deref(), Some("prod"), "{args:?}");
-        }
-        assert_eq!(parse(&["dev", "up", "--profile", "real"]), None);
-    }
-
-    #[test]
     fn partial_tree_reports_the_same_errors_as_the_full_tree() {
         let mut root = full();
         let paths: Vec<String> = leaves(&root).into_iter().map(|leaf| leaf.path).collect();
         let lines = sample("partial trees", 10, paths).into_iter().chain(
-            ["", "t list", "topics", "topik", "-c topic group list", "--context topic dev up", "group lst"]
-                .map(str::to_owned),
+            [
+                "",
+                "topics ls",
+                "topics",
+                "topik",
+                "-c topic group list",
+                "--context topic dev up",
+                "group lst",
+            ]
+            .map(str::to_owned),
         );
         for line in lines {
             for more in ["--help", "-h", "--no-such-option", "--version", "-V"] {
@@ -309,11 +271,11 @@ mod tests {
     fn partial_tree_parses_command_lines_like_the_full_tree() {
         for line in [
             "topic list -b h:1 --watch 2s -o json",
-            "t ls orders --prefix --profile prod",
+            "topics ls orders --prefix -c prod",
             "topics list -o json",
             "-c topic topics list --under-replicated",
             "topic config set orders retention.ms=1000 --yes -v",
-            "group reset topic --to +5 --topic orders:0 --cluster prod",
+            "group reset topic --to +5 --topic orders:0 --context prod",
             "consume topic -o -3 -n 1 --utc",
             "dev up --profile real --brokers 3",
             "apply cluster.yaml --prune --dry-run",
@@ -342,8 +304,6 @@ mod tests {
         assert_eq!(parsed("topics"), parsed("topic list"));
         assert_eq!(parsed("-b h:1 groups -o json"), parsed("-b h:1 group list -o json"));
         assert!(parsed("topic").is_err() && parsed("topics orders").is_err());
-        // None of the commands with this plural has a `list`.
-        assert!(parsed("configs").is_err());
     }
 
     #[test]

@@ -18,11 +18,6 @@ pub trait AnswerSource: Send {
     /// Asks a yes/no question. The default is no.
     fn agree(&mut self, question: &str) -> io::Result<bool>;
 
-    /// Asks a yes/no question for which Enter means yes.
-    fn accept(&mut self, question: &str) -> io::Result<bool> {
-        self.agree(question)
-    }
-
     /// Asks the user to type a name as confirmation. Returns true if the answer matches.
     fn confirm_name(&mut self, name: &str) -> io::Result<bool>;
 
@@ -75,20 +70,6 @@ impl AnswerSource for Terminal {
 
     fn agree(&mut self, question: &str) -> io::Result<bool> {
         Ok(self.ask(&format!("{question} [y/N]"))?.is_some_and(|answer| is_yes(&answer)))
-    }
-
-    fn accept(&mut self, question: &str) -> io::Result<bool> {
-        let Some(answer) = self.ask(&format!("{question} [Y/n]"))? else { return Ok(false) };
-        if !answer.is_empty() {
-            return Ok(is_yes(&answer));
-        }
-
-        // Nobody types on that quickly after Enter, but a paste can begin with a line end.
-        let is_pasted = discard_typed_input()?;
-        if is_pasted {
-            Term::stderr().write_line("note: ignored pasted text; nothing was run")?;
-        }
-        Ok(!is_pasted)
     }
 
     fn confirm_name(&mut self, name: &str) -> io::Result<bool> {

@@ -14,14 +14,32 @@ use crate::output::options::{HEADING as OUTPUT, ViewArgs};
 use crate::output::watch_option;
 use crate::syntax::split_line::SplitLine;
 
-/// Headings in the list of commands, each with its first command. [`crate::commands::Command`] defines the order.
-const TOP_HEADINGS: &[(&str, &str)] = &[
-    ("Everyday work", "dev"),
-    ("Records", "produce"),
-    ("Health", "tui"),
-    ("Operations", "cluster"),
-    ("Security", "acl"),
-    ("Cluster files, history and shell setup", "export"),
+/// Commands that the first help describes, in its order.
+const MAIN_COMMANDS: [&str; 14] = [
+    "dev",
+    "topic",
+    "partition",
+    "group",
+    "offset",
+    "tui",
+    "migrate",
+    "context",
+    "produce",
+    "consume",
+    "broker",
+    "doctor",
+    "explain",
+    "undo",
+];
+
+/// Commands that the first help only names, by subject.
+const MORE_COMMANDS: [(&str, &str); 6] = [
+    ("Records", "tail schema copy resend decode key perf"),
+    ("Health", "pulse watch wait"),
+    ("Cluster", "cluster reassign quorum controller feature logdir throttle txn connect"),
+    ("Clients", "acl user token quota client-metrics"),
+    ("Files", "export diff apply journal"),
+    ("Shell", "completion man"),
 ];
 
 /// Headings in the list of the verbs of `kr dev`.
@@ -92,10 +110,8 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
         }
         _ => opening.insert(0, about),
     }
-    let unlisted: &[&str] = if path == ["migrate"] { &VERBS_FOR_SCRIPTS } else { &[] };
-    if !unlisted.is_empty() {
-        closing.insert(0, format!("For scripts and Kubernetes: {}", unlisted.join(", ")));
-    }
+    let (unlisted, names) = only_named(&path);
+    closing.splice(0..0, names);
     closing.push(footer(command, if is_long { &[] } else { &rare }));
 
     // Of the global options, `-b` and `-c` are added to the copy of the command, unless it already has them.
@@ -108,6 +124,12 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
     let mut shown = with_shared_options_last(command.clone().args(globals))
         .mut_args(|arg| if is_hidden(&arg) { arg.hide(true) } else { compact(arg, is_long) })
         .mut_subcommands(|inner| if unlisted.contains(&inner.get_name()) { inner.hide(true) } else { inner })
+        .mut_subcommands(|inner| {
+            match MAIN_COMMANDS.iter().position(|name| is_root && *name == inner.get_name()) {
+                Some(position) => inner.display_order(position),
+                None => inner,
+            }
+        })
         .mut_args(|arg| if is_rare(&arg) { listed_last(arg) } else { arg })
         .bin_name(format!("kr {}", path.join(" ")).trim_end())
         .disable_help_flag(true)
@@ -118,6 +140,22 @@ pub fn page(root: &Command, words: &[String], columns: Option<u16>) -> String {
         .before_help(opening.join("\n\n"))
         .after_help(closing.join("\n\n").trim_start().to_owned());
     with_headings(&path.join(" "), shown.render_help().to_string().replace(NO_BREAK_SPACE, " "))
+}
+
+/// Returns the subcommands that a page does not describe, and the paragraph that names them.
+fn only_named(path: &[String]) -> (Vec<&'static str>, Option<String>) {
+    match path {
+        [] => {
+            let lines = MORE_COMMANDS.map(|(subject, names)| format!("\n  {subject:9}  {names}"));
+            let names = MORE_COMMANDS.iter().flat_map(|(_, names)| names.split(' '));
+            (names.collect(), Some(format!("More commands:{}", lines.concat())))
+        }
+        [noun] if noun == "migrate" => (
+            VERBS_FOR_SCRIPTS.into(),
+            Some(format!("For scripts and Kubernetes: {}", VERBS_FOR_SCRIPTS.join(", "))),
+        ),
+        _ => (Vec::new(), None),
+    }
 }
 
 /// Lists the [`EverydayOptions`] of a command, if it has some.
@@ -248,11 +286,7 @@ fn paragraphs(text: &str, is_long: bool) -> impl Iterator<Item = String> {
 /// Adds headings to a long list of commands. They are indented, so that all commands stay in the section `Commands:`,
 /// where scripts look for them.
 fn with_headings(path: &str, page: String) -> String {
-    let headings = match path {
-        "" => TOP_HEADINGS,
-        "dev" => DEV_HEADINGS,
-        _ => &[],
-    };
+    let headings = if path == "dev" { DEV_HEADINGS } else { &[] };
     headings.iter().fold(page, |page, (heading, first)| {
         page.replacen(&format!("\n  {first} "), &format!("\n {heading}\n  {first} "), 1)
     })

@@ -101,9 +101,9 @@ mod tests {
     #[test]
     fn value_of_an_option_is_not_a_command() {
         let root = crate::parse::tree::full();
-        for options in ["-c dev", "-vc dev", "-cdev", "--profile dev", "--context=dev -vv"] {
+        for options in ["-c dev", "-vc dev", "-cdev", "--context dev", "--context=dev -vv"] {
             let words: Vec<String> =
-                format!("{options} t -c list describe x").split(' ').map(Into::into).collect();
+                format!("{options} topics -c list describe x").split(' ').map(Into::into).collect();
             let SplitLine { leading, path, between, rest, .. } = SplitLine::of(&root, &words);
             let parts = [leading, path, between, rest].map(|words| words.join(" "));
             assert_eq!(parts, [options, "topic describe", "-c list", "x"]);

@@ -195,7 +195,7 @@ fn records_and_offsets_are_loaded_once() {
     for _ in 0..2 {
         user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--file", &folder]);
         assert_eq!(user.consume("orders"), [1, 2, 3, 4]);
-        assert!(user.done(&["group", "export", "billing", "-o", "csv"]).contains("billing,orders,0,2"));
+        assert!(user.done(&["offset", "export", "billing", "-o", "csv"]).contains("billing,orders,0,2"));
     }
     user.done(&["dev", "down"]);
     user.file("data/test.yml", &data.replace("offset: 2", "offset: 9"));
@@ -288,7 +288,7 @@ fn described_topics_can_be_created_again() {
     for listing in [&["topic", "describe", "orders", "old"][..], &["topic", "list", "--overrides"]] {
         let file = user.file("topics.yaml", &user.done(&[listing, &["-o", "yaml"]].concat()));
         user.done(&["topic", "delete", "orders", "old", "--yes"]);
-        user.done(&["topic", "create", "--from-file", &file]);
+        user.done(&["topic", "create", "--file", &file]);
         assert_eq!(user.done(&["export", "--section", "topics"]), before);
     }
 }

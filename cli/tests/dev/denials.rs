@@ -36,7 +36,7 @@ group peek billing
 group reset billing -t orders --to latest --yes
 group create fresh -t orders --to earliest
 group clone billing twin
-group offsets delete fresh -t orders --yes
+offset delete fresh -t orders --yes
 group delete twin --yes
 group config set billing consumer.session.timeout.ms=50000 --yes
 txn terminate import --yes
@@ -86,7 +86,7 @@ fn named_right(stderr: &str) -> String {
     let resource = match resource {
         "topic" => "-t *",
         "group" => "-g *",
-        "transactional id" => "--txn *",
+        "transactional id" => "--transactional-id *",
         "cluster" => "--cluster",
         _ => panic!("not a single right: {denial}"),
     };

@@ -83,7 +83,7 @@ fn group_whose_members_stand_still_is_in_the_first_line_of_every_command() {
 
     // Each command observes the group for seconds, so they run at once.
     let commands =
-        ["doctor", "pulse", "explain", "explain orders", "explain billing", "group explain billing"];
+        ["doctor", "pulse", "explain", "explain orders", "explain billing", "explain --group billing"];
     for child in commands
         .map(|line| user.command(&words(line)).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap())
     {

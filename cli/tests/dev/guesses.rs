@@ -1,6 +1,5 @@
-//! Runs the lines that `kr` offers or suggests for the commands of other tools,
-//! and checks their effect. `../data/hints.txt` has the
-//! examples, and explains their form.
+//! Runs the lines that `kr` suggests for wrong guesses, and checks their effect. `../data/hints.txt` has the examples, and
+//! explains their form.
 
 use std::io::{Read, Write};
 use std::path::Path;
@@ -49,24 +48,11 @@ fn at_terminal(user: &User, line: &str) -> Output {
     let mut stderr = Vec::new();
     for byte in std::io::BufReader::new(&pty).bytes().map_while(Result::ok) {
         stderr.push(byte);
-        if stderr.ends_with(b"[Y/n]") || stderr.ends_with(b"[y/N]") {
+        if stderr.ends_with(b"[y/N]") {
             (&pty).write_all(b"\r").unwrap();
         }
     }
     Output { stderr, ..waiting.join().unwrap() }
-}
-
-/// Accepts the offer for a guess, which must be the suggested line. Without an offer, it runs that line.
-fn run_translation(user: &User, typed: &str, suggested: &str, is_offered: bool) -> Result<Output, String> {
-    let output = at_terminal(user, &format!("kr {typed}"));
-    let said = text(&output.stderr);
-    match is_offered {
-        true if said.starts_with(&format!("In kr, that is:  {suggested}\r\n")) && output.status.success() => {
-            Ok(output)
-        }
-        false if said.starts_with("error: ") => run_successfully(user, suggested),
-        _ => Err(format!("at a terminal: {said}")),
-    }
 }
 
 fn expect_text(printed: &[u8], wanted: &str) -> Result<(), String> {
@@ -88,7 +74,7 @@ fn check(user: &User, example: &str) -> Result<(), String> {
         return run_successfully(user, command).map(drop);
     }
 
-    let (typed, expectation) = example.trim_start_matches("~ ").split_once(" => ").unwrap();
+    let (typed, expectation) = example.split_once(" => ").unwrap();
     let refusal = shell(user, &format!("kr {typed}"));
     let hints = text(&refusal.stderr);
     let suggested = hints.split_once("did you mean `").and_then(|(_, rest)| Some(rest.split_once('`')?.0));
@@ -99,7 +85,7 @@ fn check(user: &User, example: &str) -> Result<(), String> {
     match (suggested, expectation.strip_prefix("advice: ")) {
         (None, Some(advice)) => expect_text(hints.as_bytes(), advice),
         (Some(suggested), None) => {
-            let output = run_translation(user, typed, suggested, !example.starts_with('~'))?;
+            let output = run_successfully(user, suggested)?;
             let outcome = match expectation.split_once(" => ") {
                 Some((command, wanted)) => expect_text(&shell(user, command).stdout, wanted),
                 None => expect_text(&output.stdout, expectation),
@@ -133,28 +119,13 @@ fn suggested_lines_do_what_was_meant() {
 }
 
 #[test]
-fn enter_accepts_the_translation_but_confirms_no_loss() {
+fn guess_is_not_run_even_at_a_terminal() {
     let user = User::new();
-    user.done(&words("dev up -d -n 1 --port 0 --topic orders:1"));
-    run_successfully(&user, "kr produce orders && kr group create billing -t orders --to earliest").unwrap();
-
-    let guesses = [
-        "topic purge orders",
-        "delete topic orders",
-        "topics --delete --topic orders",
-        "group reset billing --to latest",
-        "dev reset",
-    ];
-    for typed in guesses {
-        let said = text(&at_terminal(&user, &format!("kr {typed}")).stderr);
-        assert!(said.contains("Run it? [Y/n]") && said.contains("not confirmed"), "{typed}: {said}");
+    for typed in ["topic purge orders", "rpk topic delete orders", "kcat -C -t orders"] {
+        let output = at_terminal(&user, &format!("kr {typed}"));
+        let said = text(&output.stderr);
+        assert!(output.status.code() == Some(2) && said.contains("hint: "), "{typed}: {said}");
     }
-    expect_text(&at_terminal(&user, "kr consume orders -o json").stdout, r#""value":"k:v""#).unwrap();
-    expect_text(
-        &at_terminal(&user, "kr consumer-groups --describe --group billing").stdout,
-        "orders 0 0 1 1",
-    )
-    .unwrap();
 }
 
 #[test]

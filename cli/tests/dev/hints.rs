@@ -15,7 +15,11 @@ fn user_with_other_context(options: &str) -> User {
 
 fn completions(user: &User, line: &str, variables: &[(&str, &str)]) -> Vec<String> {
     let mut command = user.command(&["--"]);
-    command.args(line.split(' ')).env("KR_COMPLETE", "bash").envs(variables.iter().copied());
+    command
+        .args(line.split(' '))
+        .env("KR_COMPLETE", "bash")
+        .env("KR_COMPLETE_LINE", line.strip_prefix("-- ").unwrap_or(line))
+        .envs(variables.iter().copied());
     text(&command.output().unwrap().stdout).lines().map(str::to_owned).collect()
 }
 
@@ -79,7 +83,6 @@ fn arguments_complete_their_kind_of_name_as_the_login_sees_it() {
         ("group reset billing --topic ord", "orders"),
         ("group clone bi", "billing"),
         ("group list --state Sta", "Stable"),
-        ("partition explain ord", "orders-0"),
         ("acl add --allow al", "alice"),
         ("acl can alice read group:b", "group:billing"),
         ("broker config set 1 log.cleaner.thr", "log.cleaner.threads="),

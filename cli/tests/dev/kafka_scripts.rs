@@ -214,7 +214,7 @@ fn reading_options_select_by_id_type_and_entity() {
     let done = |line: &str| scripts.done(&format!("{line} --bootstrap-server BROKER"));
     done("kr group create g --topic t --to earliest");
     done("kr quota set --ip-default connection_creation_rate=500 --yes");
-    done("kr config set client-metrics/m interval.ms=5000 --yes");
+    done("kr client-metrics set m --interval 5s --yes");
 
     let topic = scripts.user.item(&words("topic describe t"));
     let by_id = format!("kafka-topics --describe --topic other --topic-id={}", topic["id"].as_str().unwrap());

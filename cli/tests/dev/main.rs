@@ -600,7 +600,7 @@ fn groups_are_reset_exported_cloned_and_deleted() {
     assert_eq!(user.item(&["group", "lag", "billing", "--time"])["behind_ms"], 0);
 
     let file = user.home.path().join("offsets.csv");
-    std::fs::write(&file, user.done(&["group", "export", "billing"])).expect("the file can be written");
+    std::fs::write(&file, user.done(&["offset", "export", "billing"])).expect("the file can be written");
     user.done(&["group", "reset", "billing", "--all-topics", "--to", "-2", "--yes"]);
     let behind = user.item(&["group", "lag", "billing", "--time"]);
     assert!(behind["behind_ms"].as_i64().is_some_and(|ms| ms > 0), "{behind}");
@@ -610,13 +610,13 @@ fn groups_are_reset_exported_cloned_and_deleted() {
     user.done(&["group", "reset", "billing", "--to", &to, "--yes"]);
     assert_eq!(user.item(&["group", "describe", "billing"])["lag"], 0);
 
-    user.done(&["group", "offsets", "delete", "copy", "--topic", "orders:1", "--yes"]);
+    user.done(&["offset", "delete", "copy", "--topic", "orders:1", "--yes"]);
     let left = user.item(&["group", "describe", "copy"]);
     assert_eq!(left["offsets"].as_array().map(Vec::len), Some(1));
     user.done(&["group", "delete", "copy", "--yes"]);
     assert_eq!(user.fails(&["group", "describe", "copy"]).0, 1);
-    assert_eq!(user.fails(&["group", "explain", "copy"]).0, 1);
-    assert_eq!(user.item(&["group", "explain", "billing"])["verdict"], "empty");
+    assert_eq!(user.fails(&["explain", "--group", "copy"]).0, 1);
+    assert_eq!(user.done(&words("explain billing -o jsonpath=$.summary.group.verdict")), "empty\n");
 }
 
 /// Parses lines of JSON into records of the metadata log with their offsets.

@@ -51,7 +51,7 @@ fn context_sets_the_allowed_lag_and_ignores_groups() {
         let printed = until_printed(&user, &format!("{line} -c ops"), "context ignores 1 group");
         assert!(!printed.contains("billing is"), "{printed}");
     }
-    user.done(&words("group explain billing -c ops --between 1s"));
+    user.done(&words("explain --group billing -c ops --interval 1s"));
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn lost_records_in_an_ignored_topic_do_not_hide_the_lag_in_another() {
     user.done(&words("context edit dev --ignore-topic tmp.* --max-lag billing=5m"));
 
     // Each command observes the group for many seconds, so they run at once.
-    let lines = ["doctor", "explain", "pulse -o wide", "group explain billing --between 1s"];
+    let lines = ["doctor", "explain", "pulse -o wide", "explain --group billing --interval 1s"];
     let user = &user;
     let outputs = std::thread::scope(|scope| {
         let threads = lines.map(|line| scope.spawn(move || until_printed(user, line, "Warning  ")));

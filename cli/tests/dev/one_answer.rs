@@ -161,8 +161,7 @@ fn compare_brokers(user: &User, expected: &Expected<'_>, differences: &mut Diffe
     let metrics = text(&user.kr(&words("pulse -o prometheus")).stdout);
     let listed = items(user, "broker list");
     let described = items(user, "broker describe 1-3");
-    let tables: BTreeMap<&str, String> =
-        ["broker list", "cluster nodes"].map(|line| (line, user.done(&words(line)))).into();
+    let tables: BTreeMap<&str, String> = ["broker list"].map(|line| (line, user.done(&words(line)))).into();
     let shown = tui_rows(user, "3").unwrap_or_default();
 
     for (id, out_of_sync) in (1..).zip(expected.out_of_sync) {
@@ -299,11 +298,9 @@ fn dead_broker_is_not_up_while_no_controller_can_fence_it() {
     let user = start(&[]);
     user.done(&words("dev kill 2 3"));
 
-    for line in ["broker list", "cluster nodes"] {
-        let table = user.done(&words(line));
-        assert!(table_line(&table, "1").contains(" up "), "{table}");
-        assert!(table_line(&table, "2").contains(" no answer "), "{table}");
-    }
+    let table = user.done(&words("broker list"));
+    assert!(table_line(&table, "1").contains(" up "), "{table}");
+    assert!(table_line(&table, "2").contains(" no answer "), "{table}");
     for (id, state) in [("1", "up"), ("2", "no answer")] {
         let output = user.kr(&["broker", "describe", id, "--timeout", "5s"]);
         assert_eq!(table_line(&text(&output.stdout), "State").trim(), state, "{output:?}");

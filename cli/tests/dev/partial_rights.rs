@@ -25,7 +25,6 @@ const LEFT_OUT: &[&str] = &[
     "quorum",
     "explain",
     "controller list",
-    "cluster nodes",
     "logger",
     "logdir",
     "txn hung",
@@ -49,13 +48,13 @@ topic create billing-counts-changelog -p 1
 dev add-user producer
 dev add-user consumer
 dev add-user operator
-acl add --allow producer --producer -t orders --txn import --yes
+acl add --allow producer --producer -t orders --transactional-id import --yes
 acl add --allow consumer --consumer -t orders -g billing --yes
 acl add --allow consumer --op describe -t wages --yes
-acl add --allow operator --op all -t * -g * --txn * --yes
+acl add --allow operator --op all -t * -g * --transactional-id * --yes
 acl add --allow operator --op alter,alter-configs --cluster --yes
 acl add --deny operator --op all -t wages --yes
-acl add --deny operator --op all -g hr- --txn hr- --prefix --yes
+acl add --deny operator --op all -g hr- --transactional-id hr- --prefix --yes
 group create billing -t orders -t wages --to earliest --yes
 group create hr-payroll -t orders -t wages --to earliest --yes
 group config set billing consumer.heartbeat.interval.ms=6000 --yes
@@ -65,8 +64,12 @@ quota set --user consumer consumer_byte_rate=500000000 --yes";
 
 const OPERATION: &str = "Read|Write|Create|Delete|Alter|Describe|ClusterAction|DescribeConfigs|AlterConfigs";
 /// Resources as messages name them, with the options of `kr acl add` for all of their kind.
-const RESOURCES: [(&str, &str); 4] =
-    [("topic", "-t *"), ("group", "-g *"), ("transactional id", "--txn *"), ("cluster", "--cluster")];
+const RESOURCES: [(&str, &str); 4] = [
+    ("topic", "-t *"),
+    ("group", "-g *"),
+    ("transactional id", "--transactional-id *"),
+    ("cluster", "--cluster"),
+];
 
 /// Result of a command.
 struct Answer {

@@ -10,7 +10,7 @@ const LINES: [&str; 5] = [
     "dev snapshot save base",
     "dev snapshot restore base",
     "dev snapshot delete base",
-    "dev node replace-disk 1 --allow-data-loss",
+    "dev node replace-disk 1 --unsafe",
     "dev down --delete",
 ];
 

@@ -226,7 +226,7 @@ fn change_progress_between_records(seconds: u32) -> bool {
     let (began, pause) = (Instant::now(), Duration::from_secs(seconds.into()));
     let mut slow = user.command(&words(&format!("resend dead --yes --rate {}", 1.0 / f64::from(seconds))));
     let mut slow = slow.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
-    let has_sent_one = || text(&user.kr(&words("group export kr-resend")).stdout).contains("dead,0,1");
+    let has_sent_one = || text(&user.kr(&words("offset export kr-resend")).stdout).contains("dead,0,1");
     let has_sent_one = within(pause, has_sent_one);
     signal("-STOP", slow.id().into());
     if !has_sent_one || began.elapsed() >= pause {

@@ -216,7 +216,7 @@ fn routes(harm: &Harm, undo_id: &str) -> Vec<(Vec<String>, String)> {
     let mut routes = vec![
         (owned(harm.command), String::new()),
         (owned("apply - --prune"), harm.file.to_owned()),
-        (owned(&format!("undo apply {undo_id} {conflict}")), String::new()),
+        (owned(&format!("undo {undo_id} {conflict}")), String::new()),
     ];
     routes.extend(harm.screen.iter().map(|request| (request.command(false, "dev").words, String::new())));
     routes

@@ -18,7 +18,7 @@ const COMMANDS: &[(&str, usize)] = &[
     ("topic list", 4),
     ("topic describe orders", 6),
     ("topic create other", 5),
-    ("topic offsets orders", 5),
+    ("offset list orders", 5),
     ("topic config set other retention.ms=999999999", 8),
     ("topic delete other --yes", 9),
     ("group list", 5),

@@ -69,7 +69,7 @@ fn remote_clients_get_the_advertised_address() {
     let elsewhere = up["advertised_servers"].as_str().expect("the value is a string");
     assert_eq!(elsewhere, local.replace("127.0.0.1", "127.0.0.2"));
     for servers in [local, elsewhere] {
-        let nodes = user.done(&["cluster", "nodes", "-b", servers, "-o", "json"]);
+        let nodes = user.done(&["broker", "list", "-b", servers, "-o", "json"]);
         for server in servers.split(',') {
             assert!(nodes.contains(&format!("\"address\": \"{server}\"")), "{nodes}");
         }

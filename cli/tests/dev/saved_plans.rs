@@ -102,11 +102,11 @@ fn undo_fails_for_a_pruned_topic_that_exists_again_and_can_be_repeated() {
     user.done(&["apply", &user.file("none.yaml", "scope: {topics: '*'}\ntopics: []"), "--prune", "--yes"]);
     let id = user.item(&["journal"])["id"].as_str().unwrap().to_owned();
     user.done(&words("topic create prices -p 1"));
-    let (code, message) = user.fails(&["undo", "apply", &id, "--yes"]);
+    let (code, message) = user.fails(&["undo", &id, "--yes"]);
     let difference =
         "exists again, with 1 partition instead of 6, cleanup.policy the default instead of compact";
     assert!(code == 1 && message.contains(difference), "{message}");
     user.done(&words("topic delete prices --yes"));
-    user.done(&["undo", "apply", &id, "--yes"]);
+    user.done(&["undo", &id, "--yes"]);
     assert_eq!(user.done(&["export"]), before);
 }

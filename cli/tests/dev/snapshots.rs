@@ -23,7 +23,7 @@ fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 fn clusters_from_a_snapshot_have_its_state_and_share_nothing() {
     let user = User::new();
     let original = user.item(&words("dev up -d --port 0 --secure scram --quorum dynamic --topic orders:3:3"));
-    user.produce_with(&["orders", "--txn", "loader"], 0..100);
+    user.produce_with(&["orders", "--transactional-id", "loader"], 0..100);
     user.done(&words("consume orders --group billing --commit -n 100"));
     let saved = user.item(&words("dev snapshot save seeded"));
     assert_eq!((&saved["topics"], &saved["nodes"]), (&1.into(), &3.into()));

@@ -146,7 +146,7 @@ fn run_on_another_machine_removes_its_entries_and_names_the_rates() {
     let output = elsewhere(&user, &["reassign", "run", &plan(&user, "mine"), "--throttle", "1M", "--yes"]);
 
     let stderr = text(&output.stderr);
-    assert!(output.status.success() && stderr.contains("broker 1 keeps 976 KiB/s"), "{stderr}");
+    assert!(output.status.success() && stderr.contains("broker 1 keeps 977 KiB/s"), "{stderr}");
     assert!(!throttles(&user).contains("mine"));
     user.done(&words("throttle clear --stale"));
     assert_eq!(throttles(&user), before);

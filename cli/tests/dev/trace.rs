@@ -60,7 +60,14 @@ fn trace_of_all_senders_hides_logins_passwords_and_forwarded_requests() {
     let apis = "SaslAuthenticate,IncrementalAlterConfigs,Envelope";
     let trace = start_trace(&user, &["--from", "client,kr,node", "--api", apis, "-o", "json"]);
     // The broker may refuse the change, which does not matter here.
-    user.kr(&["config", "set", "broker/default", "sasl.jaas.config=X required password=hunter2;", "--yes"]);
+    user.kr(&[
+        "broker",
+        "config",
+        "set",
+        "--default",
+        "sasl.jaas.config=X required password=hunter2;",
+        "--yes",
+    ]);
     let output = stop_trace(trace);
     for field in ["auth_bytes", "value", "request_data"] {
         assert!(output.contains(&format!("\"{field}\":\"[hidden]\"")), "{field}: {output}");
@@ -73,7 +80,7 @@ fn clients_that_have_left_are_listed_with_their_findings_until_a_reset() {
     let user = User::new();
     user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--topic", "orders:1"]);
     user.produce("orders", 0..3);
-    assert!(user.done(&["dev", "clients", "--check"]).starts_with("no clients"));
+    assert!(user.done(&["dev", "clients", "--fail-on=warning"]).starts_with("no clients"));
     user.produce_with(&["orders", "--acks", "1", APP[0], APP[1]], 0..3);
     user.done(&["dev", "kill", "1"]);
     let client = user.item(&["dev", "clients"]);
@@ -84,12 +91,13 @@ fn clients_that_have_left_are_listed_with_their_findings_until_a_reset() {
     );
     user.done(&["dev", "clients", "--fail-on", "error"]);
     assert_eq!(user.fails(&["dev", "clients", "--fail-on", "warning"]).0, 3);
-    let check = |ignored| user.kr(&["dev", "clients", "--check", "--ignore", ignored]).status.code();
+    let check =
+        |ignored| user.kr(&["dev", "clients", "--fail-on=warning", "--ignore", ignored]).status.code();
     assert_eq!(["no-idempotence", "no-idempotence:app", "all:a*"].map(check), [Some(0); 3]);
     assert_eq!(["no-acks", "no-idempotence:other", "all:ap", "app"].map(check), [3, 3, 3, 2].map(Some));
     assert_eq!(user.item(&["dev", "clients", "--ignore", "all:app"])["findings"], json!([]));
-    assert_eq!(user.fails(&["dev", "clients", "--check", "--reset"]).0, 3);
-    assert_eq!(user.item(&["dev", "clients", "--check"]), Value::Null);
+    assert_eq!(user.fails(&["dev", "clients", "--fail-on=warning", "--reset"]).0, 3);
+    assert_eq!(user.item(&["dev", "clients", "--fail-on=warning"]), Value::Null);
 }
 
 #[test]

@@ -109,7 +109,7 @@ fn undo_of_a_resumed_run_takes_back_the_whole_plan_with_its_throttle() {
     user.done(&words("wait --for reassign=done"));
 
     let review = |option| text(&user.kr(&words(&format!("undo last --dry-run {option}"))).stderr);
-    assert!(review("-v").contains("throttled to 976 KiB/s"), "{}", review("-v"));
+    assert!(review("-v").contains("throttled to 977 KiB/s"), "{}", review("-v"));
     assert!(review("--throttle 2MiB/s").contains("throttled to 2.00 MiB/s"));
     assert!(!review("--no-throttle").contains("throttled to"));
     user.done(&words("undo LAST_ID --yes"));
@@ -263,7 +263,7 @@ fn cancel_and_undo_fail_until_a_paused_run_is_interrupted() {
     user.done(&words("dev stop 3"));
     let mut command = user.command(&words("reassign run first-0=2 --pause-on-urp --interval 100ms --yes"));
     let mut run = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-    let is_planned = || user.done(&words("undo list")).contains("reassign");
+    let is_planned = || user.done(&words("journal")).contains("reassign");
     assert!(within(Duration::from_secs(120), is_planned));
 
     // `last` would stop at the cancellations, which have no effect.

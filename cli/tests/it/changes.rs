@@ -157,14 +157,14 @@ fn changes_are_journalled_and_can_be_undone_once() {
     assert_eq!(entry["targets"], serde_json::json!(["new"]));
     assert_eq!((&entry["outcome"], &entry["undoable"]), (&"done".into(), &true.into()));
 
-    let shown = desk.kr(&["undo", "show", "last"]);
+    let shown = desk.kr(&["undo", "last", "--dry-run"]);
     assert!(shown.stdout.contains("deleted with all its records"), "{}", shown.stdout);
     assert_eq!(desk.kr(&["undo", "LAST_ID"]).code, 6);
     assert!(desk.has("new"));
-    let ran = desk.kr(&["undo", "apply", entry["id"].as_str().unwrap(), "--yes"]);
+    let ran = desk.kr(&["undo", entry["id"].as_str().unwrap(), "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.stderr);
     assert!(!desk.has("new"));
-    let again = desk.kr(&["undo", "apply", entry["id"].as_str().unwrap(), "--yes"]);
+    let again = desk.kr(&["undo", entry["id"].as_str().unwrap(), "--yes"]);
     assert!(again.stderr.contains("was already undone"), "{}", again.stderr);
 }
 
@@ -220,7 +220,7 @@ fn undo_does_not_delete_a_topic_with_new_records() {
     let ran = desk.kr(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(ran.code, 6, "{}", ran.page());
     assert!(desk.has("new"));
-    assert!(desk.kr(&["undo", "show", "last"]).stdout.contains("2 records written"));
+    assert!(desk.kr(&["undo", "last", "--dry-run"]).page().contains("2 records written"));
     assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes", "--unsafe=changed-since"]).code, 0);
 }
 
@@ -343,8 +343,8 @@ fn every_command_that_edits_configs_asks_when_records_are_lost() {
     desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     for args in [
         &["topic", "config", "set", "orders", "retention.ms=5"][..],
-        &["config", "set", "topic/orders", "retention.ms=5"],
-        &["config", "set", "broker/default", "log.retention.ms=5"],
+        &["topic", "config", "set", "orders", "retention.ms=5"],
+        &["broker", "config", "set", "--default", "log.retention.ms=5"],
         &["broker", "config", "set", "1", "log.retention.ms=5"],
     ] {
         assert_eq!(desk.kr(args).code, 6, "{args:?}");
@@ -387,7 +387,7 @@ fn journal_lists_only_the_changes_of_the_selected_cluster() {
     };
     assert_eq!(listed("journal"), [true, true]);
     assert_eq!(listed("-c prod journal"), [true, false]);
-    assert_eq!(listed(&format!("-b {other} undo list")), [false, true]);
+    assert_eq!(listed(&format!("-b {other} journal")), [false, true]);
 }
 
 #[test]

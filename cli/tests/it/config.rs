@@ -156,15 +156,6 @@ fn info_and_nodes_show_the_cluster() {
     FEATURE           LEVEL  SUPPORTED
     metadata.version     27  7-27
     ");
-    insta::assert_snapshot!(kr_on(&cluster, &["cluster", "nodes"]).page(), @"
-    [exit 0]
-    NODE  ROLES              ADDRESS          RACK  STATE  QUORUM  METADATA LEVELS
-       1  broker,controller  broker-1  a     up     active  7-27
-       2  broker,controller  broker-2  a     up     voter   7-27
-       3  broker,controller  broker-3  a     up     voter   7-27
-    [stderr]
-    note: cannot reach the controllers, so lost controllers are not shown
-    ");
     insta::assert_snapshot!(kr_on(&cluster, &["quorum", "status"]).page(), @"
     [exit 0]
     Active controller  1
@@ -196,7 +187,9 @@ fn info_and_nodes_show_the_cluster() {
               "log_end_offset": 99,
               "lag": 0,
               "last_fetch_age_ms": 0,
-              "last_caught_up_age_ms": 10
+              "last_caught_up_age_ms": 10,
+              "last_fetch_ms": 4990,
+              "last_caught_up_ms": 4980
             },
             {
               "node": 2,
@@ -205,7 +198,9 @@ fn info_and_nodes_show_the_cluster() {
               "log_end_offset": 98,
               "lag": 1,
               "last_fetch_age_ms": 10,
-              "last_caught_up_age_ms": 30
+              "last_caught_up_age_ms": 30,
+              "last_fetch_ms": 4980,
+              "last_caught_up_ms": 4960
             },
             {
               "node": 3,
@@ -214,7 +209,9 @@ fn info_and_nodes_show_the_cluster() {
               "log_end_offset": 97,
               "lag": 2,
               "last_fetch_age_ms": 20,
-              "last_caught_up_age_ms": 50
+              "last_caught_up_age_ms": 50,
+              "last_fetch_ms": 4970,
+              "last_caught_up_ms": 4940
             }
           ],
           "unknown_lag_voters": []
@@ -235,5 +232,5 @@ fn missing_quorum_is_reported() {
     error: this cluster reports no metadata quorum
     hint: hosted services and other implementations of Kafka manage their metadata themselves
     ");
-    assert_eq!(kr_on(&cluster, &["cluster", "nodes"]).code, 0);
+    assert_eq!(kr_on(&cluster, &["broker", "list"]).code, 0);
 }

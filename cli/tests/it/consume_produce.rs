@@ -462,7 +462,8 @@ fn files_are_read_by_line_or_completely() {
 #[test]
 fn transaction_is_committed_after_all_records_are_written() {
     let cluster = cluster();
-    let ran = kr_with(&cluster, stdin("a\nb\n"), &["produce", "u", "-p", "1", "--txn", "import"]);
+    let ran =
+        kr_with(&cluster, stdin("a\nb\n"), &["produce", "u", "-p", "1", "--transactional-id", "import"]);
     assert_eq!((ran.code, ran.stderr.as_str()), (0, "2 records written\n"));
     let steps = [TxnStep::Added("u".to_owned(), 1), TxnStep::Ended { is_commit: true }];
     assert_eq!(cluster.state().transactions, steps);
@@ -473,7 +474,7 @@ fn transaction_is_committed_after_all_records_are_written() {
 fn transaction_is_aborted_by_an_invalid_line() {
     let cluster = cluster();
     let lines = "{\"value\":\"a\"}\n{\"valeu\":\"b\"}\n";
-    let ran = kr_with(&cluster, stdin(lines), &["produce", "u", "-J", "--txn", "import"]);
+    let ran = kr_with(&cluster, stdin(lines), &["produce", "u", "-J", "--transactional-id", "import"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 1]
     [stderr]
@@ -518,7 +519,8 @@ fn rejected_record_is_the_only_failure_of_its_batch() {
     error: line 2: cannot write to u-0: a compacted topic wants a key (INVALID_RECORD)
     ");
     assert_eq!(cluster.state().values("u", 0), ["a", "c"]);
-    let ran = kr_with(&cluster, stdin(lines), &["produce", "u", "-J", "-p", "0", "--txn", "import"]);
+    let ran =
+        kr_with(&cluster, stdin(lines), &["produce", "u", "-J", "-p", "0", "--transactional-id", "import"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 1]
     [stderr]

@@ -160,7 +160,7 @@ fn options_before_and_after_the_command_must_agree() {
     shell.done("context add b -b CLOSED");
 
     for line in
-        ["-c a context current -c b", "--profile a context -c b current", "-ca context -c b current -c a"]
+        ["-c a context current -c b", "--context a context -c b current", "-ca context -c b current -c a"]
     {
         let (code, said) = shell.run(line);
         assert!(code == 2 && said.contains("-c names two contexts"), "{line}: {said}");

@@ -1,6 +1,5 @@
 //! Tests of conventions that all commands share: errors, names of options, sizes, previews and contexts.
 
-use kr::parse::tree;
 use serde_json::Value;
 
 use super::{FakeCluster, Setting, kr_on, kr_with};
@@ -21,32 +20,6 @@ fn error_prints_one_line_and_a_hint_to_stderr() {
 }
 
 #[test]
-fn alternative_flag_names_work_but_are_hidden() {
-    for (leaf, spelling, value) in [
-        ("topic list", "--bootstrap-servers", Some("a:1")),
-        ("topic list", "--brokers", Some("a:1")),
-        ("topic list", "--broker-list", Some("a:1")),
-        ("topic list", "--profile", Some("prod")),
-        ("topic list", "--cluster", Some("prod")),
-        ("topic list", "--format", Some("json")),
-        ("group delete g", "--force", None),
-        ("group delete g", "--execute", None),
-        ("group delete g", "--no-confirm", None),
-        ("group delete g", "--noconfirm", None),
-        ("group delete g", "--skip-confirm", None),
-    ] {
-        let words: Vec<&str> = std::iter::once("kr").chain(leaf.split(' ')).collect();
-        let typed = words.iter().copied().chain([spelling]).chain(value);
-        let parsed = tree::full().try_get_matches_from(typed);
-        assert!(parsed.is_ok(), "{leaf} {spelling}: {}", parsed.unwrap_err());
-        let help = words.iter().copied().chain(["--help"]);
-        let help = tree::full().try_get_matches_from(help).unwrap_err().to_string();
-        let is_shown = help.split([' ', ',', '\n']).any(|word| word == spelling);
-        assert!(!is_shown, "{spelling} is in the help of {leaf}");
-    }
-}
-
-#[test]
 fn sizes_have_units_in_tables_and_are_bytes_in_json() {
     let cluster = FakeCluster::start(1);
     let document: Value =
@@ -63,18 +36,20 @@ fn config_change_previews_old_and_new_values() {
     let cluster = FakeCluster::start(1);
     cluster.state().add_topic("orders", 1);
     cluster.state().config_defaults.insert("retention.ms".to_owned(), "1000".to_owned());
-    let ran =
-        kr_on(&cluster, &["config", "set", "topic/orders", "retention.ms=2000", "--dry-run", "-o", "json"]);
+    let ran = kr_on(
+        &cluster,
+        &["topic", "config", "set", "orders", "retention.ms=2000", "--dry-run", "-o", "json"],
+    );
     let plan: Value = serde_json::from_str(&ran.stdout).unwrap();
     assert_eq!((ran.code, &plan["applied"]), (0, &Value::Bool(false)), "{}", ran.stderr);
     let row = &plan["items"][0];
     assert_eq!(
         (&row["key"], &row["before"], &row["after"]),
-        (&"retention.ms".into(), &Value::Null, &"2000".into())
+        (&"retention.ms".into(), &"1000".into(), &"2000".into())
     );
     // In a terminal, the preview is followed by a question, and "no" cancels the change.
     let setting = Setting { stdin: b"no\n".to_vec(), is_terminal: true, ..Setting::clean() };
-    let ran = kr_with(&cluster, setting, &["config", "set", "topic/orders", "retention.ms=2000"]);
+    let ran = kr_with(&cluster, setting, &["topic", "config", "set", "orders", "retention.ms=2000"]);
     assert_eq!(ran.code, 6, "{}", ran.stderr);
     assert!(ran.stderr.contains("retention.ms") && ran.stderr.contains("2000"), "{}", ran.stderr);
     assert_eq!(cluster.writes(), []);

@@ -74,7 +74,7 @@ fn doctor_pulse_and_explain_report_a_hanging_transaction() {
     let pulse = &run(&cluster, "pulse").1["items"][0];
     assert_eq!(pulse["alarms"][0], "hanging transaction in orders-0", "{pulse}");
     assert_eq!(pulse["findings"][0]["finding"], hangs);
-    assert_eq!(run(&cluster, "partition explain orders-0 --interval 0").1["items"][0]["state"], "blocked");
+    assert_eq!(run(&cluster, "explain orders-0").1["summary"]["partitions"][0]["state"], "blocked");
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn doctor_names_the_skipped_checks_and_the_missing_right() {
 #[test]
 fn hidden_topics_prevent_every_clean_verdict() {
     let (open, hidden) = (cluster(ALL, |_| None), cluster(HIDES_SECRET, |_| None));
-    for line in ["wait --for isr-full", "wait --for lag=billing<1", "partition explain"] {
+    for line in ["wait --for isr-full", "wait --for lag=billing<1"] {
         let words: Vec<&str> = line.split(' ').collect();
         assert_eq!(kr_on(&open, &words).code, 0, "{line}");
         let ran = kr_on(&hidden, &words);
@@ -143,7 +143,8 @@ fn hidden_topics_prevent_every_clean_verdict() {
         assert!(ran.stderr.contains("Describe on all topics"), "{}", ran.page());
     }
     assert_eq!(kr_on(&hidden, &["wait", "--for", "isr-full=orders"]).code, 0);
-    let verdict = |cluster| run(cluster, "group explain billing").1["items"][0]["verdict"].clone();
+    let verdict =
+        |cluster| run(cluster, "explain billing --interval 1ms").1["summary"]["group"]["verdict"].clone();
     assert_eq!([verdict(&open), verdict(&hidden)], ["empty", "unknown"]);
     let unchecked = |cluster| run(cluster, "pulse").1["items"][0]["unchecked"].to_string();
     assert_eq!(unchecked(&open), "[]");

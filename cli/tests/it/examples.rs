@@ -181,8 +181,8 @@ fn descriptions(command: &Command) -> Vec<(String, String)> {
 #[test]
 fn examples_messages_and_manual_use_only_words_that_the_help_shows() {
     let root = tree::full();
-    assert_eq!(hidden_word(&root, "kr produce t --txn=a").as_deref(), Some("--txn=a"));
-    assert_eq!(hidden_word(&root, "kr undo list").as_deref(), Some("list"));
+    assert_eq!(hidden_word(&root, "kr consume t --num=1").as_deref(), Some("--num=1"));
+    assert_eq!(hidden_word(&root, "kr topic get").as_deref(), Some("get"));
     let mut found = commands_in_all_messages();
     for leaf in tree::leaves(&root).iter().filter(|leaf| !leaf.is_hidden) {
         let mut own = Vec::new();

@@ -19,7 +19,6 @@ fn variants(text: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("CRLF", windows.clone().into()),
         ("UTF-16", utf16(&format!("\u{feff}{windows}"), u16::to_le_bytes)),
         ("big-endian UTF-16", utf16(&marked, u16::to_be_bytes)),
-        ("UTF-16 without a mark", utf16(text, u16::to_le_bytes)),
         ("blank lines at the end", format!("{text}\n\n").into()),
     ]
 }
@@ -76,19 +75,19 @@ fn files_for_a_cluster_are_read_in_every_encoding() {
         (
             "topic.properties",
             "# kept for a day\nretention.ms=86400000\n",
-            &["config", "set", "topic/orders", "--dry-run", "--from-file"],
+            &["topic", "config", "set", "orders", "--dry-run", "--file"],
             "86400000",
         ),
         (
             "topics.yaml",
             "- name: a\n  partitions: 2\n  configs:\n    cleanup.policy: [compact, delete]\n",
-            &["topic", "create", "--dry-run", "-o", "json", "--from-file"],
+            &["topic", "create", "--dry-run", "-o", "json", "--file"],
             "\"a\"",
         ),
         (
             "trim.json",
             "{\"partitions\": [\n {\"topic\": \"orders\", \"partition\": 0, \"offset\": 2}\n]}\n",
-            &["topic", "trim", "--dry-run", "--from-file"],
+            &["topic", "trim", "--dry-run", "--file"],
             "orders",
         ),
         (
@@ -100,7 +99,7 @@ fn files_for_a_cluster_are_read_in_every_encoding() {
         (
             "elect.json",
             "{\"partitions\": [\n {\"topic\": \"orders\", \"partition\": 0}\n]}\n",
-            &["partition", "leaders", "elect", "--preferred", "--dry-run", "--from-file"],
+            &["partition", "leaders", "elect", "--preferred", "--dry-run", "--file"],
             "orders",
         ),
     ] {
@@ -182,10 +181,10 @@ fn legacy_code_page_is_rejected_with_the_line() {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), b"- name: a\n- name: b\xe4r\n").unwrap();
     let cluster = FakeCluster::start(1);
-    let args = ["topic", "create", "--from-file", file.path().to_str().unwrap()];
+    let args = ["topic", "create", "--file", file.path().to_str().unwrap()];
     let ran = kr_with(&cluster, Setting::clean(), &args);
     assert_eq!(ran.code, 2);
-    assert!(ran.stderr.contains("line 2 is not UTF-8 (byte 0xe4): save the file as UTF-8"), "{}", ran.page());
+    assert!(ran.stderr.contains("line 2 is not UTF-8: save the file as UTF-8"), "{}", ran.page());
 }
 
 /// `kr group reset` accepts the output of `kr offset export` in every format.
@@ -194,7 +193,8 @@ fn exported_offsets_are_read_back() {
     let cluster = cluster();
     for form in [&[][..], &["-o", "csv"], &["-o", "tsv"], &["-o", "json"], &["-o", "jsonl"], &["-o", "yaml"]]
     {
-        let exported = kr_with(&cluster, Setting::clean(), &[&["group", "export", "billing"], form].concat());
+        let exported =
+            kr_with(&cluster, Setting::clean(), &[&["offset", "export", "billing"], form].concat());
         let setting = Setting { stdin: exported.stdout.clone().into(), ..Setting::clean() };
         let args = ["group", "reset", "billing", "--to", "file:-", "--dry-run", "-o", "name"];
         let ran = kr_with(&cluster, setting, &args);

@@ -247,8 +247,7 @@ fn cluster_with_a_long_topic() -> FakeCluster {
 #[test]
 fn overridden_offset_beyond_the_log_end_becomes_the_end() {
     let cluster = cluster();
-    let ran =
-        run(&cluster, "group reset billing -t orders:0 --to 77 --execute --unsafe=beyond-log-end -o json");
+    let ran = run(&cluster, "group reset billing -t orders:0 --to 77 --yes --unsafe=beyond-log-end -o json");
     let item = json(&ran)["items"][0].clone();
     assert_eq!((&item["new"], &item["out_of_range"]), (&3.into(), &77.into()));
     assert_eq!(committed(&cluster, "billing", 0), Some(3));
@@ -317,7 +316,7 @@ fn question_lists_the_invalid_names() {
 #[test]
 fn exported_offsets_can_be_imported() {
     let cluster = cluster();
-    let exported = kr_on(&cluster, &["group", "export", "billing"]);
+    let exported = kr_on(&cluster, &["offset", "export", "billing"]);
     assert_eq!((exported.code, exported.stdout.as_str()), (0, "orders,0,1\norders,1,2\n"));
     kr_on(&cluster, &["group", "reset", "billing", "--all-topics", "--to", "latest", "-y"]);
     assert_eq!(committed(&cluster, "billing", 0), Some(3));
@@ -325,7 +324,7 @@ fn exported_offsets_can_be_imported() {
     let ran = kr_with(&cluster, setting, &["group", "reset", "billing", "--to", "file:-", "-y"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     assert_eq!((committed(&cluster, "billing", 0), committed(&cluster, "billing", 1)), (Some(1), Some(2)));
-    let many = kr_on(&cluster, &["group", "export", "--all-groups"]);
+    let many = kr_on(&cluster, &["offset", "export", "--all-groups"]);
     assert_eq!(many.stdout, "billing,orders,0,1\nbilling,orders,1,2\n");
 }
 
@@ -353,7 +352,7 @@ fn groups_can_be_created_exported_and_deleted() {
     let ran = kr_on(&cluster, &["group", "create", "fresh", "-t", "orders", "--to", "latest"]);
     assert_eq!((ran.code, committed(&cluster, "fresh", 1)), (0, Some(3)), "{}", ran.page());
     assert_eq!(kr_on(&cluster, &["group", "create", "fresh", "-t", "orders", "--to", "0"]).code, 1);
-    let ran = kr_on(&cluster, &["group", "offsets", "delete", "fresh", "-t", "orders:1", "-y"]);
+    let ran = kr_on(&cluster, &["offset", "delete", "fresh", "-t", "orders:1", "-y"]);
     assert_eq!((ran.code, committed(&cluster, "fresh", 1)), (0, None), "{}", ran.page());
     let ran = kr_on(&cluster, &["group", "delete", "fresh", "busy", "nobody", "-y"]);
     insta::assert_snapshot!(ran.page(), @r#"
@@ -402,7 +401,7 @@ fn deletion_of_offsets_counts_the_unread_records() {
 fn failed_group_exits_with_1() {
     let cluster = cluster();
     cluster.state().refuse_offset.insert(("orders".to_owned(), 0), ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC.0);
-    let ran = kr_on(&cluster, &["group", "offsets", "delete", "billing", "--all-topics", "-y", "-o", "json"]);
+    let ran = kr_on(&cluster, &["offset", "delete", "billing", "--all-topics", "-y", "-o", "json"]);
     assert_eq!(ran.code, 1);
     let document = json(&ran);
     assert_eq!(document["errors"][0]["name"], "GROUP_SUBSCRIBED_TO_TOPIC");

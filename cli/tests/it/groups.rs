@@ -182,7 +182,6 @@ fn unread_records_without_a_committed_offset_make_the_lag_unknown() {
     for args in [
         &["group", "lag", "billing"][..],
         &["group", "describe", "billing"],
-        &["group", "explain", "billing", "--between", "1ms"],
         &["group", "list", "--lagging", "1"],
         &["topic", "groups", "orders"],
     ] {

@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use super::{Ran, Setting, run_in};
 
-const COMMANDS: [&str; 4] = ["doctor --all", "explain billing", "group explain billing", "pulse -o wide"];
+const COMMANDS: [&str; 4] = ["doctor --all", "explain billing", "explain --group billing", "pulse -o wide"];
 
 /// Adds groups without members, whose unread records in the topic `orders` are years old.
 pub fn add_stopped_groups(cluster: &FakeCluster, ids: &[&str]) {
@@ -72,7 +72,7 @@ impl Operator {
 fn group_without_members_is_a_note_in_every_command_until_its_limit_is_declared() {
     let operator = Operator::new(&["billing"]);
     operator.run("context add prod -b ADDRESS");
-    for (line, default_code) in COMMANDS.into_iter().zip([0, 0, 3, 0]) {
+    for (line, default_code) in COMMANDS.into_iter().zip([0; 4]) {
         let page = operator.diagnose(line, default_code);
         assert!(page.contains("Note  ") && warnings(&page).is_empty(), "{page}");
         assert!(page.contains("`kr context edit prod --max-lag billing="), "{page}");
@@ -87,8 +87,8 @@ fn group_without_members_is_a_note_in_every_command_until_its_limit_is_declared(
     }
 
     operator.run("context edit prod --ignore-group billing");
-    let notes = operator.run("group explain billing").stderr;
-    assert!(notes.contains("the context ignores group billing") && !notes.contains("waited"), "{notes}");
+    let notes = operator.run("explain billing").stdout;
+    assert!(notes.contains("The context ignores it"), "{notes}");
     for line in COMMANDS {
         operator.diagnose(&format!("{line} --fail-on alarm"), 0);
     }
@@ -223,7 +223,7 @@ fn missing_group_is_an_alarm_only_if_it_is_declared_by_name_and_groups_can_be_li
 }
 
 #[test]
-fn both_explanations_of_a_group_are_the_same() {
+fn group_is_explained_with_its_verdict_and_measurements() {
     let operator = Operator::new(&["billing"]);
     for (setting, verdict) in [
         ("add prod -b ADDRESS", "Group billing is stopped: 3 records wait, the oldest for "),
@@ -231,11 +231,25 @@ fn both_explanations_of_a_group_are_the_same() {
     ] {
         operator.run(&format!("context {setting}"));
 
-        let pages = ["explain billing", "group explain billing"].map(|line| operator.run(line).stdout);
-
-        assert!(pages.iter().all(|page| page.starts_with(verdict)), "{pages:?}");
-        let titles =
-            pages.each_ref().map(|page| Vec::from_iter(page.lines().filter(|line| line.ends_with(']'))));
-        assert!(titles[0].len() == 1 && titles[0] == titles[1], "{pages:?}");
+        let page = operator.run("explain billing -v").stdout;
+        assert!(page.starts_with(verdict) && page.contains("Coordinator"), "{page}");
+        let document: Value = serde_json::from_str(&operator.run("explain billing -o json").stdout).unwrap();
+        assert_eq!(document["summary"]["group"]["lag"], 3, "{document}");
     }
+}
+
+#[test]
+fn name_of_both_a_topic_and_a_group_needs_an_option() {
+    let operator = Operator::new(&["orders"]);
+    operator.run("context add prod -b ADDRESS");
+
+    let ran = operator.run("explain orders");
+    assert!(
+        ran.code == 2 && ran.stderr.contains("--group orders") && ran.stderr.contains("--topic orders"),
+        "{}",
+        ran.page()
+    );
+    assert!(operator.diagnose("explain --group orders", 0).starts_with("Group orders is stopped"));
+    assert!(operator.diagnose("explain --topic orders", 0).contains("topic orders"));
+    assert!(operator.run("offset list orders").stdout.starts_with("TOPIC"));
 }

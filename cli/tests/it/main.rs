@@ -51,7 +51,6 @@ mod printed_commands;
 mod process;
 mod pty;
 mod reassignments;
-mod released;
 mod result_files;
 mod schema_commands;
 mod schemas;

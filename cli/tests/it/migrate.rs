@@ -80,19 +80,9 @@ fn findings_below_the_limit_do_not_fail() {
 }
 
 #[test]
-fn fail_on_accepts_the_spellings_of_both_doctor_and_migrate() {
-    for (spellings, code) in [("info information i warning warn w", 3), ("error e blocker b", 0)] {
-        for spelling in spellings.split(' ') {
-            let ran = migrate("check", "neglected", &["--only", "T07", "--fail-on", spelling]);
-            assert_eq!(ran.code, code, "{spelling}: {}", ran.page());
-        }
-    }
-}
-
-#[test]
 fn target_version_may_have_a_patch_version() {
     let [short, long] =
-        ["3.8", "3.8.1"].map(|version| migrate("dry-run", "tokens", &["--target-mv", version]));
+        ["3.8", "3.8.1"].map(|version| migrate("dry-run", "tokens", &["--metadata-version", version]));
     assert_ne!(long.code, 2, "{}", long.page());
     assert_eq!(long.code, short.code, "{}", long.page());
 }
@@ -122,7 +112,7 @@ fn unreadable_input_is_reported() {
     let ran = migrate("check", "tokens", &["--chroot", "/kafka"]);
     assert_eq!(ran.code, 1, "{}", ran.page());
     assert!(ran.stderr.contains("hint: the chroot is the part after"), "{}", ran.page());
-    let ran = migrate("dry-run", "tokens", &["--target-mv", "4.0"]);
+    let ran = migrate("dry-run", "tokens", &["--metadata-version", "4.0"]);
     assert_eq!(ran.code, 2, "{}", ran.page());
 }
 

@@ -1,4 +1,4 @@
-//! Tests that `kr partition explain`, `kr doctor` and `kr tui` give the same diagnosis for a partition.
+//! Tests that `kr explain`, `kr doctor` and `kr tui` give the same diagnosis for a partition.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -200,7 +200,7 @@ fn explain_doctor_and_tui_agree() {
         ),
     ] {
         let wanted: Verdict = (state, causes.into_iter().map(str::to_owned).collect());
-        assert_eq!(scenario.of_explain(), wanted, "kr partition explain: {scenario:?}");
+        assert_eq!(scenario.of_explain(), wanted, "kr explain: {scenario:?}");
         assert_eq!(scenario.of_doctor(), wanted, "kr doctor: {scenario:?}");
         assert_eq!(scenario.of_screen(), wanted, "kr tui: {scenario:?}");
     }

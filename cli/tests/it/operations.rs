@@ -123,13 +123,8 @@ fn last_voter_cannot_be_removed() {
 #[test]
 fn lost_controllers_are_listed_and_block_an_upgrade() {
     let (cluster, _) = kraft();
-    let ran = kr_on(&cluster, &["cluster", "nodes", "--ghosts", "-o", "name"]);
-    assert_eq!((ran.code, ran.stdout.as_str()), (0, "103\n"), "{}", ran.page());
-    assert!(
-        ran.stderr.contains("controllers 103 are registered but not part of the quorum"),
-        "{}",
-        ran.stderr
-    );
+    let ran = kr_on(&cluster, &["controller", "list"]);
+    assert!(ran.stdout.lines().any(|line| line.contains("103") && line.contains("ghost")), "{}", ran.page());
     let ran = kr_on(&cluster, &["feature", "check", "--to", "4.1", "-o", "json"]);
     assert_eq!(ran.code, 3);
     let document: serde_json::Value = serde_json::from_str(&ran.stdout).unwrap();
@@ -310,9 +305,10 @@ fn configs_are_changed_only_incrementally() {
             respond(seen, IncrementalAlterConfigsResponse::default().with_responses(vec![done]).into())
         })
     });
-    assert_eq!(kr_on(&cluster, &["config", "set", "topic/t", "retention.ms=5"]).code, 0);
+    assert_eq!(kr_on(&cluster, &["topic", "config", "set", "t", "retention.ms=5"]).code, 0);
     assert!(caught.lock().unwrap().is_empty());
-    let ran = kr_on(&cluster, &["config", "set", "topic/t", "retention.ms=5", "max.message.bytes=9", "-y"]);
+    let ran =
+        kr_on(&cluster, &["topic", "config", "set", "t", "retention.ms=5", "max.message.bytes=9", "-y"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     let caught = caught.lock().unwrap();
     let [RequestKind::IncrementalAlterConfigs(sent)] = caught.as_slice() else { panic!() };

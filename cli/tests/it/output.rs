@@ -174,8 +174,7 @@ fn completions(cluster: &FakeCluster, words: &[&str]) -> Vec<String> {
     let complete = || {
         program(cluster)
             .env("KR_COMPLETE", "bash")
-            .env("_CLAP_COMPLETE_INDEX", (words.len() - 1).to_string())
-            .env("_CLAP_IFS", "\n")
+            .env("KR_COMPLETE_LINE", words.join(" "))
             .env("HOME", home.path())
             .arg("--")
             .args(words)
@@ -248,9 +247,9 @@ fn printed_names_and_exports_name_the_same_groups_when_they_are_read() {
     assert_eq!(groups_in(&["group", "list", "-o", "name"], &["group", "describe", "-"]), names);
     for format in ["table", "csv", "tsv", "json", "jsonl", "yaml"] {
         let reset = ["group", "reset", "--all-groups", "--to", "file:-", "--dry-run"];
-        assert_eq!(groups_in(&["group", "export", "--all-groups", "-o", format], &reset), names, "{format}");
+        assert_eq!(groups_in(&["offset", "export", "--all-groups", "-o", format], &reset), names, "{format}");
     }
-    let exported = kr_on(&cluster, &["group", "export", "--all-groups"]);
+    let exported = kr_on(&cluster, &["offset", "export", "--all-groups"]);
     assert!(
         exported.stderr.contains("as a formula") && !exported.stdout.contains("'="),
         "{}",
@@ -276,6 +275,7 @@ fn bash_completes_with_the_script() {
     // Bash 3.2 has none of these builtins. Completion waits only briefly for a cluster, so its cache is filled first.
     let line = "KR_COMPLETE=refresh-topic kr -- kr >/dev/null; \
         enable -n mapfile readarray compopt; source ./kr.bash; COMP_WORDS=(kr topic describe pay); COMP_CWORD=3; COMP_TYPE=9; \
+        COMP_LINE='kr topic describe pay'; COMP_POINT=21; \
         _clap_complete_kr kr pay describe; printf '%s\\n' \"${COMPREPLY[@]}\"";
     let output = Command::new("bash")
         .args(["--norc", "--noprofile", "-c", line])
@@ -356,8 +356,8 @@ fn completion_reads_the_line_like_the_program_and_offers_values() {
         ("kr tail t --property print.k", "print.key="),
         ("kr topic config get t retention.m", "retention.ms"),
         ("kr broker config get 1 num.io", "num.io.threads"),
-        ("kr config get topic/pay", "topic/payments"),
-        ("kr config get topic/t retention.m", "retention.ms"),
+        ("kr topic config get paym", "payments"),
+        ("kr topic config get t retention.m", "retention.ms"),
         ("kr man topic desc", "describe"),
     ] {
         assert_eq!(completions(&cluster, &Vec::from_iter(line.split(' '))), [wanted], "{line}");
@@ -429,7 +429,8 @@ fn shared_argument_completes_the_names_of_each_command() {
     cluster.state().groups.entry("payroll".to_owned()).or_default();
 
     for (line, wanted) in [
-        ("kr offset list pay", "payments payroll"),
+        ("kr offset list pay", "payments"),
+        ("kr offset list --group pay", "payroll"),
         ("kr topic describe pay", "payments"),
         ("kr topic config get retention.m", ""),
         ("kr topic list --property parse.k", ""),

@@ -208,7 +208,7 @@ fn exception_from_a_wildcard_is_found() {
 #[test]
 fn command_without_a_report_warns_too() {
     let cluster = cluster(Rights { describes_topic: |name| name != "secret", ..ALL });
-    let ran = kr_on(&cluster, &["group", "export", "billing"]);
+    let ran = kr_on(&cluster, &["offset", "export", "billing"]);
     assert!(ran.stderr.contains("committed offsets and lag may be missing"), "{}", ran.page());
 }
 
@@ -257,7 +257,7 @@ fn transaction_is_not_aborted_while_a_coordinator_is_offline() {
 #[test]
 fn hidden_partition_is_not_reported_as_offline() {
     let cluster = cluster(Rights { describes_topic: |name| name != "secret", ..ALL });
-    let ran = kr_on(&cluster, &["txn", "producers", "secret-0"]);
+    let ran = kr_on(&cluster, &["topic", "producers", "secret"]);
     assert!(ran.code == 5 && ran.stderr.contains("needs Read on the topic"), "{}", ran.page());
 }
 

@@ -63,13 +63,14 @@ fn electing_a_preferred_leader_outside_the_isr_fails() {
 fn unclean_election_requires_yes() {
     let cluster = cluster();
     cluster.state().partition("orders", 0).leader = -1;
-    let elect =
-        |more: &[&str]| kr_on(&cluster, &[&["partition", "elect", "--unclean", "orders-0"], more].concat());
+    let elect = |more: &[&str]| {
+        kr_on(&cluster, &[&["partition", "leaders", "elect", "--unclean", "orders-0"], more].concat())
+    };
     assert_eq!(elect(&[]).code, 6);
     assert_eq!(cluster.count(ELECT_LEADERS), 0);
     let ran = elect(&["--yes", "-o", "json"]);
     assert_eq!((ran.code, document(&ran)["items"][0]["leader"].clone()), (0, 1.into()));
-    assert_eq!(kr_on(&cluster, &["partition", "elect", "--unclean", "orders-9", "--yes"]).code, 1);
+    assert_eq!(kr_on(&cluster, &["partition", "leaders", "elect", "--unclean", "orders-9", "--yes"]).code, 1);
 }
 
 #[test]
@@ -80,8 +81,8 @@ fn explain_names_the_lagging_broker() {
     partition.isr = vec![1, 2];
     partition.ends.insert(3, 2);
     drop(state);
-    let ran = kr_on(&cluster, &["partition", "explain", "--interval", "0", "-o", "json"]);
-    let items = &document(&ran)["items"];
+    let ran = kr_on(&cluster, &["explain", "--interval", "0", "-o", "json"]);
+    let items = &serde_json::from_str::<serde_json::Value>(&ran.stdout).unwrap()["summary"]["partitions"];
     assert_eq!(items.as_array().unwrap().len(), 1, "{}", ran.page());
     assert_eq!(items[0]["state"], "under-replicated");
     assert_eq!(items[0]["replica_states"][2]["behind"], 4);
@@ -92,9 +93,17 @@ fn explain_names_the_lagging_broker() {
         finding.starts_with("broker 3 is 4 records behind and does not fetch this partition"),
         "{finding}"
     );
+    let ran = kr_on(&cluster, &["explain", "orders-0", "--interval", "0"]);
+    assert!(
+        ran.code == 3 && ran.stdout.contains(finding) && ran.stdout.contains("IN SYNC"),
+        "{}",
+        ran.page()
+    );
+
     cluster.state().partition("orders", 0).isr = vec![1, 2, 3];
-    let ran = kr_on(&cluster, &["partition", "explain", "--interval", "0"]);
-    assert_eq!(ran.stdout, "every partition has a leader and all replicas in sync\n");
+    cluster.state().partition("orders", 0).ends.clear();
+    let ran = kr_on(&cluster, &["explain", "orders-0"]);
+    assert!(ran.stdout.contains("all 3 replicas are in sync"), "{}", ran.page());
 }
 
 #[test]
@@ -166,7 +175,7 @@ fn leader_election_accepts_the_file_format_of_apache_kafka() {
     let file = directory.path().join("partitions.json");
     std::fs::write(&file, r#"{"partitions":[{"topic":"orders","partition":1,"replicas":[1]}]}"#).unwrap();
     let elect =
-        |file: &str| kr_on(&cluster, &["partition", "leaders", "elect", "--preferred", "--from-file", file]);
+        |file: &str| kr_on(&cluster, &["partition", "leaders", "elect", "--preferred", "--file", file]);
     let ran = elect(file.to_str().unwrap());
     assert_eq!((ran.code, cluster.state().partition("orders", 1).leader), (0, 1), "{}", ran.page());
     std::fs::write(&file, r#"{"partitions":[]}"#).unwrap();
@@ -182,7 +191,7 @@ fn replicas_that_a_reassignment_adds_are_not_missing() {
         [
             &["topic", "list", "--under-replicated", "-o", "name"][..],
             &["partition", "list", "--under-replicated", "-o", "name"],
-            &["partition", "explain", "--interval", "1ms", "-o", "name"],
+            &["explain", "--interval", "1ms", "-o", "jsonpath=$.summary.partitions[*].state"],
             &["doctor", "--only", "P04", "-o", "name"],
         ]
         .map(|args| kr_on(&cluster, args).stdout.lines().count())

@@ -148,14 +148,14 @@ fn changes_with_equal_ids_in_an_old_journal_are_undone_separately() {
     let journal = run("journal -o name").stdout.lines().fold(journal, |text, id| text.replace(id, "same"));
     std::fs::write(&file, &journal).unwrap();
 
-    expect(&run("undo show same"), 2, "matches 2 changes");
-    expect(&run("undo apply same.1 --yes"), 0, "first");
-    expect(&run("undo show same.1"), 1, "already undone");
-    expect(&run("undo show same.2"), 0, "second");
+    expect(&run("undo same --dry-run"), 2, "matches 2 changes");
+    expect(&run("undo same.1 --yes"), 0, "first");
+    expect(&run("undo same.1 --dry-run"), 1, "already undone");
+    expect(&run("undo same.2 --dry-run"), 0, "second");
 
     let first_start = journal.trim_start().lines().next().unwrap();
     std::fs::write(&file, format!("{first_start}\n{journal}")).unwrap();
-    expect(&run("undo show same.2"), 1, "cannot be undone");
+    expect(&run("undo same.2 --dry-run"), 1, "cannot be undone");
 }
 
 #[test]

@@ -300,7 +300,7 @@ fn trim_accepts_the_file_format_of_kafka_delete_records() {
     let cluster = cluster();
     let file = r#"{"partitions":[{"topic":"orders","partition":0,"offset":-1}],"version":1}"#;
     let setting = Setting { stdin: file.as_bytes().to_vec(), ..Setting::clean() };
-    let ran = kr_with(&cluster, setting, &["topic", "trim", "--from-file", "-", "--yes"]);
+    let ran = kr_with(&cluster, setting, &["topic", "trim", "--file", "-", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     assert_eq!(cluster.state().partition("orders", 0).start, 3);
 }
@@ -318,7 +318,7 @@ fn topics_can_be_created_from_a_template_or_a_file() {
     drop(state);
     let file = "- name: x.y\n  partitions: 2\n- name: x_y\n  configs: {retention.ms: 9}\n";
     let setting = Setting { stdin: file.as_bytes().to_vec(), ..Setting::clean() };
-    let ran = kr_with(&cluster, setting, &["topic", "create", "--from-file", "-"]);
+    let ran = kr_with(&cluster, setting, &["topic", "create", "--file", "-"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     assert!(ran.stderr.contains("\"x.y\" and \"x_y\" have the same name in metrics"), "{}", ran.stderr);
     assert_eq!(cluster.state().topics["x_y"].configs["retention.ms"], "9");
@@ -340,7 +340,7 @@ fn old_brokers_require_the_number_of_partitions_and_replicas() {
 #[test]
 fn offsets_can_be_listed_for_several_positions() {
     let cluster = cluster();
-    let ran = kr_on(&cluster, &["topic", "offsets", "orders", "--at", "earliest,latest", "-p", "0"]);
+    let ran = kr_on(&cluster, &["offset", "list", "orders", "--at", "earliest,latest", "-p", "0"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
     TOPIC   PARTITION  AT        OFFSET  EPOCH
@@ -348,7 +348,7 @@ fn offsets_can_be_listed_for_several_positions() {
     orders          0  latest         3      3
     ");
     cluster.state().apis.insert(2, (1, 5));
-    let ran = kr_on(&cluster, &["topic", "offsets", "orders", "--at", "max-timestamp", "-p", "0"]);
+    let ran = kr_on(&cluster, &["offset", "list", "orders", "--at", "max-timestamp", "-p", "0"]);
     assert_eq!(ran.code, 1, "{}", ran.page());
     assert!(ran.stderr.contains("UNSUPPORTED_VERSION"), "{}", ran.stderr);
 }
@@ -381,7 +381,7 @@ fn command_line_configs_override_those_in_a_file() {
     std::fs::write(&file, "# settings\nretention.ms=5\nsegment.bytes = 7\n").unwrap();
     let file = file.to_str().unwrap();
     let ran =
-        kr_on(&cluster, &["config", "set", "topic/orders", "retention.ms=6", "--from-file", file, "--yes"]);
+        kr_on(&cluster, &["topic", "config", "set", "orders", "retention.ms=6", "--file", file, "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     let configs = cluster.state().topics["orders"].configs.clone();
     assert_eq!((&*configs["retention.ms"], &*configs["segment.bytes"]), ("6", "7"));
@@ -394,7 +394,7 @@ fn command_line_configs_override_those_in_a_file() {
     let ran = kr_on(&cluster, &["broker", "config", "set", "1", "--file", file, "--dry-run", "-o", "name"]);
     assert!(ran.code == 0 && ran.stdout.contains("log.retention.ms"), "{}", ran.page());
     std::fs::write(file, "# nothing\n").unwrap();
-    assert_eq!(kr_on(&cluster, &["config", "set", "topic/orders", "--from-file", file]).code, 2);
+    assert_eq!(kr_on(&cluster, &["topic", "config", "set", "orders", "--file", file]).code, 2);
 }
 
 /// A mistyped name must not look like a successful command.
@@ -404,9 +404,9 @@ fn missing_objects_are_an_error() {
     for (args, said) in [
         (&["topic", "config", "unset", "orders", "retnetion.ms"][..], "has no config \"retnetion.ms\""),
         (&["topic", "trim", "orders", "--to", "end", "-p", "1,17"], "has no partition 17"),
-        (&["topic", "offsets", "orders", "-p", "0,9"], "has no partition 9"),
+        (&["offset", "list", "orders", "-p", "0,9"], "has no partition 9"),
     ] {
-        let ran = kr_on(&cluster, &[args, &["--yes"][..usize::from(args[1] != "offsets")]].concat());
+        let ran = kr_on(&cluster, &[args, &["--yes"][..usize::from(args[0] != "offset")]].concat());
         assert_eq!(ran.code, 1, "{args:?}: {}", ran.page());
         assert!(ran.stderr.contains(said), "{args:?}: {}", ran.page());
     }

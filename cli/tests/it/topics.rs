@@ -57,7 +57,7 @@ fn list_shows_health_and_hides_internal_topics() {
     orders               3                   3  1 under-replicated
     orders-dlq           1                   3  1 offline
     ");
-    insta::assert_snapshot!(kr_on(&cluster, &["topic", "list", "--internal", "-o", "name"]).page(), @"
+    insta::assert_snapshot!(kr_on(&cluster, &["topic", "list", "--include-internal", "-o", "name"]).page(), @"
     [exit 0]
     __consumer_offsets
     orders

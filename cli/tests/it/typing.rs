@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::pty::Terminal;
 
-/// Keys that are typed at a question, and neither confirm nor accept an offer. The last ones are Ctrl-D.
+/// Keys that are typed at a question, and do not confirm. The last ones are Ctrl-D.
 pub const OTHER_ANSWERS: [&str; 9] = [
     "history\r",
     "yy\r",
@@ -56,7 +56,7 @@ pub fn shown(terminal: &Terminal) -> String {
 
 /// Waits for a question. Returns the name that it asks for, if any.
 pub fn wait_for_question(terminal: &Terminal) -> Option<String> {
-    let ends = ["[y/N]: ", "[Y/n]: ", " to continue: "];
+    let ends = ["[y/N]: ", " to continue: "];
     terminal.wait("a question", |output| ends.iter().any(|end| output.bytes.ends_with(end.as_bytes())));
     let text = shown(terminal);
     Some(text.strip_suffix(" to continue: ")?.rsplit_once("type ")?.1.to_owned())

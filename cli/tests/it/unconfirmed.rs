@@ -148,6 +148,9 @@ fn explain_reads_the_isr_from_a_broker_that_reaches_the_controllers() {
         partition.isr = if seen.node == 1 { vec![1, 2] } else { vec![2] };
         (seen.node == 1 && seen.header.api_key == DESCRIBE_QUORUM).then_some(Reply::Silence)
     });
-    let ran = through_first(&cluster, &["partition", "explain", "-o", "name"]);
-    assert_eq!(ran.stdout, "t-0\n", "{}", ran.page());
+    let ran = through_first(
+        &cluster,
+        &["explain", "--interval", "0", "-o", "jsonpath=$.summary.partitions[*].topic"],
+    );
+    assert_eq!(ran.stdout, "t\n", "{}", ran.page());
 }

@@ -3,22 +3,7 @@
 use super::kr;
 
 #[test]
-fn help_lists_all_commands() {
-    let ran = kr(&["--help"]);
-    assert_eq!((ran.code, ran.stderr.as_str()), (0, ""));
-    for noun in ["topic", "group", "cluster", "quorum", "produce", "consume", "context", "dev"] {
-        assert!(ran.stdout.lines().any(|line| line.trim_start().starts_with(noun)), "{noun}\n{}", ran.stdout);
-    }
-    assert!(!ran.stdout.contains("--brokers "), "old names are accepted but hidden");
-}
-
-#[test]
-fn help_groups_the_commands_with_dev_first() {
-    let help = kr(&["--help"]).stdout;
-    for start in ["Commands:\n Everyday work\n  dev ", "\n Records\n  produce ", "\n Health\n  tui "] {
-        assert!(help.contains(start), "{start}\n{help}");
-    }
-    assert!(!kr(&["topic", "--help"]).stdout.contains("Everyday work"));
+fn help_of_dev_groups_its_verbs() {
     assert!(kr(&["dev", "--help"]).stdout.contains("\n Faults\n  fault "));
 }
 
@@ -80,8 +65,8 @@ fn unsupported_options_are_rejected() {
 }
 
 #[test]
-fn plural_and_short_nouns_are_accepted() {
-    for args in [&["topics", "ls", "--help"][..], &["t", "list", "--help"], &["groups", "ls", "--help"]] {
+fn plural_nouns_are_accepted() {
+    for args in [&["topics", "ls", "--help"][..], &["groups", "ls", "--help"]] {
         assert_eq!(kr(args).code, 0, "{args:?}");
     }
 }

@@ -1,28 +1,13 @@
-//! Checks over the command tree that each thing has one word, and that released spellings keep working.
+//! Checks over the command tree that each thing has one word, and that the manual lists every other name.
+
+use std::collections::BTreeSet;
 
 use clap::{Arg, Command};
 use kr::parse::tree::{self, Leaf};
-use kr::syntax::vocabulary::{DELETE, OPTIONS, long_names};
+use kr::syntax::vocabulary::DELETE;
 
-/// Options that look like another spelling of a word, but mean something else.
-const OTHER_MEANINGS: [(&str, &str); 4] = [
-    ("perf", "partitions"),
-    ("topic create", "partitions"),
-    ("key partition", "partitions"),
-    ("topic list", "count"),
-];
-
-/// Released commands that repeat another one, each with the command that help shows.
-const NEAR_DUPLICATES: [(&str, &str); 8] = [
-    ("cluster nodes", "broker list"),
-    ("config set", "topic config set"),
-    ("offset reset", "group reset"),
-    ("txn producers", "topic producers"),
-    ("undo apply", "undo"),
-    ("undo list", "journal"),
-    ("undo show", "undo"),
-    ("user describe", "user list"),
-];
+/// Hidden names that only `kr` itself types.
+const INTERNAL: [&str; 2] = ["supervise", "--copy-of"];
 
 fn shown_leaves(root: &Command) -> impl Iterator<Item = Leaf<'_>> {
     tree::leaves(root).into_iter().filter(|leaf| !leaf.is_hidden)
@@ -45,12 +30,8 @@ fn all_commands(command: &Command) -> Vec<&Command> {
 #[test]
 fn help_shows_one_word_for_each_thing() {
     let root = tree::full();
-    let others = OPTIONS.iter().flat_map(|(_, others)| others.iter().copied());
-    let others: Vec<&str> = others.chain(["fail", "check"]).collect();
     for leaf in shown_leaves(&root) {
         for (name, arg) in shown_options(leaf.command) {
-            let has_other_meaning = OTHER_MEANINGS.contains(&(leaf.path.as_str(), name));
-            assert!(!others.contains(&name) || has_other_meaning, "kr {} shows --{name}", leaf.path);
             assert_eq!(arg.get_visible_aliases().unwrap_or_default(), [""; 0], "kr {} --{name}", leaf.path);
             // A new guard gets the same word.
             let is_change = leaf.command.get_arguments().any(|arg| arg.get_id() == "yes");
@@ -59,34 +40,79 @@ fn help_shows_one_word_for_each_thing() {
             assert!(!overrides_a_guard || name == "unsafe", "kr {} --{name} should be --unsafe", leaf.path);
         }
     }
-    for command in all_commands(&root) {
-        assert_eq!(command.get_visible_aliases().next(), None, "{}", command.get_name());
+    let shown: Vec<&str> = all_commands(&root).into_iter().flat_map(Command::get_visible_aliases).collect();
+    assert_eq!(shown, ["consumer-group"]);
+}
+
+/// Returns the names that work in a command, but that its help does not show.
+fn hidden_names(command: &Command) -> Vec<String> {
+    let mut names: Vec<String> = command.get_aliases().map(str::to_owned).collect();
+    names.extend(command.is_hide_set().then(|| command.get_name().to_owned()));
+    for arg in command.get_arguments() {
+        let own = arg.get_long().filter(|_| arg.is_hide_set());
+        names.extend(
+            own.into_iter().chain(arg.get_aliases().unwrap_or_default()).map(|name| format!("--{name}")),
+        );
+        let own = arg.get_short().filter(|_| arg.is_hide_set());
+        names.extend(
+            own.into_iter()
+                .chain(arg.get_all_short_aliases().unwrap_or_default())
+                .map(|name| format!("-{name}")),
+        );
+        for value in arg.get_possible_values() {
+            names.extend(
+                value.get_name_and_aliases().skip(usize::from(!value.is_hide_set())).map(str::to_owned),
+            );
+        }
     }
+    names
 }
 
 #[test]
-fn other_spellings_are_accepted_wherever_their_word_is() {
+fn manual_lists_exactly_the_hidden_names() {
+    let manual =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/command-line.md"))
+            .unwrap();
+    let section = manual.split("\n## ").find(|section| section.starts_with("Habits")).unwrap();
+    let rows = section.lines().filter(|line| line.starts_with('|'));
+    let listed: BTreeSet<&str> =
+        rows.flat_map(|row| row.split('`').skip(1).step_by(2)).chain(INTERNAL).collect();
+
+    // A verb hides the options of its noun that it refuses, and the global ones that it cannot use.
     let root = tree::full();
-    for leaf in tree::leaves(&root) {
-        let accepted: Vec<&str> = leaf.command.get_arguments().flat_map(long_names).collect();
-        for (word, others) in OPTIONS.iter().filter(|(word, _)| accepted.contains(word)) {
-            assert!(others.iter().all(|other| accepted.contains(other)), "kr {} --{word}", leaf.path);
-        }
-    }
-    let parsed = |line: &str| {
-        let (cli, _) = tree::parse(&line.split(' ').map(Into::into).collect::<Vec<_>>()).expect(line);
-        format!("{cli:?}")
+    let is_refused = |command: &Command, name: &str| {
+        let has_it = |owner: &Command| {
+            shown_options(owner).any(|(long, arg)| {
+                name == format!("--{long}")
+                    || arg.get_short().is_some_and(|short| name == format!("-{short}"))
+            })
+        };
+        let is_own_habit = ["-t", "--topic", "-g", "--group"].contains(&name);
+        let owners = [&root, find(&root, "migrate dry-run")]
+            .into_iter()
+            .chain(find(&root, "reassign plan").get_subcommands());
+        let hides_it = command.get_arguments().any(|arg| arg.is_hide_set());
+        hides_it && !is_own_habit && owners.into_iter().any(has_it)
     };
-    for (line, other) in [
-        ("kr consume t --partition 0 --limit 1", "kr consume t --partitions 0 --max-messages 1"),
-        ("kr offset list t --partition 0", "kr offset list t --partitions 0"),
-        ("kr reassign plan rebalance --topic a,b", "kr reassign plan rebalance --topics a,b"),
-        ("kr produce t --transactional-id p", "kr produce t --txn p"),
-        ("kr group lag g --per-partition", "kr group lag g --partitions"),
-        ("kr topic delete t", "kr topic remove t"),
-        ("kr dev fault remove 1", "kr dev fault delete 1"),
-    ] {
-        assert_eq!(parsed(line), parsed(other));
+    let hidden: BTreeSet<String> = all_commands(&root)
+        .into_iter()
+        .flat_map(|command| hidden_names(command).into_iter().filter(move |name| !is_refused(command, name)))
+        .collect();
+    let hidden: BTreeSet<&str> = hidden.iter().map(String::as_str).collect();
+    assert_eq!(Vec::from_iter(hidden.symmetric_difference(&listed)), [&""; 0]);
+}
+
+#[test]
+fn first_help_fits_one_screen_and_names_every_command() {
+    let root = tree::full();
+    let help = kr::syntax::help::page(&root, &["--help".to_owned()], Some(80));
+    assert!(help.lines().count() <= 40, "{help}");
+
+    let described = help.split("Commands:\n").nth(1).unwrap().lines().filter(|line| !line.starts_with("   "));
+    let first: Vec<&str> = described.filter_map(|line| line.split_whitespace().next()).take(7).collect();
+    assert_eq!(first, ["dev", "topic", "partition", "group", "offset", "tui", "migrate"]);
+    for name in root.get_subcommands().map(Command::get_name) {
+        assert!(help.split_whitespace().any(|word| word == name), "{name}");
     }
 }
 
@@ -107,16 +133,6 @@ fn delete_and_remove_accept_each_other() {
         let expected =
             if verbs.contains(&"add") || noun.get_name() == "member" { "remove" } else { "delete" };
         assert_eq!(*shown, expected, "{}", noun.get_name());
-    }
-}
-
-#[test]
-fn near_duplicate_commands_exist_but_are_hidden() {
-    let root = tree::full();
-    let is_hidden =
-        |path: &str| tree::leaves(&root).iter().find(|leaf| leaf.path == path).expect(path).is_hidden;
-    for (released, shown) in NEAR_DUPLICATES {
-        assert!(is_hidden(released) && !is_hidden(shown), "{released}");
     }
 }
 

@@ -153,10 +153,14 @@ async fn faults_reach_a_cluster_through_its_socket() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     let remote = Remote::new(cluster.cluster_dir().control_socket());
-    let reports = remote.act(Action::Kill, vec!["all".to_owned()]).await.expect("done");
+    let kill = |target| {
+        remote
+            .inject(kr_devcluster::Fault::Process { action: Action::Kill, targets: targets(&[target]) }, None)
+    };
+    let reports = kill("all").await.expect("done");
     assert!(reports.iter().all(|report| report.state == "killed" && report.changed), "{reports:?}");
-    let error = remote.act(Action::Kill, vec!["boss".to_owned()]).await.expect_err("no target");
-    assert!(error.to_string().contains("boss"), "{error}");
+    let error = kill("9").await.expect_err("no target");
+    assert!(error.to_string().contains("no node 9"), "{error}");
     let status = remote.status().await.expect("it answers");
     assert_eq!((status.state.as_str(), status.reason.as_deref()), ("not ready", Some("no node is running")));
     cluster.down().await;

@@ -37,10 +37,9 @@ kr_text::named_enum! {
         /// Authentication or authorization failed.
         Denied = "DENIED",
         /// The broker sent an invalid response, or lacks a required feature.
-        // These names were released, and scripts compare them.
-        Peer = "NONSENSE",
+        Peer = "INVALID_RESPONSE",
         /// Temporary error. A retry may succeed.
-        Temporary = "NOT_NOW",
+        Temporary = "RETRIABLE",
         /// A safety rule of this client blocked the request.
         Refused = "REFUSED",
     }

@@ -77,13 +77,6 @@ impl<'a> GroupSurvey<'a> {
         self.watch(first, between).await
     }
 
-    /// Judges one group by several observations. Returns `None` if it cannot be read.
-    pub async fn watch_one(&mut self, id: &str) -> Result<Option<GroupSummary>, Error> {
-        let case = self.examine(&[id.to_owned()], INTERVAL).await?.pop();
-        let hidden = self.client.hidden_topic_of(id).map(|hidden| hidden.to_string());
-        Ok(case.map(|case| GroupEvidence { hidden, ..case }.summary()))
-    }
-
     /// Judges listed groups. Returns at once unless one is rebalancing, or should be running and is more than a commit behind.
     pub async fn summarize(&mut self, names: &[String]) -> Result<Vec<GroupSummary>, Error> {
         let mut summaries = Vec::new();

@@ -35,22 +35,17 @@ impl Severity {
 
     /// Returns the name in help and in the output of `kr doctor`.
     pub fn short_name(self) -> &'static str {
-        self.spellings()[0]
-    }
-
-    /// Returns all spellings that options accept, beginning with the short name.
-    pub fn spellings(self) -> &'static [&'static str] {
         match self {
-            Self::Information => &["info", "information", "i"],
-            Self::Warning => &["warning", "warn", "w"],
-            Self::Error => &["error", "e"],
-            Self::Blocker => &["blocker", "b"],
+            Self::Information => "info",
+            Self::Warning => "warning",
+            Self::Error => "error",
+            Self::Blocker => "blocker",
         }
     }
 
-    /// Returns the severity with this spelling.
+    /// Returns the severity with this short name.
     pub fn parse(text: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|severity| severity.spellings().contains(&text))
+        Self::ALL.into_iter().find(|severity| severity.short_name() == text)
     }
 }
 
@@ -183,21 +178,6 @@ impl<Rule, Id: fmt::Display, Subject: fmt::Display> fmt::Display for Finding<Rul
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_released_spelling_of_a_severity_is_parsed() {
-        for (spellings, severity) in [
-            ("info information i", Severity::Information),
-            ("warning warn w", Severity::Warning),
-            ("error e", Severity::Error),
-            ("blocker b", Severity::Blocker),
-        ] {
-            for spelling in spellings.split(' ') {
-                assert_eq!(Severity::parse(spelling), Some(severity), "{spelling}");
-            }
-        }
-        assert_eq!(Severity::parse("fatal"), None);
-    }
 
     #[test]
     fn symptom_overrides_the_severity_and_the_fix_of_its_check() {

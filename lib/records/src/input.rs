@@ -21,7 +21,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use kr_client::NewRecord;
-use kr_text::stream::TextStream;
+use kr_text::file::decode_stream;
 use tokio::sync::mpsc;
 
 use crate::format::read::RecordReader;
@@ -326,7 +326,7 @@ impl SourceReader {
             }
         };
         if self.rules.is_text() {
-            reader = Box::new(TextStream::new(reader));
+            reader = decode_stream(reader)?;
         }
 
         let mut splitter = Splitter::new(&self.rules, recipe, &self.limit, file);

@@ -120,7 +120,7 @@ pub(crate) fn read(path: &Path, shell: &Variables) -> Result<Vec<Service>, ReadE
 }
 
 fn text_of(path: &Path) -> Result<String, ReadError> {
-    crate::file::read_or_latin1(path).map_err(ReadError::at(path))
+    crate::file::read(path).map_err(ReadError::at(path))
 }
 
 fn malformed(path: &Path) -> impl Fn(String) -> ReadError {

@@ -19,25 +19,6 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     Duration::try_from(span).map_err(|_| format!("`{text}` is negative"))
 }
 
-/// Reads a duration; a bare number is milliseconds, as in many options of Apache Kafka's tools.
-///
-/// # Errors
-/// It is not a duration; the message lists the accepted forms.
-pub fn parse_milliseconds(text: &str) -> Result<Duration, String> {
-    text.trim().parse().map(Duration::from_millis).or_else(|_| parse_duration(text))
-}
-
-/// Reads a duration; a bare number is minutes.
-///
-/// # Errors
-/// It is not a duration; the message lists the accepted forms.
-pub fn parse_minutes(text: &str) -> Result<Duration, String> {
-    text.trim()
-        .parse()
-        .map(|minutes: u32| Duration::from_secs(u64::from(minutes) * 60))
-        .or_else(|_| parse_duration(text))
-}
-
 /// Reads a duration that must have a unit, because another tool uses a different unit for the same option.
 ///
 /// # Errors
@@ -134,9 +115,6 @@ mod tests {
             assert_eq!(parse_duration(text), Ok(Duration::from_secs(seconds)), "{text}");
         }
         assert_eq!(parse_duration("500ms"), Ok(Duration::from_millis(500)));
-        assert_eq!(parse_milliseconds("500"), Ok(Duration::from_millis(500)));
-        assert_eq!(parse_milliseconds("5m"), Ok(Duration::from_secs(300)));
-        assert_eq!(parse_minutes("15"), Ok(Duration::from_secs(900)));
         assert_eq!(parse_with_unit("5s"), Ok(Duration::from_secs(5)));
         assert_eq!(parse_with_unit("5000").unwrap_err(), "`5000` has no unit: use 5000ms or 5000s");
     }

@@ -38,7 +38,6 @@ pub mod shorten;
 pub mod size;
 pub mod spelling;
 pub mod spreadsheet;
-pub mod stream;
 pub mod time;
 pub mod whole;
 pub mod wildcard;

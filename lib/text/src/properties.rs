@@ -5,7 +5,9 @@
 
 use std::fmt::Write as _;
 
-use crate::file::{self, NotText, Opening};
+use encoding_rs::Encoding;
+
+use crate::file::NotText;
 
 /// Characters that Java treats as blanks.
 const BLANKS: [char; 3] = [' ', '\t', '\x0c'];
@@ -38,18 +40,17 @@ pub fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     })
 }
 
-/// Converts a property file to ISO 8859-1 with escapes, as Java expects. Detects the encoding from the first bytes.
+/// Returns the file of a broker in ISO 8859-1, as Kafka reads it. Only a file with a byte-order mark is converted.
 ///
 /// # Errors
-/// The bytes are damaged UTF-16.
+/// The bytes are invalid in the encoding of their mark.
 pub fn to_latin1(bytes: Vec<u8>) -> Result<Vec<u8>, NotText> {
-    if Opening::of(&bytes) == Opening::Plain {
-        return Ok(bytes);
+    let Some((encoding, _)) = Encoding::for_bom(&bytes) else { return Ok(bytes) };
+    let (text, has_errors) = encoding.decode_with_bom_removal(&bytes);
+    if has_errors {
+        let before = text.split(char::REPLACEMENT_CHARACTER).next().unwrap_or_default();
+        return Err(NotText::Encoding { line: before.matches('\n').count() + 1, name: encoding.name() });
     }
-    let text = match file::unicode(bytes)? {
-        Ok(text) => text,
-        Err((bytes, _)) => return Ok(bytes),
-    };
     let mut latin1 = Vec::with_capacity(text.len());
     for c in text.chars() {
         match u8::try_from(c) {

@@ -34,7 +34,7 @@ impl SettingsFile {
     /// The file or one that it refers to cannot be read, or a Compose file is malformed.
     pub fn read_with_services(path: &Path, shell: &Variables) -> Result<Self, ReadError> {
         let mut file = Self::read(path)?;
-        if compose::is_compose_file(path, &file.text()?) {
+        if compose::is_compose_file(path, &file.outline()?) {
             file.services = Some(compose::read(path, shell)?);
         }
         Ok(file)
@@ -45,7 +45,15 @@ impl SettingsFile {
         Some(&self.services.as_ref()?.first()?.document)
     }
 
-    /// Returns the content as text. Bytes that are not UTF-8 are ISO 8859-1.
+    /// Returns the content as far as it tells the kind of the file, which decides its encoding.
+    ///
+    /// # Errors
+    /// The file is binary, or has too many lines.
+    pub fn outline(&self) -> Result<String, ReadError> {
+        file::decode_settings_lossy(&self.bytes).map_err(|error| self.not_text(error))
+    }
+
+    /// Returns the content of a file in UTF-8.
     ///
     /// # Errors
     /// The file is not text.
@@ -58,7 +66,7 @@ impl SettingsFile {
     /// # Errors
     /// The file is damaged UTF-16, or has too many lines.
     pub fn latin1(&self) -> Result<Vec<u8>, ReadError> {
-        self.text()?;
+        self.outline()?;
         properties::to_latin1(self.bytes.clone()).map_err(|error| self.not_text(error))
     }
 

@@ -1,8 +1,6 @@
 //! Parses and formats sizes: `50MiB/s`, `1.5 GB`, `64k`, `10485760`.
 
-/// Binary units, largest first. The first letter alone stands for the decimal unit.
-const UNITS: [(&str, u64); 5] =
-    [("PiB", 1 << 50), ("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
+use bytesize::{ByteSize, GB, GIB, KB, KIB, MB, MIB, TIB};
 
 /// Reads an amount of bytes, or a rate with `/s` behind it. A bare number is bytes.
 ///
@@ -12,59 +10,27 @@ const UNITS: [(&str, u64); 5] =
 /// # Errors
 /// It is not an amount of bytes; the message lists the accepted forms.
 pub fn parse_bytes(text: &str) -> Result<u64, String> {
-    let wrong = || format!("`{text}` is not a size: use 50MiB, 1Gi, 1.5GB, 64k, or a number of bytes");
-    let plain = text.trim();
-    let plain = plain.strip_suffix("/s").unwrap_or(plain).trim_end();
-    let end = plain.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(plain.len());
-    let number = &plain[..end];
-    let unit = plain[end..].trim_start();
-    let factor = factor(unit).ok_or_else(wrong)?;
-
-    if let Ok(whole) = number.parse::<u64>() {
-        return whole.checked_mul(factor).ok_or_else(wrong);
-    }
-
-    let (whole, fraction) = number.split_once('.').ok_or_else(wrong)?;
-    let is_digits = |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_digit());
-    if !is_digits(whole) || !is_digits(fraction) || fraction.len() > 9 || unit.is_empty() {
-        return Err(wrong());
-    }
-    let scale = 10u128.pow(u32::try_from(fraction.len()).map_err(|_| wrong())?);
-    let digits: u128 = format!("{whole}{fraction}").parse().map_err(|_| wrong())?;
-    u64::try_from(digits * u128::from(factor) / scale).map_err(|_| wrong())
-}
-
-/// Returns the number of bytes in a unit.
-fn factor(unit: &str) -> Option<u64> {
-    let unit = unit.to_ascii_lowercase();
-    let prefix = unit.strip_suffix('b').unwrap_or(&unit);
-    let (letter, is_binary) = prefix.strip_suffix('i').map_or((prefix, false), |letter| (letter, true));
-    let power = ["", "k", "m", "g", "t", "p"].iter().position(|known| *known == letter)?;
-    if is_binary && power == 0 {
-        return None;
-    }
-    let base: u64 = if is_binary { 1_024 } else { 1_000 };
-    Some(base.pow(u32::try_from(power).ok()?))
+    let amount = text.trim().trim_end_matches("/s");
+    let is_fraction_of_a_byte = amount.contains('.') && amount.parse::<f64>().is_ok();
+    // The library saturates.
+    let size = amount.parse().ok().filter(|ByteSize(bytes)| *bytes < u64::MAX && !is_fraction_of_a_byte);
+    size.map(|size| size.0)
+        .ok_or_else(|| format!("`{text}` is not a size: use 50MiB, 1Gi, 1.5GB, 64k, or a number of bytes"))
 }
 
 /// Formats a size as one word that [`parse_bytes`] reads as the same number.
 pub fn exact_bytes(bytes: u64) -> String {
-    let decimal = [("GB", 1_000_000_000), ("MB", 1_000_000), ("kB", 1_000)];
-    let unit = decimal.iter().chain(&UNITS).filter(|(_, factor)| bytes > 0 && bytes.is_multiple_of(*factor));
-    let (name, factor) = unit.max_by_key(|(_, factor)| *factor).unwrap_or(&("B", 1));
+    let units = [("TiB", TIB), ("GiB", GIB), ("GB", GB), ("MiB", MIB), ("MB", MB), ("KiB", KIB), ("kB", KB)];
+    let unit = units.into_iter().find(|(_, factor)| bytes > 0 && bytes.is_multiple_of(*factor));
+    let (name, factor) = unit.unwrap_or(("B", 1));
     format!("{}{name}", bytes / factor)
 }
 
 /// Formats a size with three digits and a binary unit.
 pub fn human_bytes(bytes: u64) -> String {
-    let unit = UNITS[1..].iter().find(|(_, factor)| bytes >= *factor);
-    let Some((name, factor)) = unit else { return format!("{bytes} B") };
-    let hundredths = u128::from(bytes) * 100 / u128::from(*factor);
-    match hundredths {
-        0..1_000 => format!("{}.{:02} {name}", hundredths / 100, hundredths % 100),
-        1_000..10_000 => format!("{}.{} {name}", hundredths / 100, hundredths % 100 / 10),
-        _ => format!("{} {name}", hundredths / 100),
-    }
+    let with_decimals = |decimals: usize| format!("{:.decimals$}", ByteSize(bytes).display().iec());
+    let fits = |text: &String| text.len() <= "1.50 GiB".len();
+    [2, 1].into_iter().map(with_decimals).find(fits).unwrap_or_else(|| with_decimals(0))
 }
 
 #[cfg(test)]
@@ -111,7 +77,7 @@ mod tests {
             (1024, "1.00 KiB"),
             (1_610_612_736, "1.50 GiB"),
             (52_428_800, "50.0 MiB"),
-            (1 << 50, "1024 TiB"),
+            (1023 << 40, "1023 TiB"),
         ] {
             assert_eq!(human_bytes(bytes), text);
         }

@@ -130,7 +130,7 @@ impl Directory {
             let code = kr_text::file::read(&node.join("exit")).ok()?;
             let name = node.file_name()?.to_string_lossy().into_owned();
             // Without a log entry, only the output of the start script shows the cause.
-            let log = kr_text::file::read_or_latin1(&node.join(LOGS[0])).unwrap_or_default();
+            let log = kr_text::file::read_lossy(&node.join(LOGS[0])).unwrap_or_default();
             let last = log.lines().next_back().filter(|line| !line.starts_with(['[', '\t']));
             let cause = last.map(|line| format!(": {line}")).unwrap_or_default();
             Some(format!("{name} has ended with exit code {}{cause}", code.trim()))

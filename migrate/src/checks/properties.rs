@@ -112,7 +112,7 @@ pub(super) const CHECKS: &[Check] = &[
         id: "Q19",
         severity: Warning,
         title: "the controllers lose their majority if one host fails",
-        fix: "put each controller on a host of its own with the option --voters of `kr migrate prepare`",
+        fix: "put each controller on a host of its own with `kr migrate prepare DIR --voters ID@HOST:PORT`",
         rule: Rule {
             step: Controllers,
             needs: OF_CONTROLLERS,

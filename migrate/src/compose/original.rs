@@ -29,7 +29,7 @@ fn stage_of(text: &str) -> Option<Stage> {
 }
 
 fn read(path: &Path) -> Option<String> {
-    kr_text::file::read_or_latin1(path).ok()
+    kr_text::file::read(path).ok()
 }
 
 /// Returns true if the scripts of a folder replace a Compose file, but it is not that of a phase.

@@ -52,7 +52,7 @@ impl Certificate {
     /// # Errors
     /// Returns an error if the file cannot be read or contains no certificate.
     pub fn open(path: &Path) -> Result<Self, CertificateError> {
-        let text = kr_text::file::read_or_latin1(path).map_err(ReadError::at(path))?;
+        let text = kr_text::file::read_lossy(path).map_err(ReadError::at(path))?;
         Self::parse(&path.display().to_string(), text.as_bytes())
             .ok_or_else(|| CertificateError::Nothing { path: path.to_owned() })
     }

@@ -20,7 +20,7 @@ use std::io::{self, BufRead, Read, Write};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use flate2::read::MultiGzDecoder;
-use kr_text::stream::TextStream;
+use kr_text::file::decode_stream;
 use ring::digest::{SHA256, digest};
 use serde::de::{DeserializeSeed, Error as _, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -112,9 +112,9 @@ impl Dump {
     fn read_document(input: &mut dyn BufRead) -> Result<Self, DumpError> {
         let is_packed = input.fill_buf()?.starts_with(&[0x1f, 0x8b]);
         let dump = if is_packed {
-            parse(io::BufReader::with_capacity(1 << 16, TextStream::new(MultiGzDecoder::new(input))))?
+            parse(io::BufReader::with_capacity(1 << 16, decode_stream(MultiGzDecoder::new(input))?))?
         } else {
-            parse(io::BufReader::with_capacity(1 << 16, TextStream::new(input)))?
+            parse(io::BufReader::with_capacity(1 << 16, decode_stream(input)?))?
         };
         if dump.tree.is_empty() { Err(DumpError::Nothing) } else { Ok(dump) }
     }
@@ -158,9 +158,7 @@ impl WrittenNode {
 }
 
 fn hash(data: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let digit = |half: u8| char::from(DIGITS[usize::from(half)]);
-    digest(&SHA256, data).as_ref().iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect()
+    hex::encode(digest(&SHA256, data))
 }
 
 /// Visitor for the whole document: an object with metadata and `nodes`, or only the nodes.

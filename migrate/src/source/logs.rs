@@ -11,7 +11,7 @@ use std::path::Path;
 use jiff::civil::DateTime;
 use kr_kafka::release::Release;
 use kr_text::file::ReadError;
-use kr_text::stream::TextStream;
+use kr_text::file::decode_stream;
 use serde_json::Value;
 
 /// Maximum length of a line in bytes.
@@ -85,7 +85,7 @@ impl Logs {
     pub fn add(&mut self, path: &Path) -> Result<(), ReadError> {
         let failed = ReadError::at(path);
         let name = path.display().to_string();
-        let mut reader = BufReader::new(TextStream::new(File::open(path).map_err(&failed)?));
+        let mut reader = BufReader::new(File::open(path).and_then(decode_stream).map_err(&failed)?);
         let mut line = Vec::new();
         loop {
             line.clear();

@@ -19,7 +19,7 @@ impl Text {
     /// # Errors
     /// Returns an error if the file cannot be read.
     pub fn open(path: &Path) -> Result<Self, ReadError> {
-        let text = kr_text::file::read_or_latin1(path).map_err(ReadError::at(path))?;
+        let text = kr_text::file::read_lossy(path).map_err(ReadError::at(path))?;
         Ok(Self { name: path.display().to_string(), text })
     }
 

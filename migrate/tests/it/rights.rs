@@ -138,10 +138,12 @@ fn generated_super_users_are_those_with_which_kafka_migrated() {
 #[test]
 fn generated_files_repair_every_case_unless_they_would_widen_access() {
     for case in cases() {
-        let needs_anonymous = case.name.ends_with("everyone is allowed, no super users")
-            || case.name == "generated: everyone is allowed";
+        let files = case.generate();
+        let is_anonymous =
+            |stage| written(&files, stage).is_some_and(|users| users.contains("User:ANONYMOUS"));
+        let needs_anonymous = is_anonymous(Stage::Finalize) && !is_anonymous(Stage::Migrate);
         let left = Vec::from_iter(needs_anonymous.then_some(WIDER_ACCESS));
-        assert_eq!(case.findings(&case.generate().migrating(), Severity::Error), left, "{}", case.name);
+        assert_eq!(case.findings(&files.migrating(), Severity::Error), left, "{}", case.name);
     }
 }
 

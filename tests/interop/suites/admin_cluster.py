@@ -25,7 +25,6 @@ class ClusterTests:
         brokers = {row["id"]: row["address"] for row in self.items("broker", "list")}
         # The tool connects to the plaintext listener, so it receives the addresses of that listener.
         self.assertEqual(*((theirs, brokers) if self.plain else (theirs.keys(), brokers.keys())))
-        self.assertEqual(set(self.nodes), {row["node"] for row in self.items("cluster", "nodes")})
         served = {(row["key"], row["min"], row["max"]) for row in self.items("cluster", "api-versions", self.nodes[0])}
         # Skip the APIs that are newer than the tool, which it lists as unknown.
         first = versions.split("\n(", 1)[0] if "\n(" in versions else versions
@@ -48,7 +47,7 @@ class ClusterTests:
         self.assertEqual((3 if causes else 0, []), (explained.returncode, without_full_disk(causes)), explained.stderr)
         pulse = self.item("pulse")
         self.assertEqual(set(self.nodes), {row["id"] for row in pulse["brokers"]})
-        self.assertEqual(len(self.items("partition", "list", "--internal")), pulse["partitions"])
+        self.assertEqual(len(self.items("partition", "list", "--include-internal")), pulse["partitions"])
         self.assertIn(pulse["controller"], self.nodes)
         # Without a quorum, `kr` reports the reason instead of an epoch.
         self.assertEqual("ZooKeeper" in (pulse["quorum_gap"] or ""), pulse["controller_epoch"] is None)
@@ -57,7 +56,6 @@ class ClusterTests:
         # Brokers before Kafka 4.4 cannot unregister controllers.
         self.refused(1, "(?i)unregister", "controller", "unregister", 9, "--yes")
         if not self.has("quorum", "quorum", "status"):
-            self.refused(1, self.lacks["quorum"], "quorum", "replication")
             self.refused(1, self.lacks["quorum"], "quorum", "add", 9, "--yes")
             self.refused(1, self.lacks["quorum"], "quorum", "remove", 9, "--yes")
             self.assertIn("ZooKeeper", self.kr("controller", "list").stderr.decode())
@@ -67,7 +65,7 @@ class ClusterTests:
         self.assertEqual((int(status["LeaderId"]), int(status["LeaderEpoch"])), (ours["leader"], ours["leader_epoch"]))
         replicas = tool_output.rows(self.tool("kafka-metadata-quorum", "describe", "--replication"), "NodeId")
         theirs = {(int(row["nodeid"]), row["status"].lower().replace("follower", "voter")) for row in replicas}
-        self.assertEqual(theirs, {(row["node"], row["role"]) for row in self.items("quorum", "replication")})
+        self.assertEqual(theirs, {(row["node"], row["role"]) for row in self.item("quorum", "status")["replicas"]})
         controllers = self.items("controller", "list")
         self.assertEqual(set(self.nodes), {row["id"] for row in controllers})
         self.assertEqual([ours["leader"]], [row["id"] for row in controllers if row["quorum"] == "leader"])

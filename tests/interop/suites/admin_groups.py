@@ -86,7 +86,7 @@ class GroupTests:
         self.kr("group", "create", "first", "-t", "moved", "--to", "latest")
         wanted = self.committed("first")
         exported = self.cluster.home / "first.csv"
-        exported.write_bytes(self.kr("group", "export", "first").stdout)
+        exported.write_bytes(self.kr("offset", "export", "first").stdout)
         self.reset("first", "-t", "moved", "--to", "earliest")
         self.committed("first", {0: 0, 1: 0, 2: 0})
         peeked = self.items("group", "peek", "first", "-A", 2)
@@ -107,7 +107,7 @@ class GroupTests:
         self.reset("second", "-t", "moved", "--to", "earliest")
         self.reset("second", "-t", "moved", "--to", "group:first")
         self.committed("second", wanted)
-        self.kr("group", "offsets", "delete", "second", "-t", "moved:0", "--yes")
+        self.kr("offset", "delete", "second", "-t", "moved:0", "--yes")
         self.committed("second", {1: wanted[1], 2: wanted[2]})
         self.refused(6, "--yes", "group", "delete", "second")
         self.kr("group", "delete", "second", "--yes")
@@ -134,9 +134,9 @@ class GroupTests:
                 6, "member is active", "group", "reset", "members", "-t", "shared", "--to", "earliest", "--yes"
             )
             self.refused(6, "member is active", "group", "delete", "members", "--yes")
-            lag = self.item("group", "lag", "members", "--time", "--partitions")
+            lag = self.item("group", "lag", "members", "--time", "--per-partition")
             self.assertEqual(0, lag["lag"])
-            self.kr("group", "explain", "members", "--between", "100ms")
+            self.kr("explain", "--group", "members", "--interval", "100ms")
             # A killed static member stays in the group until its session expires or it is removed.
             member.process.kill()
             member.process.wait()

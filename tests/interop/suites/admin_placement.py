@@ -158,7 +158,7 @@ class PlacementTests:
         described = self.item("partition", "describe", "looked-at-0")
         self.assertEqual(([2, 3, 1], 2, 10), (described["replicas"], described["leader"], described["end_offset"]))
         self.assertEqual([10, 10, 10], [state["end_offset"] for state in described["replica_states"]])
-        self.kr("partition", "explain", "looked-at-0", "--interval", "50ms")
+        self.kr("explain", "looked-at-0", "--interval", "50ms")
         self.kr("partition", "verify", "looked-at-0")
         self.assertEqual(0, self.item("key", "partition", "k", "-t", "looked-at")["partition"])
 
@@ -179,8 +179,9 @@ class PlacementTests:
             ["lost-0"], [f"{row['topic']}-{row['partition']}" for row in self.items("partition", "list", "--offline")]
         )
         self.assertEqual(["lost"], [row["name"] for row in self.items("topic", "list", "--offline")])
-        explained = self.kr("partition", "explain", "orphaned-0", "lost-0", "--interval", "100ms").stdout.decode()
-        self.assertRegex(explained, r"3")
+        explained = self.kr("explain", "lost-0", "--interval", "100ms", check=False)
+        self.assertEqual(3, explained.returncode, explained.stderr.decode())
+        self.assertRegex(explained.stdout.decode(), r"lost-0 +3 ")
         found = self.kr("doctor", "-o", "json", check=False)
         self.assertEqual(3, found.returncode, found.stdout.decode())
         self.assertNotEqual([], json.loads(found.stdout)["items"])

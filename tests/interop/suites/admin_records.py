@@ -98,11 +98,10 @@ class RecordTests:
 
     def test_transactions(self):
         self.create("booked", 1, 3)
-        self.kr("produce", "booked", "--txn", "done", stdin=b"a\nb\n")
+        self.kr("produce", "booked", "--transactional-id", "done", stdin=b"a\nb\n")
         if not self.has("transactions", "txn", "list"):
             for words in (("describe", "done"), ("terminate", "done", "--yes")):
                 self.refused(1, self.lacks["transactions"], "txn", *words)
-            self.assertEqual(self.items("txn", "producers", "booked-0"), self.items("topic", "producers", "booked"))
             self.assertEqual([], self.items("txn", "hung"))
             self.refused(1, "booked-0", "txn", "abort", "booked-0", "--start-offset", 0, "--yes")
             self.kr("decode", "__transaction_state", "-J")
@@ -110,13 +109,13 @@ class RecordTests:
         in_state = lambda name, state: lambda seen: name in seen and seen[name][1] == state
         self.agree(self.their_transactions, self.our_transactions, fits=in_state("done", "CompleteCommit"))
         with self.background(
-            "produce", "booked", "--txn", "open", out=self.cluster.home / "open.out", stdin=subprocess.PIPE
+            "produce", "booked", "--transactional-id", "open", out=self.cluster.home / "open.out", stdin=subprocess.PIPE
         ) as producer:
             producer.process.stdin.write(b"never\n" * 20000)
             producer.process.stdin.flush()
             # The log already has two records and their marker. Wait for all new records, because any written after the
             # forced abort would be committed.
-            ends = lambda: sum(row["offset"] for row in self.items("topic", "offsets", "booked"))
+            ends = lambda: sum(row["offset"] for row in self.items("offset", "list", "booked"))
             until("its records are written", lambda: producer.running() and ends() == 20003, 20)
             self.agree(self.their_transactions, self.our_transactions, fits=in_state("open", "Ongoing"))
             ours = self.item("txn", "describe", "open")
@@ -131,7 +130,7 @@ class RecordTests:
                 ["open"], [row["transactional_id"] for row in self.items("txn", "list", "--state", "Ongoing")]
             )
             active = [
-                row for row in self.items("txn", "producers", "booked-0") if row["transaction_start_offset"] is not None
+                row for row in self.items("topic", "producers", "booked") if row["transaction_start_offset"] is not None
             ]
             words = "--topic booked --partition 0"
             theirs = tool_output.rows(self.tool("kafka-transactions", "describe-producers", words), "ProducerId")
@@ -139,14 +138,14 @@ class RecordTests:
             self.assertIn((active[0]["producer_id"], str(active[0]["transaction_start_offset"])), theirs)
             self.assertEqual(len(theirs), len(self.items("topic", "producers", "booked")))
             self.assertEqual(b"a\nb\n", self.kr("consume", "booked").stdout)
-            stable = self.item("topic", "offsets", "booked", "--at", "stable")["offset"]
+            stable = self.item("offset", "list", "booked", "--at", "stable")["offset"]
             self.assertEqual(active[0]["transaction_start_offset"], stable)
             self.assertEqual([], self.items("txn", "hung"))
             self.refused(6, "(?i)coordinator|alive|--yes", "txn", "abort", "booked-0", "--start-offset", stable)
             self.kr("txn", "abort", "booked-0", "--start-offset", stable, "--unsafe=live-transaction", "--yes")
             until(
                 "nothing is open",
-                lambda: self.item("topic", "offsets", "booked", "--at", "stable")["offset"] > stable,
+                lambda: self.item("offset", "list", "booked", "--at", "stable")["offset"] > stable,
                 20,
             )
             # The coordinator still considers the transaction open, and the producer is still running.

@@ -44,7 +44,7 @@ class SecurityTests:
             ("transactional-id", "pay-", "prefixed", "User:cat", "*", "write", "allow"),
         }
         self.acls(before | added)
-        listed = lambda: {row["principal"] for row in self.items("acl", "list", "--txn", "pay-1", "--pattern", "applies")}
+        listed = lambda: {row["principal"] for row in self.items("acl", "list", "--transactional-id", "pay-1", "--pattern", "applies")}
         self.agree(lambda: {"User:cat"}, listed)
         self.assertEqual(3, self.kr("acl", "can", "ben", "read", "group:team-a", check=False).returncode)
         self.kr("acl", "can", "ann", "read", "topic:orders", "--host", "10.0.0.1")
@@ -88,7 +88,7 @@ class SecurityTests:
         if "users" in self.lacks:
             self.users({})
             self.refused(1, self.lacks["users"], *set_dora, stdin=b"secret\n")
-            self.refused(1, "dora", "user", "describe", "dora")
+            self.refused(1, "dora", "user", "list", "dora")
             self.refused(1, "dora", "user", "delete", "dora", "--yes")
             return
         before = self.users()
@@ -101,7 +101,7 @@ class SecurityTests:
         )
         dora = {("dora", "SCRAM-SHA-512"): 4096}
         self.users(before | dora | {("dora", "SCRAM-SHA-256"): 5000, ("emil", "SCRAM-SHA-256"): 4097})
-        self.assertEqual("dora", self.item("user", "describe", "dora")["name"])
+        self.assertEqual("dora", self.item("user", "list", "dora")["name"])
         self.kr("user", "delete", "dora", "--mechanism", "scram-sha-256", "--yes")
         self.kr("user", "delete", "emil", "--yes")
         self.users(before | dora)
@@ -139,7 +139,7 @@ class SecurityTests:
     def test_quotas(self):
         if "quotas" in self.lacks:
             self.quotas({})
-            self.assertEqual([], self.items("quota", "describe", "--user", "ann"))
+            self.assertEqual([], self.items("quota", "list", "--user", "ann"))
             self.assertEqual({None}, {row["value"] for row in self.items("quota", "effective", "--user", "ann")})
             self.refused(
                 1, self.lacks["quotas"], "quota", "set", "--user", "ann", "producer_byte_rate=10MiB/s", "--yes"
@@ -161,7 +161,7 @@ class SecurityTests:
             ("the default user-principal", "consumer_byte_rate"): 4000.0,
         }
         self.quotas(wanted)
-        self.assertEqual(2, len(self.items("quota", "describe", "--user", "ann")))
+        self.assertEqual(2, len(self.items("quota", "list", "--user", "ann")))
         effective = {
             row["key"]: row["value"] for row in self.items("quota", "effective", "--user", "cat", "--client-id", "app")
         }

@@ -15,9 +15,9 @@ class TopicTests:
     def our_topics(self):
         """Returns the view of `kr`, in the format of `tool_output.topics`."""
         found = {}
-        for topic in self.items("topic", "list", "--internal"):
+        for topic in self.items("topic", "list", "--include-internal"):
             found[topic["name"]] = {"id": topic["id"], "partitions": {}}
-        for row in self.items("partition", "list", "--internal"):
+        for row in self.items("partition", "list", "--include-internal"):
             found[row["topic"]]["partitions"][row["partition"]] = {
                 "leader": row["leader"],
                 "replicas": row["replicas"],
@@ -61,7 +61,7 @@ class TopicTests:
         file.write_text(
             "- name: filed\n  partitions: 4\n  replication_factor: 2\n  configs:\n    cleanup.policy: compact\n"
         )
-        self.kr("topic", "create", "--from-file", file)
+        self.kr("topic", "create", "--file", file)
         self.tool("kafka-topics", "--create --topic theirs --partitions 3 --replication-factor 1")
         self.kr("topic", "add-partitions", "made", 5)
         self.kr("topic", "add-partitions", "placed", 4, "--assign", "2:1")
@@ -131,13 +131,13 @@ class TopicTests:
         self.agree(lambda: self.their_configs("configured"), lambda: self.our_configs("configured"), wanted)
         self.assertTrue(self.kr("topic", "config", "diff", "configured", check=False).returncode in (0, 3))
         self.kr("topic", "config", "unset", "configured", "retention.ms", "--yes")
-        self.kr("config", "set", "topic/configured", "max.message.bytes=123456", "--yes")
-        self.kr("config", "append", "topic/configured", "cleanup.policy=delete", "--yes")
-        self.kr("config", "subtract", "topic/configured", "cleanup.policy=compact", "--yes")
-        self.kr("config", "unset", "topic/configured", "segment.ms", "--yes")
+        self.kr("topic", "config", "set", "configured", "max.message.bytes=123456", "--yes")
+        self.kr("topic", "config", "append", "configured", "cleanup.policy=delete", "--yes")
+        self.kr("topic", "config", "subtract", "configured", "cleanup.policy=compact", "--yes")
+        self.kr("topic", "config", "unset", "configured", "segment.ms", "--yes")
         wanted = {"cleanup.policy": "delete", "max.message.bytes": "123456"}
         self.agree(lambda: self.their_configs("configured"), lambda: self.our_configs("configured"), wanted)
-        get = lambda: {row["key"]: row["value"] for row in self.items("config", "get", "topic/configured")}
+        get = lambda: {row["key"]: row["value"] for row in self.items("topic", "config", "get", "configured")}
         self.agree(lambda: self.their_configs("configured"), get, wanted)
         self.refused(1, "retention.ms", "topic", "config", "set", "configured", "retention.ms=soon", "--yes")
         self.kr("topic", "config", "set", "configured", "retention.ms=1", "--dry-run")
@@ -148,9 +148,9 @@ class TopicTests:
         self.kr("topic", "config", "set", "undone", "retention.ms=3600000", "--yes")
         # At once, while some brokers still report the state before the first change.
         self.kr("topic", "config", "set", "undone", "retention.ms=7200000", "--yes")
-        change = self.items("undo", "list")[-1]
+        change = [row for row in self.items("journal") if row["undoable"]][-1]
         self.assertIn(change["id"], [entry["id"] for entry in self.items("journal")])
-        self.kr("undo", "show", change["id"])
+        self.kr("undo", change["id"], "--dry-run")
         self.kr("undo", "apply", change["id"], "--yes")
         before = {"retention.ms": "3600000"}
         self.agree(lambda: self.their_configs("undone"), lambda: self.our_configs("undone"), before)
@@ -170,13 +170,13 @@ class TopicTests:
             ("max-timestamp", "-3"),
             (str(base + 3500), str(base + 3500)),
         ):
-            if not self.has(at, "topic", "offsets", "timed", "--at", at):
+            if not self.has(at, "offset", "list", "timed", "--at", at):
                 continue
             with self.subTest(at=at):
                 theirs = tool_output.offsets(self.tool("kafka-get-offsets", "--topic timed --time", time))
                 ours = {
                     ("timed", row["partition"]): row["offset"]
-                    for row in self.items("topic", "offsets", "timed", "--at", at)
+                    for row in self.items("offset", "list", "timed", "--at", at)
                 }
                 self.assertEqual(theirs, ours)
                 self.assertEqual(2, len(ours))
@@ -188,7 +188,7 @@ class TopicTests:
         starts = lambda: tool_output.offsets(self.tool("kafka-get-offsets", "--topic trimmed --time -2"))
         ours = lambda: {
             ("trimmed", row["partition"]): row["offset"]
-            for row in self.items("topic", "offsets", "trimmed", "--at", "earliest")
+            for row in self.items("offset", "list", "trimmed", "--at", "earliest")
         }
         self.kr("topic", "trim", "trimmed", "--to", 5, "-p", 0, "--dry-run")
         self.refused(6, "--yes", "topic", "trim", "trimmed", "--to", 5, "-p", 0)
@@ -199,7 +199,7 @@ class TopicTests:
         file.write_text(json.dumps({"partitions": [{"topic": "trimmed", "partition": 1, "offset": 7}], "version": 1}))
         self.tool("kafka-delete-records", "--offset-json-file", str(file))
         self.agree(starts, ours, {("trimmed", 0): 5, ("trimmed", 1): 7})
-        self.kr("topic", "trim", "--from-file", self.offsets_file("trimmed", {0: 9, 1: 9}), "--yes")
+        self.kr("topic", "trim", "--file", self.offsets_file("trimmed", {0: 9, 1: 9}), "--yes")
         self.agree(starts, ours, {("trimmed", 0): 9, ("trimmed", 1): 9})
         self.kr("topic", "trim", "trimmed", "--to", "end", "--yes")
         self.agree(starts, ours, {("trimmed", 0): 20, ("trimmed", 1): 20})

@@ -20,7 +20,7 @@ _ACLS = (
     ("--deny", "mallory", "--op", "all", "-t", "*", "--host", "10.0.0.7"),
     ("--allow", "alice", "--op", "read", "-g", "readers"),
     ("--allow", "*", "--op", "describe", "--cluster"),
-    ("--allow", "alice", "--op", "write", "--txn", "pay-", "--prefix"),
+    ("--allow", "alice", "--op", "write", "--transactional-id", "pay-", "--prefix"),
     ("--allow", "alice", "--op", "describe", "--token", "some-token"),
     ("--allow", "alice", "--op", "create-tokens", "--user", "User:bob"),
 )

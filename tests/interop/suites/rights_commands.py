@@ -56,8 +56,6 @@ cluster api-versions
 cluster balance
 cluster id
 cluster info
-cluster nodes
-config get topic/orders
 consume orders -p 0
 consume wages
 context doctor {user}
@@ -72,7 +70,7 @@ feature list
 group config get billing
 group describe billing
 group describe --all-groups
-group explain billing --between 10ms
+explain --group billing --interval 10ms
 offset export billing
 group lag
 group lag billing
@@ -88,14 +86,12 @@ logdir describe 1
 logdir list
 migrate status
 partition describe orders-0
-partition explain orders-0 --interval 10ms
+explain orders-0 --interval 10ms
 partition list
 partition list --at-min-isr
 partition verify orders-0
 pulse
-quorum replication
 quorum status
-quota describe --user consumer
 quota effective --user consumer
 quota list
 reassign plan add 1
@@ -125,9 +121,6 @@ txn describe hr-import
 txn describe import
 txn hung --older-than 1ms
 txn list
-txn producers orders-1
-undo show {change}
-user describe consumer
 user list
 wait --for isr-full --timeout 15s
 wait --for topic=orders --timeout 15s
@@ -149,10 +142,6 @@ broker demote 1
 broker unregister 1 --unsafe=live-broker
 client-metrics delete latency
 client-metrics set latency --interval 5s
-config append topic/orders cleanup.policy=compact
-config set topic/orders compression.type=zstd
-config subtract topic/spare cleanup.policy=compact
-config unset topic/orders segment.ms
 controller unregister 9
 feature downgrade transaction.version=1
 feature upgrade share.version=2
@@ -193,7 +182,7 @@ topic set-rf orders 1
 topic trim orders --to end
 txn abort orders-1 --start-offset 0 --unsafe=live-transaction
 txn terminate hr-import
-undo apply {change}
+undo {change}
 user delete consumer
 user set bot --generate
 """.strip().splitlines()
@@ -206,7 +195,7 @@ produce team.orders
 topic list
 topic list team. --prefix
 topic describe team.orders
-topic offsets team.orders
+offset list team.orders
 topic config set team.orders max.message.bytes=2000000 --dry-run
 topic config set team.orders max.message.bytes=2000000 --yes
 topic config get team.orders
@@ -228,7 +217,7 @@ group reset team.app -t team.orders --to latest --yes
 undo LAST_ID --yes
 group reset team.app --all-topics --to latest --yes
 wait --for lag=team.app<1
-group explain team.app --between 10ms
+explain --group team.app --interval 10ms
 offset export team.app
 group clone team.app team.twin
 group delete team.twin --yes

@@ -11,7 +11,7 @@ from versions import SHORT
 
 HERE = pathlib.Path(__file__).parent
 # Suites of `--short`, which has a few minutes.
-SHORT_SUITES = "admin_dev admin_kraft clients files histories kcat laws moves translations wheel".split()
+SHORT_SUITES = "admin_dev admin_kraft clients files histories kcat laws moves wheel".split()
 
 
 class Result(unittest.TextTestResult):

@@ -37,10 +37,10 @@ class AgreementTests(AdminSuite):
     def same_lag(self, group, topic, total):
         """Compares the lag of each partition and checks the total. `total` is None if the lag must be unknown."""
         agreed = self.agree(lambda: self.their_lag(group, topic), lambda: self.our_lag(group))
-        for verb, *options in (("lag",), ("describe",), ("explain", "--between", "1ms")):
-            # `explain` exits with an error code for a group without members.
-            done = self.kr("group", verb, group, *options, "-o", "json", check=False)
-            self.assertEqual(total, json.loads(done.stdout)["items"][0]["lag"], verb)
+        document = lambda *words: json.loads(self.kr(*words, "-o", "json", check=False).stdout)
+        for verb in ("lag", "describe"):
+            self.assertEqual(total, document("group", verb, group)["items"][0]["lag"], verb)
+        self.assertEqual(total, document("explain", "--group", group, "--interval", "1ms")["summary"]["group"]["lag"])
         if total is not None:
             self.assertEqual(total, sum(lag for _, lag in agreed.values()))
         below = f"lag={group}<{(total or 0) + 1}"
@@ -77,7 +77,7 @@ class AgreementTests(AdminSuite):
     def test_configs_match_the_dry_run(self):
         self.create("kept", 1, 3)
         in_force = "log.cleanup.policy=compact"
-        self.kr("config", "set", "broker/default", in_force, "--yes")
+        self.kr("broker", "config", "set", "--default", in_force, "--yes")
         steps = (
             (("set", "cleanup.policy=delete"), "delete"),
             (("append", "cleanup.policy=compact"), "delete,compact"),
@@ -97,7 +97,7 @@ class AgreementTests(AdminSuite):
                         self.agree(lambda: self.their_configs("kept").get(key), lambda: value)
                 self.kr("topic", "config", "unset", "kept", "cleanup.policy", "--yes")
         finally:
-            self.kr("config", "unset", "broker/default", "log.cleanup.policy", "--yes")
+            self.kr("broker", "config", "unset", "--default", "log.cleanup.policy", "--yes")
 
     def their_unhealthy(self, kind):
         """Returns the partitions that kafka-topics lists for a filter such as `under-replicated`."""
@@ -105,7 +105,7 @@ class AgreementTests(AdminSuite):
         return {(topic, int(number)) for topic, number in re.findall(r"Topic: (\S+)\s+Partition: (\d+)", listed)}
 
     def our_unhealthy(self, kind):
-        done = self.cluster.admin("partition", "list", "--internal", f"--{kind}", "-o", "name", check=False)
+        done = self.cluster.admin("partition", "list", "--include-internal", f"--{kind}", "-o", "name", check=False)
         names = (line.rpartition("-") for line in done.stdout.decode().split())
         return {(topic, int(number)) for topic, _, number in names}
 

@@ -78,7 +78,7 @@ class Alerts(unittest.TestCase):
         scrape |= cause("late-group") | cause("stuck-group", explains="late-group")
         labels = {"cluster_id": "c", "group": "billing", "severity": "warning", "cause": "late-group", "target": "group billing"}
         annotations = {
-            "summary": "group billing is late; run kr group explain",
+            "summary": "group billing is late; run kr explain --group billing",
             "description": "Reason: stuck-group. A record in refunds has waited for 16m 40s. Members: 2. Limit: 1m 0s. "
             "A single command may not see this delay.",
         }

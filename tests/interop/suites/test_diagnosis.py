@@ -29,7 +29,7 @@ SETTINGS = {
     "offsets.topic.num.partitions": 4,
     "group.initial.rebalance.delay.ms": 0,
 }
-# Finding of `kr group explain` for the causes that lie in a group.
+# Finding of `kr explain` for the causes that lie in a group.
 GROUP_FINDINGS = {"late-group": "late", "expiring-records": "expiring", "lost-records": "out-of-range"}
 
 
@@ -69,13 +69,13 @@ def check_incident(test, views, incident):
     more_exact = ["broker-frozen" if "is down, frozen" in cause["title"] else cause["cause"] for cause in doctor]
     until(f"the exporter has {kinds}", lambda: views.of_exporter() in (kinds, more_exact), 30, views.of_exporter, poll=0.5)
     if incident.name == "billing":
-        explained = views.document("group", "explain", "billing")
+        explained = views.document("explain", "--group", "billing")
         test.assertEqual([], explained["errors"])
-        findings = explained["items"][0]["findings"]
+        findings = explained["summary"]["group"]["findings"]
         alarms = [finding["id"] for finding in findings if finding["alarm"]]
         test.assertCountEqual([GROUP_FINDINGS.get(kind, kind) for kind in kinds], alarms, findings)
     elif "-" in incident.name:
-        evidence = views.document("partition", "explain", incident.name)["items"][0]["evidence"]
+        evidence = views.document("explain", incident.name)["summary"]["partitions"][0]["evidence"]
         test.assertRegex(evidence[0]["finding"], incident.causes[0])
     return doctor
 

@@ -35,7 +35,8 @@ class Drills:
         for step in steps:
             line = self.advice(output, step.rstrip("!"))
             self.assertIsNotNone(line, f"{step} is not advised in:\n{output}")
-            done = run([KR, *shlex.split(line), *(["--yes"] if step.endswith("!") else [])], env=self.at.cluster.env)
+            done = run([KR, *shlex.split(line), *(["--yes"] if step.endswith("!") else [])], env=self.at.cluster.env, check=False)
+            self.assertIn(done.returncode, [0, 3] if step.startswith("explain") else [0], done.stderr.decode())
             output = (done.stdout + done.stderr).decode() + output
         return output
 
@@ -67,7 +68,7 @@ class Drills:
 
     def test_last_in_sync_replica_lost(self):
         at = self.lose_last_in_sync_replica()
-        self.assertIn("broker 3 has the records before offset 1000", self.follow("partition explain", "elect --unclean!"))
+        self.assertIn("broker 3 has the records before offset 1000", self.follow("explain", "elect --unclean!"))
         self.replace(4)
         self.end()
         at.check_records("pay", 1000)
@@ -75,7 +76,7 @@ class Drills:
     def test_last_in_sync_replica_lost_after_a_drain_by_another_tool(self):
         at = self.lose_last_in_sync_replica()
         at.move_as_kafkas_tool("pay", 0, [1, 2, 3])
-        self.follow("partition explain", "elect --unclean!")
+        self.follow("explain", "elect --unclean!")
         self.end()
         at.check_records("pay", 1000)
 
@@ -89,11 +90,11 @@ class Drills:
         lower = ("topic", "config", "set", "lowered", "min.insync.replicas=1")
         self.assertEqual(6, at.kr(*lower, check=False).returncode)
         at.kr(*lower, "--yes")
-        self.assertRegex(self.follow("partition explain"), "(?i)start broker 3(?s:.*)start broker 4")
+        self.assertRegex(self.follow("explain"), "(?i)start broker 3(?s:.*)start broker 4")
         at.start(3, 4)
         at.kr("wait", "--for", "isr-full=pay")
         # As the review has said, this one stays offline.
-        self.follow("partition explain lowered", "elect --unclean!")
+        self.follow("explain lowered", "elect --unclean!")
         self.end()
         for topic in ("pay", "lowered"):
             at.check_records(topic, 50)

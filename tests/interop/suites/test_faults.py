@@ -96,8 +96,8 @@ class FaultTests:
         return row
 
     def explained(self):
-        """Findings of `kr partition explain`."""
-        why = self.items("partition", "explain", f"{_TOPIC}-0")[0]
+        """Findings of `kr explain`."""
+        why = json.loads(self.kr("explain", f"{_TOPIC}-0", "-o", "json", check=False).stdout)["summary"]["partitions"][0]
         return " ".join(line["finding"] for line in why["evidence"])
 
     def lose_leader(self, name, inject, heal, reason):

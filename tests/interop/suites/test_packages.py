@@ -38,7 +38,7 @@ class Packages(unittest.TestCase):
         self.assertEqual((ROOT / "man" / "kr-dev-up.1").read_bytes(), gzip.decompress(page))
         self.assertIn(b"kr-dev-up", run(["man", "-M", pages, "kr-dev-up"]).stdout)
         env = {"HOME": str(self.home), "PATH": f"{prefix}/bin:{os.environ['PATH']}"}
-        nodes = run(["kr", "dev", "run", "-n", "1", "--", "kr", "cluster", "nodes", "-o", "name"], env=env)
+        nodes = run(["kr", "dev", "run", "-n", "1", "--", "kr", "broker", "list", "-o", "name"], env=env)
         self.assertEqual(b"1\n", nodes.stdout)
 
     def check_notices(self, files):

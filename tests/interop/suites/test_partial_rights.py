@@ -19,10 +19,10 @@ from waiting import Background, run, until
 _MANUAL = {path.stem: path for path in (pathlib.Path(__file__).parents[3] / "man").glob("kr-*.1")}
 _COMMANDS = {page for page in _MANUAL if not any(other.startswith(f"{page}-") for other in _MANUAL)}
 _CONTRACT = pathlib.Path(__file__).parents[3] / "cli/tests/it/contract/rows.rs"
-_EVERYTHING = "-t * -g * --txn *"
+_EVERYTHING = "-t * -g * --transactional-id *"
 # Options of `kr acl add` for each user.
 _USERS = {
-    "producer": ["--allow producer --producer -t orders --txn import"],
+    "producer": ["--allow producer --producer -t orders --transactional-id import"],
     # Nothing reveals that a group without members also has offsets in a hidden topic.
     "consumer": ["--allow consumer --consumer -t orders -g billing", "--allow consumer --op describe -t wages"],
     "team": ["--allow team --op all -t team. -g team. --prefix"],
@@ -30,7 +30,7 @@ _USERS = {
         f"--allow operator --op all {_EVERYTHING}",
         "--allow operator --op alter,alter-configs --cluster",
         "--deny operator --op all -t wages",
-        "--deny operator --op all -g hr- --txn hr- --prefix",
+        "--deny operator --op all -g hr- --transactional-id hr- --prefix",
     ],
     "observer": [
         f"--allow observer --op describe {_EVERYTHING} --cluster",
@@ -38,7 +38,7 @@ _USERS = {
     ],
     "newcomer": [],
 }
-_RESOURCES = {"topic": "-t *", "group": "-g *", "transactional id": "--txn *", "cluster": "--cluster"}
+_RESOURCES = {"topic": "-t *", "group": "-g *", "transactional id": "--transactional-id *", "cluster": "--cluster"}
 _RESOURCES |= {"owner": "--user *", "user": "--user *"}
 _OPERATIONS = "Read|Write|Create|Delete|Alter|Describe|ClusterAction|DescribeConfigs|AlterConfigs|CreateTokens|DescribeTokens"
 _RIGHT = re.compile(rf"\b({_OPERATIONS})(?=(?:(?:,| and) (?:{_OPERATIONS}))* on (?:the |all )?({'|'.join(_RESOURCES)}))")
@@ -114,7 +114,7 @@ class PartialRights(unittest.TestCase):
         cls.add_objects()
         cls.producer = cls.enterClassContext(
             Background(
-                cls.cluster.command(*"produce orders -p 1 --txn hr-import --txn-timeout 24h".split()),
+                cls.cluster.command(*"produce orders -p 1 --transactional-id hr-import --transaction-timeout 24h".split()),
                 cls.cluster.home / "open.out",
                 stdin=subprocess.PIPE,
                 env=cls.cluster.env,
@@ -134,7 +134,7 @@ class PartialRights(unittest.TestCase):
 
     @classmethod
     def transaction_starts(cls):
-        return [row["transaction_start_offset"] for row in cls.items("txn producers orders-1")]
+        return [row["transaction_start_offset"] for row in cls.items("topic producers orders -p 1")]
 
     @classmethod
     def add_users(cls):
@@ -152,7 +152,7 @@ class PartialRights(unittest.TestCase):
         cls.kr("topic create wages -p 1 -r 1 -C leader.replication.throttled.replicas=*")
         cls.kr("topic create spare -p 1 -r 1 -C cleanup.policy=compact,delete")
         cls.kr("topic create billing-counts-changelog -p 1 -r 1")
-        cls.kr("produce orders -p 0 --txn import", stdin=b"a\nb\nc\n")
+        cls.kr("produce orders -p 0 --transactional-id import", stdin=b"a\nb\nc\n")
         cls.kr("produce wages", stdin=b"x\n" * 7)
         for group in ("billing", "hr-payroll"):
             cls.kr(f"group create {group} -t orders -t wages --to earliest --yes")
@@ -160,7 +160,7 @@ class PartialRights(unittest.TestCase):
         cls.kr("broker config set 1 log.cleaner.backoff.ms=16000 --yes")
         cls.kr("client-metrics set latency --interval 9s --yes")
         cls.kr("quota set --user consumer consumer_byte_rate=500000000 --yes")
-        cls.words["change"] = cls.items("undo list")[-1]["id"]
+        cls.words["change"] = [row for row in cls.items("journal") if row["undoable"]][-1]["id"]
         cls.words["token"] = cls.items("token create --yes")[0]["id"]
         used = next(row["dir"] for row in cls.items("logdir describe 1") if row["topic"] == "spare")
         cls.words["directory"] = next(path for path in cls.cluster.home.glob("node-1/data-*") if str(path) != used)
@@ -234,7 +234,7 @@ class PartialRights(unittest.TestCase):
         self.addCleanup(self.kr, "acl remove -t events --if-exists --yes")
         denied = lambda line, user: set(_RIGHT.findall(self.kr(line, user, stdin=b"a\n", check=False).stderr.decode()))
         self.assertEqual({("Write", "topic")}, denied("produce events", "observer"))
-        self.assertEqual({("Write", "transactional id")}, denied("produce events --txn import", "observer"))
+        self.assertEqual({("Write", "transactional id")}, denied("produce events --transactional-id import", "observer"))
         self.assertEqual({("Read", "group")}, denied("consume events -g billing", "observer"))
         self.kr("acl add --allow producer --producer -t events --yes")
         self.kr("acl add --allow consumer --consumer -t events --yes")
@@ -307,7 +307,7 @@ class PartialRights(unittest.TestCase):
             until("the broker knows the ACLs", lambda: self.items(f"acl list {rule}"))
             predicted = self.items("acl can newcomer describe topic:spare --host 127.0.0.1", check=False)[0]["allowed"]
             self.assertEqual(is_allowed, predicted, rule)
-            self.assertEqual(is_allowed, self.answer("topic offsets spare", "newcomer").code == 0, rule)
+            self.assertEqual(is_allowed, self.answer("offset list spare", "newcomer").code == 0, rule)
 
     def test_every_command_is_covered(self):
         covered = {page_of(line.split()) for line in [*_READS, *_CHANGES, *lines_of_contract("Local"), "produce", "tui"]}

@@ -203,7 +203,7 @@ class Readings(unittest.TestCase):
             "group create billing --topic spread --to earliest",
             "quota set --ip 127.0.0.9 connection_creation_rate=5 --yes",
             "quota set --ip-default connection_creation_rate=500 --yes",
-            "config set client-metrics/slow interval.ms=5000 --yes",
+            "client-metrics set slow --interval 5s --yes",
             "acl add --allow User:ann --topic spread --operation read --yes",
         ):
             self.cluster.admin(*line.split())

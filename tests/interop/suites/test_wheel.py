@@ -58,6 +58,6 @@ class Wheel(ProjectTest):
         cargo.write_text(f"#!/bin/sh\n[ \"$1\" = build ] && echo '{answer}' && exit\nexec {shutil.which('cargo')} \"$@\"\n")
         cargo.chmod(0o755)
         project.env["PATH"] += os.pathsep + os.environ["PATH"]
-        script = "import kr_kafka\nwith kr_kafka.start({'nodes': 2}) as kafka: print(kafka.kr('cluster nodes -o name'))"
+        script = "import kr_kafka\nwith kr_kafka.start({'nodes': 2}) as kafka: print(kafka.kr('broker list -o name'))"
         project.write({"nodes.py": script})
         self.assertRegex(project.type(install, "python nodes.py"), r"\n1\n2\n\n$")

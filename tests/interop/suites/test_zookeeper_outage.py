@@ -102,9 +102,9 @@ class Outage(unittest.TestCase):
         self.assertIn("zookeeper-down", self.causes_of_doctor())
         self.assertIn(ALARM, self.cluster.admin("pulse", check=False).stdout.decode())
 
-        completion = [KR, "--", "kr", "-b", self.cluster.bootstrap, "user", "describe", ""]
+        completion = [KR, "--", "kr", "-b", self.cluster.bootstrap, "user", "list", ""]
         for _ in range(15):
-            run(completion, env=self.cluster.env | {"KR_COMPLETE": "bash"})
+            run(completion, env=self.cluster.env | {"KR_COMPLETE": "fish"})
             self.write()
             time.sleep(SECONDS_PER_STEP)
         self.assertLessEqual(blocked_threads(self.cluster), 6)

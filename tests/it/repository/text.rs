@@ -33,5 +33,5 @@ fn files_of_users_are_read_with_the_text_crate() {
         let direct = code.filter(|(_, line)| DIRECT.iter().any(|call| line.contains(call)));
         found.extend(direct.map(|(at, line)| format!("{}:{}: {}", file.path, at + 1, line.trim())));
     }
-    assert!(found.is_empty(), "use kr_text::file or kr_text::stream:\n{}", found.join("\n"));
+    assert!(found.is_empty(), "use kr_text::file:\n{}", found.join("\n"));
 }

@@ -372,13 +372,14 @@ mod tests {
         }
     }
 
-    /// Existing filters may use the labels of earlier releases.
+    /// Recordings replay the filters that were typed.
     #[test]
     fn filter_accepts_former_labels_of_states() {
         let cluster_state = cluster_state();
         let rows = Arc::new(rows(&cluster_state));
         let found = |text| Filter::parse(text, COLUMNS).unwrap().select(&cluster_state, &rows, COLUMNS).len();
-        assert!(found("moved") > 0);
+        assert!(found("moved") > 0 && found("urp") > 0);
+        assert_eq!(found("urp"), found("state=under-replicated"));
         for former in ["moved", "move", "state=moved"] {
             assert_eq!(found(former), found("preferred"), "{former}");
         }

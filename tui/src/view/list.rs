@@ -103,7 +103,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
     let has_selection = model.subject() == list.cursor.as_ref();
     let is_focused = has_selection && !model.in_detail && model.overlay.is_none();
     let table = DataTable::new(model.theme, headings, rows)
-        .abbreviated(Health::UnderReplicated.label(), Health::UnderReplicated.word(), inner.width)
+        .abbreviated(Health::UnderReplicated.label(), "URP !", inner.width)
         .scrolled(top, list.rows.len())
         .selected(has_selection.then_some(list.position))
         .focused(is_focused);

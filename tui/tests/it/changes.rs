@@ -112,10 +112,13 @@ fn quorum_lists_its_epochs_with_their_durations() {
 }
 
 #[test]
-fn exports_and_filters_keep_the_released_words() {
+fn exports_have_the_words_of_the_screen() {
     let mut robot = after_election();
     let csv = export::page(&robot.press("5").model, ExportFormat::Csv).unwrap();
-    assert!(["URP !\r", "<MIN !!\r", "OFFLINE !!!\r"].iter().all(|word| csv.contains(word)), "{csv}");
+    assert!(
+        ["under-replicated\r", "below min ISR\r", "offline\r"].iter().all(|word| csv.contains(word)),
+        "{csv}"
+    );
     assert!(!csv.contains("->") && !csv.contains("broker"), "{csv}");
     assert!(!robot.text().contains("!!"));
 

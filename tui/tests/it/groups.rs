@@ -179,7 +179,7 @@ fn explanation_names_the_member_that_does_not_commit() {
     watch.freeze();
     watch.robot.press("6");
     watch.expect_line("billing", "stuck 2");
-    watch.robot.press("e").expect("no progress").expect("rising").expect("kr group explain billing");
+    watch.robot.press("e").expect("no progress").expect("rising").expect("kr explain --group billing");
     watch.expect_line("orders-0", "frozen-pod !");
     assert!(!watch.line("orders-1").contains('!'));
 }

@@ -168,7 +168,7 @@ fn line_with(robot: &Robot, text: &str) -> String {
 fn topic_list_shows_counts_and_rates_until_they_are_outdated() {
     let mut robot = robot(80, 24);
     robot.press("4");
-    assert!(line_with(&robot, "orders").ends_with("9,412,871 1,200 585 KiB"), "{}", robot.text());
+    assert!(line_with(&robot, "orders").ends_with("9,412,871 1,200 586 KiB"), "{}", robot.text());
     robot.send(Msg::Tick(Time(NOW.0 + 12_000)));
     robot.expect("1,200 (12s old)").send(Msg::Tick(Time(NOW.0 + 16_000)));
     assert!(line_with(&robot, "orders").ends_with("- - -"), "{}", robot.text());
@@ -200,7 +200,7 @@ fn topic_page_shows_rates_groups_and_configs() {
         robot
             .press("4 down d")
             .expect("Records/s 1,200")
-            .expect("Bytes/s 585 KiB")
+            .expect("Bytes/s 586 KiB")
             .expect("records 9,412,871");
         assert!(line_with(&robot, "billing").starts_with("billing Stable 1 3,000"), "{}", robot.text());
         robot.expect("3600000 (1h)").expect("cleanup.policy").press("enter").expect("Partitions: 12");
@@ -238,8 +238,8 @@ fn topic_is_created_after_a_dry_run() {
     assert_eq!(finish(&mut robot, 0, ""), "kr topic create -p 6 -C retention.ms=7d --dry-run -- -x");
     assert_eq!(sent(&robot).len(), 1, "a y before the preview confirms nothing");
     robot.press("y");
-    assert_eq!(finish(&mut robot, 0, "kr undo apply 7"), "kr topic create -p 6 -C retention.ms=7d -- -x");
-    robot.expect("kr undo apply 7");
+    assert_eq!(finish(&mut robot, 0, "kr undo 7"), "kr topic create -p 6 -C retention.ms=7d -- -x");
+    robot.expect("kr undo 7");
 }
 
 #[test]

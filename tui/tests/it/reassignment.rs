@@ -56,7 +56,7 @@ fn half_done() -> Scene {
     list(&mut scene, &[0, 1]);
     scene.robot.expect("Moving 2 partitions progress ?");
     measure(&mut scene, vec![copied(0, 10), copied(1, 50)]).expect("30% of 200 MiB, time left ?");
-    measure(&mut scene, vec![copied(0, 20), copied(1, 80)]).expect("50% of 200 MiB, 25s left at 3.99 MiB/s");
+    measure(&mut scene, vec![copied(0, 20), copied(1, 80)]).expect("50% of 200 MiB, 25s left at 4.00 MiB/s");
     scene
 }
 

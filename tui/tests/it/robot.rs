@@ -368,8 +368,8 @@ fn deletion_requires_a_dry_run_and_the_typed_name() {
     robot.write("t").press("enter");
     let sent = errands(&robot).pop().unwrap();
     assert_eq!((sent.command.line("").as_str(), sent.typed.as_str()), ("kr topic delete audit", "audit"));
-    robot.send(Msg::CommandEnded(sent, ran(0, "deleted", "take it back with: kr undo apply 7")));
-    robot.expect("kr undo apply 7").press("esc");
+    robot.send(Msg::CommandEnded(sent, ran(0, "deleted", "take it back with: kr undo 7")));
+    robot.expect("kr undo 7").press("esc");
     assert_eq!(robot.model.overlay, None);
 }
 

@@ -123,13 +123,7 @@ impl Item for ResourceConfigRow {
     }
 }
 
-published!(
-    ResourceConfigRow,
-    "config get",
-    "broker config get",
-    "broker logger list",
-    "client-metrics describe"
-);
+published!(ResourceConfigRow, "broker config get", "broker logger list", "client-metrics describe");
 
 /// Shows the configs of resources, including earlier failures.
 pub async fn run(

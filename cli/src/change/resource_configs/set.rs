@@ -1,4 +1,4 @@
-//! Output of `kr config set`, `unset`, `append`, `subtract` and their shortcuts. [`super::edit`] makes the change.
+//! Output of the commands that change the configs of brokers, groups and client metrics. [`super::edit`] makes the change.
 
 use kr_ops::config::edit::Edits;
 use kr_ops::config::entity::name_of;
@@ -66,10 +66,6 @@ impl Item for ConfigSetRow {
 
 published!(
     ConfigSetRow,
-    "config set",
-    "config unset",
-    "config append",
-    "config subtract",
     "broker config set",
     "broker config unset",
     "broker config append",

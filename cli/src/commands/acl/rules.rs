@@ -116,25 +116,13 @@ pub struct RuleArgs {
     #[arg(long, help_heading = RESOURCES)]
     prefix: bool,
     /// IP address or subnet of the client; may be repeated [default: *]
-    #[arg(long = "host", aliases = ["allow-host", "deny-host"], value_name = "ADDRESS")]
+    #[arg(long = "host", value_name = "ADDRESS")]
     hosts: Vec<String>,
-    /// Permissions for which `--host` was typed as `--allow-host` or `--deny-host`.
-    #[arg(skip)]
-    host_aliases: Vec<Permission>,
     #[command(flatten)]
     roles: RoleArgs,
 }
 
 impl RuleArgs {
-    /// Finds the aliases of `--host` among the words of the command line.
-    pub fn note_host_aliases(&mut self, words: &[String]) {
-        let is_typed = |permission: &Permission| {
-            let alias = format!("--{permission}-host");
-            words.iter().any(|word| word.split('=').next() == Some(&alias))
-        };
-        self.host_aliases = [Permission::Allow, Permission::Deny].into_iter().filter(is_typed).collect();
-    }
-
     /// Returns the ACLs that the options describe, sorted and without duplicates.
     ///
     /// Returns a usage error if something is missing or an operation does not apply to a resource.
@@ -158,7 +146,7 @@ impl RuleArgs {
         Ok(acls)
     }
 
-    /// Returns each principal with its permission and each host. Fails if `kafka-acls` would give a host to only some of them.
+    /// Returns each principal with its permission and each host.
     fn clients(&self) -> Result<Vec<(Permission, String, &str)>, CliError> {
         if self.allow.is_empty() && self.deny.is_empty() {
             return Err(CliError::usage("specify a principal").hint("use --allow or --deny"));
@@ -168,14 +156,6 @@ impl RuleArgs {
             if self.hosts.is_empty() { vec!["*"] } else { self.hosts.iter().map(String::as_str).collect() };
         let mut clients = Vec::new();
         for (permission, names) in [(Permission::Allow, &self.allow), (Permission::Deny, &self.deny)] {
-            if let Some(other) = self.host_aliases.iter().find(|alias| **alias != permission)
-                && !names.is_empty()
-            {
-                let message = format!("--{other}-host applies only to the principals of --{other}");
-                return Err(CliError::usage(message).hint(format!(
-                    "use one command for --{permission}, and another for --{other} PRINCIPAL --{other}-host ADDRESS"
-                )));
-            }
             for name in names {
                 clients.extend(hosts.iter().map(|host| (permission, principal(name), *host)));
             }
@@ -457,8 +437,7 @@ mod tests {
 
     fn rules(line: &str) -> Result<Vec<String>, CliError> {
         let words: Vec<String> = format!("x {line}").split(' ').map(str::to_owned).collect();
-        let mut args = Rules::try_parse_from(&words).unwrap();
-        args.rules.note_host_aliases(&words);
+        let args = Rules::try_parse_from(&words).unwrap();
         Ok(args.rules.acls()?.iter().map(Acl::to_string).collect())
     }
 
@@ -477,13 +456,6 @@ mod tests {
             rules("--allow a --op all --group g- --prefix --host 10.0.0.1").unwrap(),
             ["allow User:a all on group \"g-\"... from 10.0.0.1"]
         );
-    }
-
-    #[test]
-    fn alias_of_host_works_for_the_principals_that_it_names() {
-        let with_hosts = |options: &str| rules(&format!("--op read --topic t {options}")).unwrap();
-        assert_eq!(with_hosts("--deny a --deny-host 10.0.0.2"), with_hosts("--deny a --host 10.0.0.2"));
-        assert_eq!(with_hosts("--allow a --allow-host 10.0.0.1"), with_hosts("--allow a --host 10.0.0.1"));
     }
 
     #[test]
@@ -522,9 +494,6 @@ mod tests {
         for (line, message) in [
             ("--op read --topic t", "specify a principal"),
             ("--allow a --topic t", "specify an operation"),
-            ("--allow a --deny-host h", "--deny-host applies only to the principals of --deny"),
-            ("--allow a --deny b --deny-host=h", "--deny-host applies only to the principals of --deny"),
-            ("--deny a --allow-host h", "--allow-host applies only to the principals of --allow"),
             ("--allow a --op read", "specify a resource"),
             ("--allow a --op write --group g", "\"write\" is not an operation on a group"),
             (

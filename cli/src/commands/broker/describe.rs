@@ -95,7 +95,7 @@ fn write_directories(directories: &[Directory], page: &mut Page) {
             ("STATE", |row| Cell::text(if row.online { "online" } else { "offline" })),
             ("REPLICAS", |row| Cell::number(row.replicas)),
             ("SIZE", |row| Cell::number(human_bytes(row.bytes))),
-            ("FREE|USABLE", |row| Cell::maybe(row.usable_bytes.map(human_bytes))),
+            ("FREE", |row| Cell::maybe(row.usable_bytes.map(human_bytes))),
             ("TOTAL", |row| Cell::maybe(row.total_bytes.map(human_bytes))),
         ],
     );

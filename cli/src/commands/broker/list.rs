@@ -101,7 +101,7 @@ impl Item for ListedBroker {
         ("RACK", |row| Cell::text_or_dash(row.broker.rack.as_deref())),
         ("STATE", |row| match &row.broker.state {
             // The evidence would displace a column at a width of 80. `-o wide` shows it.
-            BrokerState::Fenced => Cell::text("down").exported_as("fenced").styled(TextStyle::Bad),
+            BrokerState::Fenced => Cell::text("down").styled(TextStyle::Bad),
             state => broker_state_cell(state),
         }),
         ("LEADERS", |row| Cell::number(row.broker.leaders)),

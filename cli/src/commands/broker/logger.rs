@@ -32,7 +32,6 @@ pub enum LoggerCommand {
     ///
     /// The root logger's level may differ from the one that a logger had when the broker started. To choose
     /// a level, use `kr broker logger set`.
-    #[command(alias = "unset")]
     #[command(after_help = "Examples:\n  kr broker logger reset 1 kafka.request.logger")]
     Reset(ResetArgs),
 }

@@ -24,7 +24,7 @@ pub enum ClientMetricsCommand {
     ///
     /// Only the settings that you give are changed. A new subscription applies to all clients unless you
     /// use --match. Check the result with `kr client-metrics describe`.
-    #[command(aliases = ["create", "alter"])]
+    #[command(alias = "create")]
     Set(change::SetArgs),
     /// Delete subscriptions
     ///

@@ -4,7 +4,6 @@ mod api_versions;
 mod balance;
 mod id;
 mod info;
-pub mod nodes;
 
 use crate::commands::prelude::*;
 
@@ -24,13 +23,6 @@ pub enum ClusterCommand {
     #[command(alias = "cluster-id")]
     #[command(after_help = "Examples:\n  kr cluster id")]
     Id,
-    /// List brokers and controllers, including fenced and lost ones
-    ///
-    /// Combines the nodes of `kr broker list` and `kr controller list`. A ghost is a controller that is
-    /// registered but not part of the quorum.
-    #[command(aliases = ["ls", "list-endpoints"])]
-    #[command(hide = true)]
-    Nodes(nodes::NodesArgs),
     /// List the API versions that brokers support
     ///
     /// Shows the range of versions for each broker and API, and the version that kr can use. For feature
@@ -50,7 +42,6 @@ pub async fn run(command: ClusterCommand, context: &mut Context) -> Result<Exit,
     match command {
         ClusterCommand::Info => info::run(context).await,
         ClusterCommand::Id => id::run(context).await,
-        ClusterCommand::Nodes(args) => nodes::run(&args, context).await,
         ClusterCommand::ApiVersions(args) => api_versions::run(&args, context).await,
         ClusterCommand::Balance(args) => balance::run(&args, context).await,
     }

@@ -28,7 +28,7 @@ pub enum ConnectCommand {
     ///
     /// For a sink, it also shows the lag. Secrets are masked. `kr connect apply` accepts the output of
     /// -o json, and keeps the values behind the masks.
-    #[command(aliases = ["show", "get", "status"])]
+    #[command(aliases = ["show", "get"])]
     Describe(describe::DescribeArgs),
     /// Restart the failed tasks of connectors
     ///
@@ -40,7 +40,7 @@ pub enum ConnectCommand {
     /// Takes the JSON of Connect's API, with or without name and config around it, and properties files. The
     /// worker validates each config first. Keys that the file lacks are removed; --dry-run shows the
     /// difference. Exits with 3 if a connector then fails, even an unchanged one.
-    #[command(aliases = ["create", "update"])]
+    #[command(alias = "create")]
     Apply(apply::ApplyArgs),
     /// Pause connectors
     ///

@@ -42,26 +42,32 @@ pub struct ConsumeArgs {
     #[arg(long, help_heading = READING)]
     pub(in crate::commands) regex: bool,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
-    #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", conflicts_with = "group")]
+    #[arg(
+        short = 'p',
+        long = "partition",
+        alias = "partitions",
+        value_name = "PARTITIONS",
+        conflicts_with = "group"
+    )]
     pub(in crate::commands) partitions: Vec<PartitionSet>,
     /// Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     ///
     /// A time is a date, RFC 3339, a time of today (@09:15), a duration before now (-1h), or @ and the seconds or milliseconds since 1970.
     /// The name of an output format, as in -o json, is the same as --output. Repeat -o to give both.
-    #[arg(short = 'o', long = "offset", alias = "from", value_name = "POSITION", allow_hyphen_values = true)]
+    #[arg(short = 'o', long = "offset", value_name = "POSITION", allow_hyphen_values = true)]
     #[arg(add = Names::Words(&["start", "end", "json"]))]
     pub(in crate::commands) offset: Vec<String>,
     /// Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true, conflicts_with = "group")]
     pub(in crate::commands) until: Option<String>,
     /// Only print the last N records of all partitions together, by timestamp; with --until, the last N before it
-    #[arg(long, alias = "last", value_name = "N", conflicts_with = "group")]
+    #[arg(long, value_name = "N", conflicts_with = "group")]
     pub(in crate::commands) tail: Option<usize>,
     /// Only print the newest value of each key; deleted keys are left out, except with -Z
     #[arg(long, conflicts_with_all = ["tail", "group", "share"], help_heading = READING)]
     pub(in crate::commands) latest_per_key: bool,
     /// Stop after N records
-    #[arg(short = 'n', long = "limit", value_name = "N")]
+    #[arg(short = 'n', long = "limit", aliases = ["max-messages", "num"], value_name = "N")]
     pub(in crate::commands) count: Option<u64>,
     /// Stop reading each partition after N records
     #[arg(long, value_name = "N", conflicts_with = "group", help_heading = READING)]
@@ -142,7 +148,7 @@ pub struct ConsumeArgs {
     #[arg(long, help_heading = HEADING)]
     pub(in crate::commands) decode: bool,
     /// Print the stored bytes, also at a terminal
-    #[arg(long, alias = "no-decode", help_heading = HEADING)]
+    #[arg(long, help_heading = HEADING)]
     #[arg(conflicts_with_all = ["decode", "value_schema", "key_schema", "value_type", "key_type", "json_style"])]
     pub(in crate::commands) raw: bool,
     #[command(flatten)]

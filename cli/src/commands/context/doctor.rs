@@ -102,7 +102,7 @@ impl Item for Broker {
                 ("NODE", |(broker, _)| Cell::maybe(broker.node)),
                 ("NAMED BY", |(broker, _)| Cell::text(&broker.named_by)),
                 ("STEP", |(_, step)| Cell::text(&step.step)),
-                ("OUTCOME|RESULT", |(_, step)| match step.ok {
+                ("OUTCOME", |(_, step)| match step.ok {
                     true => Cell::text("ok").styled(TextStyle::Good),
                     false => Cell::text("failed").styled(TextStyle::Bad),
                 }),

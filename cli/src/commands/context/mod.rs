@@ -62,7 +62,6 @@ pub enum ContextCommand {
     ///
     /// Takes the same settings as `kr context add`, and keeps those that you do not give. Without options,
     /// it opens the context as TOML in your editor. Contexts that `kr dev` manages cannot be edited.
-    #[command(aliases = ["set", "update"])]
     Edit(edit::EditArgs),
     /// Remove a context
     ///
@@ -94,7 +93,6 @@ pub enum ContextCommand {
     /// Tests the bootstrap servers, the brokers that they advertise, and the schema registry. Exits with 3
     /// if it finds a problem, such as a failed step or a certificate that expires within 14 days. To check
     /// the cluster itself, use `kr doctor`.
-    #[command(alias = "check")]
     Doctor(doctor::DoctorArgs),
     /// Accept the .kr.toml file of this project
     ///

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use clap::ArgMatches;
 use kr_devcluster::{ClusterDir, DeletionProof, Naming, Remote, RemoteError, State};
 
 use super::selection::{cluster_of_context, clusters_at, selected_cluster};
@@ -82,21 +81,6 @@ impl WhichArgs {
             .map(drop)
             .map_err(up_error)
     }
-}
-
-/// Returns the name of the cluster that a command such as `dev down` will use, without running it.
-pub(crate) fn cluster_name(
-    command: &str,
-    arguments: &ArgMatches,
-    context: &Context,
-) -> Result<String, CliError> {
-    let name = arguments.try_get_one::<String>("name").ok().flatten().cloned();
-    if command == "dev up" {
-        let mut new_cluster = NameArgs { name };
-        new_cluster.resolve(context)?;
-        return Ok(new_cluster.as_str().to_owned());
-    }
-    WhichArgs { name }.name(context)
 }
 
 /// Returns the cluster that `--name`, a global option or the environment names.

@@ -28,7 +28,7 @@ pub struct ExportArgs {
     to: FormArg,
 
     /// Copy the records, committed offsets and transactions too; needs `--to properties` and a stopped cluster
-    #[arg(long, alias = "with-data")]
+    #[arg(long)]
     data: bool,
 
     /// Directory for the files, which must be new or empty [default: NAME-FORM]

@@ -38,7 +38,7 @@ pub struct ImportArgs {
     name: NameArgs,
 
     /// Import even if the copy differs from the original, for example because nodes are missing
-    #[arg(long = "unsafe", alias = "force")]
+    #[arg(long = "unsafe")]
     force: bool,
 
     /// Delete the data of a stopped cluster with this name. If it has the same cluster id, it keeps its ports,

@@ -75,7 +75,7 @@ impl Item for DevClusterRow {
         ("NAME", |row| Cell::text(&row.name)),
         ("STATE", |row| row.state.cell()),
         ("NODES", |row| Cell::number(row.nodes)),
-        ("BOOTSTRAP SERVERS|BOOTSTRAP", |row| Cell::text(&row.bootstrap_servers)),
+        ("BOOTSTRAP SERVERS", |row| Cell::text(&row.bootstrap_servers)),
         ("DATA|DATA DIR", |row| Cell::text(&row.data_dir)),
     ];
     const IF_EMPTY: &str = "no clusters; create one with `kr dev up`";

@@ -55,7 +55,6 @@ use crate::context::dev_clusters::ClusterFromMetadata;
 use clusters::NameArgs;
 use process::{FaultArgs, NodesArgs};
 
-pub(crate) use clusters::cluster_name;
 pub use global_options::{unused_options, warn_of_unused_options};
 
 declare!("dev supervise", selects: DevCluster, needs: []);

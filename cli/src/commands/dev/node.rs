@@ -48,7 +48,7 @@ pub enum NodeCommand {
     /// A broker copies its replicas from the others. A voter becomes an observer, because its new directory
     /// has another id; continue with `kr quorum remove` and `kr quorum add`. Requires --unsafe if records
     /// or the majority of the quorum would be lost.
-    #[command(alias = "wipe", after_help = REPLACE_EXAMPLES)]
+    #[command(after_help = REPLACE_EXAMPLES)]
     ReplaceDisk(ReplaceDiskArgs),
 }
 
@@ -59,14 +59,7 @@ pub struct AddNodeArgs {
     name: WhichArgs,
 
     /// Roles of the node, as in process.roles; a controller needs a dynamic quorum
-    #[arg(
-        long,
-        alias = "role",
-        value_enum,
-        value_name = "ROLE,...",
-        value_delimiter = ',',
-        default_value = "broker"
-    )]
+    #[arg(long, value_enum, value_name = "ROLE,...", value_delimiter = ',', default_value = "broker")]
     roles: Vec<RoleArg>,
 
     /// Id of the node [default: the next one; from 101 for a controller]
@@ -120,7 +113,7 @@ pub struct ReplaceDiskArgs {
     name: WhichArgs,
 
     /// Replace it even if records or the majority of the quorum are lost
-    #[arg(long = "unsafe", alias = "allow-data-loss")]
+    #[arg(long = "unsafe")]
     allow_data_loss: bool,
 
     #[command(flatten)]

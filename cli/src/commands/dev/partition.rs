@@ -101,8 +101,7 @@ pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, Cli
 /// Undoes all faults and prints the result of each node.
 pub async fn heal(args: HealArgs, context: &mut Context) -> Result<Exit, CliError> {
     let remote = running(context, &args.name.name(context)?)?;
-    // A cluster that an earlier release has started has no rules, and refuses the request.
-    let rules = remote.rules().await.unwrap_or_default();
+    let rules = remote.rules().await.map_err(remote_error)?;
     let reports = remote.heal().await.map_err(remote_error)?;
     for RuleStatus { id, rule, hits, .. } in rules {
         match hits {

@@ -146,7 +146,7 @@ fn nodes(nodes: &[NodeView]) -> Table {
             ("QUORUM", |row| quorum_role_cell(row.quorum.as_deref())),
             ("EPOCH", |row| Cell::maybe(row.epoch)),
             ("PARTITIONS", |row| Cell::maybe(row.partitions)),
-            ("LEADERS|LEADS", |row| Cell::maybe(row.leading)),
+            ("LEADERS", |row| Cell::maybe(row.leading)),
             ("UNDER-REPLICATED", |row| Cell::maybe(row.under_replicated)),
         ],
     )

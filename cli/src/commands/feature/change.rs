@@ -22,7 +22,7 @@ declare!("feature upgrade" | "feature downgrade", selects: Cluster, needs: []);
 #[group(required = true, multiple = false)]
 struct LevelArgs {
     /// Use the levels of this release, such as 4.1
-    #[arg(long, value_name = "RELEASE", value_parser = release, add = Names::Releases)]
+    #[arg(long, alias = "release-version", value_name = "RELEASE", value_parser = release, add = Names::Releases)]
     release: Option<i16>,
     /// Features with their new level; 0 disables a feature
     #[arg(value_name = "NAME=LEVEL", value_parser = feature_level)]

@@ -6,8 +6,11 @@ use crate::commands::prelude::*;
 /// Verbs for committed offsets.
 #[derive(Debug, Subcommand)]
 pub enum CommittedOffsetCommand {
-    /// Same as `kr group reset`
-    #[command(hide = true)]
+    /// Reset committed offsets, as `kr group reset` does
+    ///
+    /// Use it to read records again or to skip them. The group must have no members. Preview the new offsets
+    /// with --dry-run. `kr undo` reverts a reset, except for share groups.
+    #[command(after_help = "Examples:\n  kr offset reset billing --topic orders --to earliest --dry-run")]
     Reset(Box<reset::ResetArgs>),
     /// Export committed offsets to a file
     ///

@@ -17,7 +17,7 @@ use crate::context::warnings::hidden_subjects;
 use crate::output::escape::escape;
 use crate::output::{Format, ViewOptions};
 
-declare!("group export" | "offset export", selects: Cluster, needs: [], covers: Visible);
+declare!("offset export", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -92,7 +92,7 @@ impl Item for ExportedOffsetRow {
     }
 }
 
-published!(ExportedOffsetRow, "offset export", "group export");
+published!(ExportedOffsetRow, "offset export");
 
 /// Runs `kr offset export`.
 pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {

@@ -57,7 +57,7 @@ pub struct LagArgs {
     #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
     /// Show one row per partition
-    #[arg(long = "per-partition", alias = "partitions")]
+    #[arg(long = "per-partition")]
     partitions: bool,
 }
 

@@ -69,7 +69,7 @@ impl Item for MemberRemoveRow {
     const COLUMNS: Columns<Self> = &[
         ("MEMBER|MEMBER ID", |row| Cell::text_or_dash(row.member_id.as_deref())),
         ("INSTANCE|INSTANCE ID", |row| Cell::text_or_dash(row.instance_id.as_deref())),
-        ("CLIENT ID|CLIENT", |row| Cell::text_or_dash(row.client_id.as_deref())),
+        ("CLIENT ID", |row| Cell::text_or_dash(row.client_id.as_deref())),
         ("HOST", |row| Cell::text_or_dash(row.host.as_deref())),
         ("PARTITIONS", |row| Cell::maybe(row.partitions)),
         ("OUTCOME", |_| Cell::done("removed")),

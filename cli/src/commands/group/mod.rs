@@ -7,7 +7,6 @@ mod copy;
 mod create;
 mod delete;
 mod describe;
-mod explain;
 mod export;
 mod internal_topics;
 pub mod lag;
@@ -40,20 +39,14 @@ pub enum GroupCommand {
     ///
     /// By default, shows a summary and the lag of each partition. Use --section for members and their
     /// assignments; JSON output always has all sections. If the group makes no progress, use
-    /// `kr explain GROUP`.
+    /// `kr explain --group GROUP`.
     Describe(describe::DescribeArgs),
     /// Show the lag of groups, in records and time
     ///
     /// Lag is the distance from the committed offset to the end of a partition. By default, shows all
     /// groups with one row per topic. --time adds the age of the oldest unread record. To find out why a
-    /// group is behind, use `kr explain GROUP`.
+    /// group is behind, use `kr explain --group GROUP`.
     Lag(lag::LagArgs),
-    /// Measure the progress of groups, in more detail than `kr explain`
-    ///
-    /// Observes each group up to three times, by default 6 seconds apart, and prints a verdict with its
-    /// evidence. Exits with 3 if it finds a problem, or with --fail-on alarm only for an alarm. To see the
-    /// record at which a group is stuck, use `kr group peek`.
-    Explain(explain::ExplainArgs),
     /// Show the records around a group's committed offsets
     ///
     /// Reads a few records of each partition without joining the group or committing offsets. Records of
@@ -68,9 +61,6 @@ pub enum GroupCommand {
     /// reset to +N or -N is invalid, no group is changed.
     #[command(alias = "reset-offsets")]
     Reset(Box<reset::ResetArgs>),
-    /// Same as `kr offset export`
-    #[command(hide = true)]
-    Export(export::ExportArgs),
     /// Create a group with committed offsets
     ///
     /// Consumers create their group when they join, so you need this only to choose where they start. It
@@ -89,9 +79,6 @@ pub enum GroupCommand {
     /// `kr offset delete`.
     #[command(alias = "rm")]
     Delete(delete::DeleteArgs),
-    /// Delete committed offsets, as `kr offset delete` does
-    #[command(subcommand, hide = true)]
-    Offsets(offsets::OffsetsCommand),
     /// Remove members from a group
     ///
     /// Removing a dead member frees its partitions before its session expires. List the members with
@@ -142,14 +129,11 @@ pub async fn run(command: GroupCommand, context: &mut Context) -> Result<Exit, C
         GroupCommand::List(args) => list::run(&args, context).await,
         GroupCommand::Describe(args) => describe::run(&args, context).await,
         GroupCommand::Lag(args) => lag::run(&args, context).await,
-        GroupCommand::Explain(args) => explain::run(&args, context).await,
         GroupCommand::Peek(args) => peek::run(&args, context).await,
         GroupCommand::Reset(args) => reset::run(&args, context).await,
-        GroupCommand::Export(args) => export::run(&args, context).await,
         GroupCommand::Create(args) => create::run(&args, context).await,
         GroupCommand::Clone(args) => copy::run(&args, context).await,
         GroupCommand::Delete(args) => delete::run(&args, context).await,
-        GroupCommand::Offsets(command) => offsets::run(&command, context).await,
         GroupCommand::Member(command) => member::run(&command, context).await,
         GroupCommand::Topology(args) => topology::run(&args, context).await,
         GroupCommand::InternalTopics(command) => {

@@ -18,20 +18,12 @@ use kr_wire::ids::PartitionId;
 use super::reset::TopicArgs;
 use crate::commands::prelude::*;
 
-declare!("group offsets delete" | "offset delete", selects: Cluster, needs: [], covers: Visible);
+declare!("offset delete", selects: Cluster, needs: [], covers: Visible);
 
 const EXAMPLES: &str = "\
 Examples:
   kr offset delete billing --topic orders-old
   kr offset delete billing --topic orders:4-7 --dry-run";
-
-/// Verbs of `kr group offsets`.
-#[derive(Debug, Subcommand)]
-pub enum OffsetsCommand {
-    /// Same as `kr offset delete`
-    #[command(alias = "rm")]
-    Delete(DeleteArgs),
-}
 
 /// Arguments of `kr offset delete`.
 #[derive(Debug, Args)]
@@ -71,14 +63,7 @@ impl Item for OffsetDeleteRow {
     }
 }
 
-published!(OffsetDeleteRow, "offset delete", "group offsets delete");
-
-/// Runs a subcommand of `kr group offsets`.
-pub async fn run(command: &OffsetsCommand, context: &mut Context) -> Result<Exit, CliError> {
-    match command {
-        OffsetsCommand::Delete(args) => delete(args, context).await,
-    }
-}
+published!(OffsetDeleteRow, "offset delete");
 
 /// Runs `kr offset delete`.
 pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliError> {

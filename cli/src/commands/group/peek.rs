@@ -101,7 +101,7 @@ impl Item for NextRecordRow {
             (false, true) => Cell::text("done"),
             (false, false) => Cell::text("-"),
         }),
-        ("TIMESTAMP|TIME", |row| Cell::time(row.timestamp)),
+        ("TIMESTAMP", |row| Cell::time(row.timestamp)),
         ("KEY", |row| data_cell(row.key.as_ref())),
         ("VALUE", |row| data_cell(row.value.as_ref())),
     ];

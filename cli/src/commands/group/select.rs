@@ -8,7 +8,6 @@ use regex::Regex;
 
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
-use crate::inputs::selection::topics::Selected;
 
 /// Groups by name or pattern.
 #[derive(Clone, Debug, Default, Args)]
@@ -151,22 +150,6 @@ pub(super) async fn leaderless(client: &Client) -> Option<Failure> {
     let failure = Failure::new("COORDINATOR_NOT_AVAILABLE", OFFSETS, message)
         .hint("right after a restart, try again; otherwise see `kr doctor`");
     Some(failure)
-}
-
-/// Returns the names if none of them was found as a topic, and one is a group.
-pub async fn named_instead(
-    topics: &Selected,
-    context: &mut Context,
-) -> Result<Option<Vec<String>>, CliError> {
-    if topics.is_empty() || topics.iter().any(|(_, topic)| topic.is_ok()) {
-        return Ok(None);
-    }
-
-    let names: Vec<String> = topics.iter().map(|(name, _)| name.clone()).collect();
-    let client = context.client().await?;
-    // The listing is not part of the result. Describing a group would make the brokers create `__consumer_offsets`.
-    let Ok((groups, _)) = client.visible_groups().await else { return Ok(None) };
-    Ok(groups.iter().any(|group| names.contains(&group.id)).then_some(names))
 }
 
 #[cfg(test)]

@@ -21,9 +21,6 @@ pub struct ListArgs {
     /// Sum up by directory, broker or topic
     #[arg(long, value_enum, default_value_t)]
     by: By,
-    /// Older form of --sort-by
-    #[arg(long, value_enum, default_value_t, hide = true)]
-    sort: Sort,
 }
 
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
@@ -35,15 +32,6 @@ enum By {
     Broker,
     /// One row per topic, over all replicas
     Topic,
-}
-
-#[derive(Clone, Copy, Debug, Default, ValueEnum)]
-enum Sort {
-    /// By name
-    #[default]
-    Name,
-    /// Largest first
-    Size,
 }
 
 #[derive(Debug, Default, Serialize, JsonSchema)]
@@ -102,14 +90,11 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let client = context.client().await?;
     let dirs = describe_directories(&client, &BrokerSet::ids(&args.brokers), None).await?;
     let failures = failures(&dirs);
-    let mut items = match args.by {
+    let items = match args.by {
         By::Dir => by_dir(&dirs),
         By::Broker => by_broker(&dirs),
         By::Topic => by_topic(&dirs),
     };
-    if matches!(args.sort, Sort::Size) {
-        items.sort_by_key(|row| std::cmp::Reverse(row.bytes));
-    }
     context.show(&Report { items, failures, applied: None })
 }
 

@@ -51,7 +51,6 @@ pub enum MigrateCommand {
     /// Reads the files of the brokers or a Compose file, and the metadata in ZooKeeper if you specify it. Converts that
     /// metadata in memory as Kafka would, and lists the problems and upgrades that come before the migration. It changes
     /// nothing. Use --sample to try it without a cluster.
-    #[command(alias = "dryrun")]
     DryRun(dry_run::DryRunArgs),
     /// Store the inputs in a folder, and write the files, the scripts and the brief
     ///

@@ -3,19 +3,17 @@
 use std::collections::BTreeMap;
 
 use kr_client::admin::TopicPartition;
-use kr_health::BrokerState;
 use kr_health::partition::ReplicaRow;
 use kr_ops::cluster::unconfirmed;
 use kr_ops::partition::observe;
 use kr_ops::topic::measure::Ends;
-use kr_text::size::human_bytes;
 use kr_wire::ids::{LeaderEpoch, PartitionId};
 
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
-use crate::output::rows::node::broker_state_cell;
 use crate::output::rows::partition::PartitionRow;
+use crate::output::rows::replica;
 
 declare!("partition describe", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
@@ -74,7 +72,7 @@ impl Item for PartitionDescription {
             let name = item.name();
             item.replica_states.iter().map(move |replica| (name.clone(), replica))
         });
-        page.table_or(&table(rows), "no partitions");
+        page.table_or(&replica::table(rows), "no partitions");
 
         if items.iter().any(|item| item.leader_epochs.is_some()) {
             page.gap();
@@ -94,33 +92,6 @@ impl Item for PartitionDescription {
 }
 
 published!(PartitionDescription, "partition describe");
-
-/// Returns a table of replicas with a single header for any number of partitions.
-pub fn table<'a>(rows: impl IntoIterator<Item = (String, &'a ReplicaRow)>) -> Table {
-    Table::of_items(
-        &rows.into_iter().collect::<Vec<_>>(),
-        &[
-            ("PARTITION", |(partition, _)| Cell::text(partition)),
-            ("BROKER", |(_, replica)| Cell::number(replica.broker)),
-            ("ROLE", |(_, replica)| Cell::text(if replica.leader { "leader" } else { "follower" })),
-            ("IN SYNC", |(_, replica)| match replica.in_sync {
-                true => Cell::text("yes"),
-                false => Cell::text("no").styled(TextStyle::Warning),
-            }),
-            ("BROKER STATE", |(_, replica)| match replica.broker_state() {
-                state @ BrokerState::Up => broker_state_cell(&state).exported_as("alive"),
-                state @ BrokerState::Missing => broker_state_cell(&state).exported_as("dead"),
-                state => broker_state_cell(&state),
-            }),
-            ("END", |(_, replica)| Cell::maybe(replica.end_offset)),
-            ("LAG|BEHIND", |(_, replica)| Cell::maybe(replica.behind)),
-            ("SIZE", |(_, replica)| Cell::maybe(replica.bytes.map(human_bytes))),
-            ("DIRECTORY", |(_, replica)| {
-                Cell::text_or_dash(replica.directory.as_deref().or(replica.trouble.as_deref()))
-            }),
-        ],
-    )
-}
 
 fn epoch_table(items: &[PartitionDescription]) -> Table {
     let epochs =

@@ -21,7 +21,6 @@ use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
 
 declare!("partition leaders elect", selects: Cluster, needs: []);
-declare!("partition elect", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:
@@ -102,7 +101,7 @@ impl Item for ElectionRow {
     const IF_EMPTY: &str = "every partition already has the right leader";
 }
 
-published!(ElectionRow, "partition leaders elect", "partition elect");
+published!(ElectionRow, "partition leaders elect");
 
 /// Runs `kr partition leaders elect`.
 pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliError> {

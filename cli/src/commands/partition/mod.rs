@@ -2,7 +2,6 @@
 
 mod describe;
 mod elect;
-pub(super) mod explain;
 mod list;
 mod selection;
 mod verify;
@@ -21,26 +20,15 @@ pub enum PartitionCommand {
     /// Show the state of each replica
     ///
     /// Shows the log end offset, size and directory of each replica, and whether it is in sync. To find out
-    /// why a replica is behind, use `kr partition explain`.
+    /// why a replica is behind, use `kr explain PARTITION`.
     #[command(alias = "get")]
     Describe(describe::DescribeArgs),
     /// Elect leaders
     ///
     /// An election makes another replica the leader, and moves no data. To change which replica is the
     /// preferred leader, use `kr reassign plan leaders`.
-    #[command(subcommand, alias = "leader")]
+    #[command(subcommand)]
     Leaders(LeadersCommand),
-    /// Same as `kr partition leaders elect`
-    ///
-    /// Elects preferred leaders, or any live replica with --unclean. An unclean election can lose records.
-    #[command(hide = true)]
-    Elect(elect::ElectArgs),
-    /// Measure the progress of replicas, in more detail than `kr explain`
-    ///
-    /// Measures each replica twice to tell slow replicas from stuck ones, and prints the evidence. Without
-    /// arguments, explains up to 20 unhealthy partitions. Findings do not change the exit code; for a check
-    /// that can fail, use `kr doctor`.
-    Explain(explain::ExplainArgs),
     /// Compare the data of replicas, batch by batch
     ///
     /// Reads every replica up to the high watermark, so limit large partitions with --last. Exits with 3 if
@@ -55,7 +43,7 @@ pub enum LeadersCommand {
     /// Elect preferred leaders, or any live replica with --unclean
     ///
     /// Use --preferred to give a broker its leaders back after a restart. Partitions that need no election
-    /// stay unchanged. An unclean election can lose acknowledged records, so run `kr partition explain`
+    /// stay unchanged. An unclean election can lose acknowledged records, so run `kr explain PARTITION`
     /// first.
     Elect(elect::ElectArgs),
 }
@@ -65,10 +53,7 @@ pub async fn run(command: PartitionCommand, context: &mut Context) -> Result<Exi
     match command {
         PartitionCommand::List(args) => list::run(&args, context).await,
         PartitionCommand::Describe(args) => describe::run(&args, context).await,
-        PartitionCommand::Leaders(LeadersCommand::Elect(args)) | PartitionCommand::Elect(args) => {
-            elect::run(&args, context).await
-        }
-        PartitionCommand::Explain(args) => explain::run(&args, context).await,
+        PartitionCommand::Leaders(LeadersCommand::Elect(args)) => elect::run(&args, context).await,
         PartitionCommand::Verify(args) => verify::run(&args, context).await,
     }
 }

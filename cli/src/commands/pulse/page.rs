@@ -1,6 +1,6 @@
 //! Output of `kr pulse` for people. It fits a small terminal, unless `-o wide` asks for everything.
 
-use kr_health::{BrokerState, Cause, Checked};
+use kr_health::{Cause, Checked};
 use kr_ops::facts::Reading;
 use kr_text::list::{comma_separated, first_few};
 use kr_text::local_time::show_rfc3339;
@@ -212,14 +212,10 @@ impl Pulse {
             &self.brokers,
             &[
                 ("BROKER", |row| Cell::number(row.id)),
-                ("STATE", |row| match &row.state {
-                    state @ BrokerState::Up => broker_state_cell(state).exported_as("up"),
-                    state @ BrokerState::Missing => broker_state_cell(state).exported_as("fenced"),
-                    state => broker_state_cell(state),
-                }),
+                ("STATE", |row| broker_state_cell(&row.state)),
                 ("LEADERS|LEADS", |row| Cell::number(row.leads)),
                 ("REPLICAS", |row| Cell::number(row.replicas)),
-                ("OUT OF SYNC|NOT IN ISR", |row| Cell::number(row.lagging)),
+                ("OUT OF SYNC", |row| Cell::number(row.lagging)),
                 ("METADATA LAG", |row| Cell::maybe(row.metadata_lag)),
             ],
         )

@@ -2,7 +2,6 @@
 
 mod add;
 mod remove;
-mod replication;
 mod status;
 
 use kr_client::Route;
@@ -18,17 +17,13 @@ pub enum QuorumCommand {
     /// Show the active controller, voters and observers with their lag
     ///
     /// Lag is the number of metadata records that a node is behind the active controller,
-    /// and times are measured by its clock. For one row per node in scripts, use `kr quorum replication`.
+    /// and times are measured by its clock.
     /// `kr decode __cluster_metadata` prints the metadata log itself, with all elections.
     #[command(alias = "describe")]
-    #[command(after_help = "Examples:\n  kr quorum status")]
+    #[command(
+        after_help = "Examples:\n  kr quorum status\n  kr quorum status --watch\n  kr quorum status -o csv --columns node,role,lag"
+    )]
     Status,
-    /// List all replicas of the metadata log, one per row
-    ///
-    /// Lists the voters and then the observers, with their log end offset, lag and last fetch. For the
-    /// controller epoch and high watermark, use `kr quorum status`.
-    #[command(after_help = "Examples:\n  kr quorum replication --watch")]
-    Replication,
     /// Promote an observer controller to voter
     ///
     /// The controller must be running and appear as an observer in `kr quorum status`. Its directory id and
@@ -50,7 +45,6 @@ pub enum QuorumCommand {
 pub async fn run(command: QuorumCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
         QuorumCommand::Status => status::run(context).await,
-        QuorumCommand::Replication => replication::run(context).await,
         QuorumCommand::Add(args) => add::run(&args, context).await,
         QuorumCommand::Remove(args) => remove::run(&args, context).await,
     }

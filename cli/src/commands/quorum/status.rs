@@ -2,11 +2,11 @@
 //!
 //! Times are measured by the leader's clock, so the clocks of other machines do not matter.
 
-use kr_client::admin::QuorumStatus;
+use kr_client::admin::{QuorumReplica, QuorumStatus};
 use kr_health::FaultTolerance;
+use kr_text::duration::{millis, show_duration};
 use kr_text::list::comma_separated;
 
-use super::replication::{QuorumReplicaRow, age_cell, rows};
 use crate::commands::prelude::*;
 use crate::output::rows::node::quorum_role_cell;
 
@@ -37,7 +37,12 @@ struct Replica {
     lag: Option<i64>,
     /// Milliseconds since the last fetch, at the time of the leader's response.
     last_fetch_age_ms: Option<i64>,
+    /// Milliseconds since the replica was last caught up, at the time of the leader's response.
     last_caught_up_age_ms: Option<i64>,
+    /// Time of the last fetch, milliseconds since 1970 by the leader's clock.
+    last_fetch_ms: Option<i64>,
+    /// Time at which the replica was last caught up, milliseconds since 1970 by the leader's clock.
+    last_caught_up_ms: Option<i64>,
 }
 
 impl Status {
@@ -85,12 +90,19 @@ fn table(replicas: &[Replica]) -> Table {
         &[
             ("NODE", |row| Cell::number(row.node)),
             ("ROLE", |row| quorum_role_cell(Some(row.role))),
-            ("END|LOG END", |row| Cell::maybe(row.log_end_offset)),
+            ("END|LOG END OFFSET", |row| Cell::maybe(row.log_end_offset)),
             ("LAG", |row| Cell::maybe(row.lag)),
             ("LAST FETCH", |row| age_cell(row.last_fetch_age_ms)),
             ("CAUGHT UP", |row| age_cell(row.last_caught_up_age_ms)),
+            ("DIRECTORY|DIRECTORY ID", |row| Cell::text_or_dash(row.directory_id.as_deref())),
         ],
     )
+    .wide_only(&["DIRECTORY"])
+}
+
+/// Returns a cell with the time since an event.
+fn age_cell(ms: Option<i64>) -> Cell {
+    Cell::maybe(ms.map(|ms| format!("{} ago", show_duration(millis(ms)))))
 }
 
 /// Runs `kr quorum status`.
@@ -108,15 +120,6 @@ fn status(quorum: &QuorumStatus) -> Status {
     let unknown_lag_voters =
         voters.iter().filter(|voter| voter.lag.is_none()).map(|voter| voter.node).collect();
 
-    let replica = |row: QuorumReplicaRow| Replica {
-        node: row.node,
-        role: row.role,
-        directory_id: row.directory_id,
-        log_end_offset: row.log_end_offset,
-        lag: row.lag,
-        last_fetch_age_ms: row.last_fetch_age_ms,
-        last_caught_up_age_ms: row.last_caught_up_age_ms,
-    };
     Status {
         leader: quorum.leader.map(|id| id.0),
         leader_epoch: quorum.leader_epoch.map(|epoch| epoch.0),
@@ -124,8 +127,31 @@ fn status(quorum: &QuorumStatus) -> Status {
         max_voter_lag,
         unknown_lag_voters,
         problem: describe_problem(&FaultTolerance::of(quorum, None)),
-        replicas: rows.into_iter().map(replica).collect(),
+        replicas: rows,
     }
+}
+
+/// Returns the voters, then the observers.
+fn rows(quorum: &QuorumStatus) -> Vec<Replica> {
+    let leader = quorum.voters.iter().chain(&quorum.observers).find(|r| Some(r.id) == quorum.leader);
+    let end = leader.and_then(|leader| leader.log_end_offset);
+    let now = leader.and_then(|leader| leader.last_fetch_ms);
+    let row = |replica: &QuorumReplica, role: &'static str| {
+        let age = |then: Option<i64>| Some((now? - then?).max(0));
+        Replica {
+            node: replica.id.0,
+            role: if Some(replica.id) == quorum.leader { "leader" } else { role },
+            directory_id: replica.directory.map(|id| id.to_string()),
+            log_end_offset: replica.log_end_offset.map(|offset| offset.0),
+            lag: end.zip(replica.log_end_offset).map(|(end, own)| end - own),
+            last_fetch_ms: replica.last_fetch_ms,
+            last_caught_up_ms: replica.last_caught_up_ms,
+            last_fetch_age_ms: age(replica.last_fetch_ms),
+            last_caught_up_age_ms: age(replica.last_caught_up_ms),
+        }
+    };
+    let voters = quorum.voters.iter().map(|replica| row(replica, "voter"));
+    voters.chain(quorum.observers.iter().map(|replica| row(replica, "observer"))).collect()
 }
 
 fn describe_problem(tolerance: &FaultTolerance) -> Option<String> {
@@ -140,7 +166,6 @@ fn describe_problem(tolerance: &FaultTolerance) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use kr_client::admin::QuorumReplica;
     use kr_wire::ids::{NodeId, Offset};
 
     use super::*;

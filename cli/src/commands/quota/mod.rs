@@ -16,12 +16,6 @@ pub enum QuotaCommand {
     /// for single client ids. To see which ones apply to a client, use `kr quota effective`.
     #[command(aliases = ["ls", "get"])]
     List(list::ListArgs),
-    /// Show the quotas set for one user, client id or address
-    ///
-    /// Shows only the quotas of exactly this user, client id, combination of both, or address. To include
-    /// inherited defaults, use `kr quota effective`.
-    #[command(after_help = "Examples:\n  kr quota describe --user audit")]
-    Describe(list::DescribeArgs),
     /// Set quotas
     ///
     /// Changes only the keys that you give. A limit applies per broker, not to the cluster as a whole. A
@@ -48,7 +42,6 @@ Examples:
 pub async fn run(command: QuotaCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
         QuotaCommand::List(args) => list::run(&args, context).await,
-        QuotaCommand::Describe(args) => list::describe(&args, context).await,
         QuotaCommand::Set(args) => change::set(&args, context).await,
         QuotaCommand::Unset(args) => change::unset(&args, context).await,
         QuotaCommand::Effective(args) => effective::run(&args, context).await,

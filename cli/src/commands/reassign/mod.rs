@@ -37,7 +37,6 @@ pub enum ReassignCommand {
     ///
     /// Shows the progress of each new replica and possible causes of delay, also for moves that other tools
     /// started. To wait until all are done, use `kr wait --for reassign=done`.
-    #[command(aliases = ["list", "ls"])]
     #[command(after_help = "Examples:\n  kr reassign status --watch")]
     Status,
     /// Cancel reassignments; partitions return to their previous replicas

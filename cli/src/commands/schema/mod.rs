@@ -32,7 +32,6 @@ pub enum SchemaCommand {
     ///
     /// Imports are compared too, but layout and comments are ignored. A single subject is compared with its
     /// previous version. Exits with 3 if the schemas differ. To test compatibility, use `kr schema check`.
-    #[command(alias = "compare")]
     Diff(diff::DiffArgs),
     /// Check that a schema is compatible with earlier ones
     ///
@@ -56,7 +55,7 @@ pub enum SchemaCommand {
     ///
     /// The level decides which changes the registry accepts in a new version. A subject without its own
     /// level uses the default of the registry. Test a schema against it with `kr schema check`.
-    #[command(subcommand, aliases = ["compat", "level"])]
+    #[command(subcommand)]
     Compatibility(compatibility::CompatibilityCommand),
 }
 

@@ -24,7 +24,7 @@ pub struct ShowArgs {
     #[arg(value_name = "SUBJECT", add = Names::SUBJECTS, add = Dash::PipedNames)]
     schema: String,
     /// Print only the text of the schema
-    #[arg(long, alias = "raw")]
+    #[arg(long)]
     text: bool,
     /// Also find a version that is soft-deleted
     #[arg(long)]

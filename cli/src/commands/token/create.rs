@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kr_client::admin::Principal;
 use kr_ops::topic::measure::broker_number;
-use kr_text::duration::{parse_duration, parse_milliseconds};
+use kr_text::duration::parse_duration;
 use kr_text::local_time::show_time;
 
 use super::{TokenRow, lifetime_ms, principal};
@@ -31,10 +31,6 @@ pub struct CreateArgs {
     /// Maximum lifetime, including renewals [default and limit: delegation.token.max.lifetime.ms of the brokers]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     max_lifetime: Option<Duration>,
-    /// Same as --max-lifetime, in milliseconds, as in Kafka's own tool
-    #[arg(long, value_name = "MS", value_parser = parse_milliseconds, hide = true)]
-    #[arg(conflicts_with = "max_lifetime")]
-    max_life_time_period: Option<Duration>,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -76,7 +72,7 @@ published!(TokenCreateRow, "token create");
 
 /// Runs `kr token create`.
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let lifetime = lifetime_ms(args.max_lifetime.or(args.max_life_time_period))?;
+    let lifetime = lifetime_ms(args.max_lifetime)?;
     let client = context.client().await?;
     let step = Change::CreateToken {
         owner: args.owner.clone(),

@@ -14,7 +14,7 @@ use kr_maps::CollectMap;
 use kr_ops::change::Token;
 use kr_ops::finding::{Finding, Loss};
 use kr_ops::topic::measure::broker_number;
-use kr_text::duration::{parse_duration, parse_milliseconds};
+use kr_text::duration::parse_duration;
 use kr_text::local_time::show_time;
 
 use super::{lifetime_ms, milliseconds};
@@ -48,9 +48,6 @@ pub struct RenewArgs {
     /// New lifetime from now [default and limit: delegation.token.expiry.time.ms of the brokers]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     period: Option<Duration>,
-    /// Same as --period, in milliseconds, as in Kafka's own tool
-    #[arg(long, value_name = "MS", value_parser = parse_milliseconds, hide = true, conflicts_with = "period")]
-    renew_time_period: Option<Duration>,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -63,9 +60,6 @@ pub struct ExpireArgs {
     /// Time until the token expires [default: now]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     after: Option<Duration>,
-    /// Same as --after, in milliseconds, as in Kafka's own tool
-    #[arg(long, value_name = "MS", value_parser = parse_milliseconds, hide = true, conflicts_with = "after")]
-    expiry_time_period: Option<Duration>,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -110,13 +104,13 @@ struct SelectedToken {
 
 /// Runs `kr token renew`.
 pub async fn renew(args: &RenewArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let period = lifetime_ms(args.period.or(args.renew_time_period))?;
+    let period = lifetime_ms(args.period)?;
     run(&args.tokens, ExpiryChange::Renew(period), args.change, context).await
 }
 
 /// Runs `kr token expire`.
 pub async fn expire(args: &ExpireArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let after = args.after.or(args.expiry_time_period).map(milliseconds);
+    let after = args.after.map(milliseconds);
     run(&args.tokens, ExpiryChange::Expire(after), args.change, context).await
 }
 

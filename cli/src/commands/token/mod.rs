@@ -38,7 +38,6 @@ pub enum TokenCommand {
     ///
     /// Tokens expire at once unless you use --after, and cannot be renewed afterwards. Select them by the
     /// ids from `kr token list`, or pass a secret with --hmac-stdin.
-    #[command(aliases = ["rm", "delete"])]
     #[command(after_help = "Examples:\n  kr token expire TOKEN-ID")]
     Expire(expiry::ExpireArgs),
 }

@@ -249,7 +249,7 @@ impl Item for TopicRow {
             (true, ("PARTITIONS", |row| Cell::number(row.partitions))),
             (
                 true,
-                ("REPLICATION FACTOR|REPLICAS", |row| {
+                ("REPLICATION FACTOR", |row| {
                     factor_cell(row.replication_factor, row.highest_replication_factor)
                 }),
             ),

@@ -57,14 +57,12 @@ pub enum TopicCommand {
     /// COUNT is the new total, not the number to add, and partitions cannot be removed again. Existing
     /// records stay where they are, but new records with the same key may go to another partition. Preview
     /// that with `kr key partition`.
-    #[command(alias = "add-partition")]
     AddPartitions(add_partitions::AddPartitionsArgs),
     /// Change the replication factor of topics
     ///
     /// Starts a reassignment and returns; follow it with `kr reassign status`. With --throttle, it waits
     /// until the data is copied and then removes the throttle. A lower factor first removes the replicas on
     /// brokers that are down.
-    #[command(aliases = ["set-replication-factor", "alter-replicas"])]
     SetRf(set_rf::SetRfArgs),
     /// Get, set and compare topic configs
     ///
@@ -72,9 +70,6 @@ pub enum TopicCommand {
     /// accept units, as in retention.ms=7d.
     #[command(subcommand, alias = "configs")]
     Config(config::ConfigCommand),
-    /// Same as `kr offset list`
-    #[command(hide = true)]
-    Offsets(offsets::OffsetsArgs),
     /// Delete the oldest records of partitions
     ///
     /// Deletes all records before a position, or all records with --to end, and cannot be undone. The
@@ -130,7 +125,6 @@ pub async fn run(command: TopicCommand, context: &mut Context) -> Result<Exit, C
         TopicCommand::AddPartitions(args) => add_partitions::run(&args, context).await,
         TopicCommand::SetRf(args) => set_rf::run(&args, context).await,
         TopicCommand::Config(command) => config::run(command, context).await,
-        TopicCommand::Offsets(args) => offsets::run(&args, context).await,
         TopicCommand::Trim(args) => trim::run(&args, context).await,
         TopicCommand::Groups(args) => groups::run(&args, context).await,
         TopicCommand::Producers(args) => producers::run(&args, context).await,

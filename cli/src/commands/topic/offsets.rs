@@ -5,12 +5,13 @@ use kr_client::admin::{OffsetSpec, TopicPartition};
 use kr_ops::topic::measure;
 use kr_ops::topic::partition_set::PartitionSet;
 use kr_text::local_time::parse_time;
+use kr_text::shell::option;
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::{Selected, TopicSelection};
 
-declare!("topic offsets" | "offset list", selects: Cluster, needs: [Brokers], covers: Visible);
+declare!("offset list", selects: Cluster, needs: [Brokers], covers: Visible);
 
 const POSITION_NAMES: Names =
     Names::Words(&["earliest", "latest", "local", "max-timestamp", "stable", "tiered"]);
@@ -90,7 +91,7 @@ impl Item for TopicOffsetRow {
     }
 }
 
-published!(TopicOffsetRow, "offset list", "topic offsets");
+published!(TopicOffsetRow, "offset list");
 
 /// Requested position with its isolation level.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -124,7 +125,7 @@ impl RequestedOffset {
 
 impl OffsetsArgs {
     /// Returns the selected topics, or all but the internal ones.
-    pub async fn find_topics(&self, context: &mut Context) -> Result<Selected, CliError> {
+    async fn find_topics(&self, context: &mut Context) -> Result<Selected, CliError> {
         // A mistyped position needs no connection.
         self.positions()?;
         if !self.topics.is_empty() {
@@ -139,11 +140,6 @@ impl OffsetsArgs {
             .collect())
     }
 
-    /// Returns true if an option applies only to topics.
-    pub fn has_topic_options(&self) -> bool {
-        !self.at.is_empty() || self.partitions.is_some()
-    }
-
     fn positions(&self) -> Result<Vec<RequestedOffset>, CliError> {
         let now = Timestamp::now();
         if self.at.is_empty() {
@@ -153,17 +149,15 @@ impl OffsetsArgs {
     }
 }
 
-/// Runs `kr topic offsets`.
+/// Shows the offsets of topics: at each position of `--at`, or else at the start and the end.
 pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliError> {
     let topics = args.find_topics(context).await?;
-    show(args, topics, context).await
-}
-
-/// Shows the offsets of the topics that were found: at each position of `--at`, or else at the start and the end.
-pub async fn show(args: &OffsetsArgs, topics: Selected, context: &mut Context) -> Result<Exit, CliError> {
     let mut report = Report::default();
     let topics: Vec<_> =
         successes(topics, &mut report.failures).into_iter().map(|(_, topic)| topic).collect();
+    if topics.is_empty() && !report.failures.is_empty() {
+        hint_at_groups(&mut report.failures, context).await?;
+    }
     report.failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
     let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
 
@@ -198,6 +192,18 @@ pub async fn show(args: &OffsetsArgs, topics: Selected, context: &mut Context) -
 
     report.items.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
     context.show(&report)
+}
+
+/// Names the option for a group in the failure of each topic that has the name of one.
+async fn hint_at_groups(failures: &mut [Failure], context: &mut Context) -> Result<(), CliError> {
+    // Describing a group would make the brokers create `__consumer_offsets`.
+    let Ok((groups, _)) = context.client().await?.visible_groups().await else { return Ok(()) };
+    for failure in failures.iter_mut().filter(|failure| groups.iter().any(|group| group.id == failure.target))
+    {
+        failure.hint =
+            Some(format!("for the group, use `kr offset list {}`", option("--group", &failure.target)));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -55,7 +55,7 @@ impl Item for TransactionDescriptionRow {
     const COLUMNS: Columns<Self> = &[
         ("TRANSACTIONAL ID", |row| Cell::text(&row.transactional_id)),
         ("STATE", |row| Cell::text(&row.state)),
-        ("PRODUCER ID|PRODUCER", |row| Cell::number(row.producer_id)),
+        ("PRODUCER ID", |row| Cell::number(row.producer_id)),
         ("EPOCH|PRODUCER EPOCH", |row| Cell::number(row.producer_epoch)),
         ("COORDINATOR", |row| Cell::maybe(row.coordinator)),
         ("TIMEOUT", |row| Cell::number(show_duration(millis(row.timeout_ms.into())))),

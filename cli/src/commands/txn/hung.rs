@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use kr_client::admin::{OffsetSpec, OpenTransaction, TopicPartition, TransactionVerdict};
 use kr_ops::send::Target;
 use kr_ops::topic::measure::all_partitions;
-use kr_text::duration::{parse_duration, parse_minutes};
+use kr_text::duration::parse_duration;
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
@@ -30,9 +30,6 @@ pub struct HungArgs {
     /// Ignore transactions with writes within this time; use transaction.max.timeout.ms of the brokers
     #[arg(long, value_name = "DURATION", default_value = "15m", value_parser = parse_duration)]
     older_than: Duration,
-    /// Same as --older-than, in minutes, as in Kafka's own tool
-    #[arg(long, value_name = "MINUTES", value_parser = parse_minutes, hide = true, conflicts_with = "older_than")]
-    max_transaction_timeout: Option<Duration>,
     /// Abort the hanging transactions
     #[arg(long)]
     abort: bool,
@@ -83,8 +80,7 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     let client = context.client().await?;
     let mut report = Report::default();
     let partitions = select_partitions(&client, &args.topics, &mut report.failures).await?;
-    let older_than = args.max_transaction_timeout.unwrap_or(args.older_than);
-    let older_ms = i64::try_from(older_than.as_millis()).unwrap_or(i64::MAX);
+    let older_ms = i64::try_from(args.older_than.as_millis()).unwrap_or(i64::MAX);
     let before_ms = Timestamp::now().as_millisecond().saturating_sub(older_ms);
     let found = client.open_transactions(&partitions, before_ms).await;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use kr_client::admin::TransactionFilter;
-use kr_text::duration::{parse_duration, parse_milliseconds};
+use kr_text::duration::parse_duration;
 use regex::Regex;
 
 use crate::args::{candidates, one_of};
@@ -32,9 +32,6 @@ pub struct ListArgs {
     /// Only show transactions that run longer than this (Kafka 3.8 and newer)
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     older_than: Option<Duration>,
-    /// Same as --older-than, in milliseconds, as in Kafka's own tool
-    #[arg(long, value_name = "MS", value_parser = parse_milliseconds, hide = true, conflicts_with = "older_than")]
-    duration_filter: Option<Duration>,
     /// Only show transactional ids that match this regular expression as a whole
     #[arg(long, alias = "transactional-id-pattern", value_name = "REGEX", value_parser = parse_whole_name_regex)]
     id_pattern: Option<Regex>,
@@ -85,11 +82,10 @@ published!(TransactionRow, "txn list");
 
 /// Runs `kr txn list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let older_than = args.older_than.or(args.duration_filter);
     let filter = TransactionFilter {
         states: args.states.clone(),
         producer_ids: args.producer_ids.clone(),
-        longer_than_ms: older_than.map(|span| i64::try_from(span.as_millis()).unwrap_or(i64::MAX)),
+        longer_than_ms: args.older_than.map(|span| i64::try_from(span.as_millis()).unwrap_or(i64::MAX)),
     };
     let listed = context.client().await?.list_transactions(&filter).await?;
     let mut report = Report::default();

@@ -4,7 +4,6 @@ mod abort;
 mod describe;
 mod hung;
 mod list;
-mod producers;
 mod terminate;
 
 use crate::commands::prelude::*;
@@ -25,17 +24,12 @@ pub enum TxnCommand {
     #[command(alias = "get")]
     #[command(after_help = "Examples:\n  kr txn describe payments-1")]
     Describe(describe::DescribeArgs),
-    /// List the active producers of a partition
-    ///
-    /// Same as `kr topic producers`, but takes partitions such as orders-0.
-    #[command(hide = true)]
-    Producers(producers::ProducersArgs),
     /// Find hanging transactions, which no coordinator will end
     ///
     /// By default, searches all topics for transactions without a write in the last 15 minutes, and shows
     /// the groups that they block. Finding some does not change the exit code. Abort them all with --abort,
     /// or one with `kr txn abort`.
-    #[command(aliases = ["hanging", "find-hanging"])]
+    #[command(alias = "find-hanging")]
     Hung(hung::HungArgs),
     /// Abort a hanging transaction in one partition, without its coordinator
     ///
@@ -55,7 +49,6 @@ pub async fn run(command: TxnCommand, context: &mut Context) -> Result<Exit, Cli
     match command {
         TxnCommand::List(args) => list::run(&args, context).await,
         TxnCommand::Describe(args) => describe::run(&args, context).await,
-        TxnCommand::Producers(args) => producers::run(&args, context).await,
         TxnCommand::Hung(args) => hung::run(&args, context).await,
         TxnCommand::Abort(args) => abort::run(&args, context).await,
         TxnCommand::Terminate(args) => terminate::run(&args, context).await,

@@ -7,11 +7,10 @@ use kr_connect::Connect;
 use kr_maps::CollectMap;
 use kr_ops::connectors::ConnectorSteps;
 use kr_ops::topic::connectors::Workers;
-use kr_ops::undo::connector_secrets::SuppliedSecrets;
 use kr_ops::undo::entry::{check_cluster, find_change, last_change, undo_data_of};
+use kr_ops::undo::parts;
 use kr_ops::undo::planned::PlannedUndo;
 use kr_ops::undo::value::RestoredValue;
-use kr_ops::undo::{connectors, parts, replaced};
 use kr_registry::Registry;
 use kr_text::shell::option;
 use kr_text::size::parse_bytes;
@@ -21,25 +20,24 @@ use crate::change::journal::entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 
-declare!("undo" | "undo show" | "undo apply", selects: Cluster, needs: [], covers: Named);
+declare!("undo", selects: Cluster, needs: [], covers: Named);
 
 /// Word that stands for no id.
 const LAST: &str = "last";
 
-/// Arguments of `kr undo show`.
-#[derive(Debug, Args)]
-pub struct ShowArgs {
-    /// Id of the change or its first characters, or `last`
-    #[arg(add = Names::AnyOf(&[Names::Words(&["last"]), Names::Changes]), add = Dash::PipedNames)]
-    id: String,
-}
+const EXAMPLES: &str = "\
+Examples:
+  kr undo
+  kr undo --dry-run
+  kr undo 20260131-120000-2fc5 --yes";
 
 /// Arguments of `kr undo`.
 #[derive(Debug, Args)]
-pub struct ApplyArgs {
+#[command(after_help = EXAMPLES)]
+pub struct UndoArgs {
     /// Id of the change or its first characters; required with --yes [default: the last change]
     #[arg(add = Names::Changes, add = Dash::PipedNames)]
-    pub(super) id: Option<String>,
+    id: Option<String>,
     /// Earlier value of a secret config of a connector, as a reference such as env:NAME, file:PATH or prompt:; may be repeated
     #[arg(long = "secret", value_name = "CONNECTOR:KEY=REF", add = Names::FreeText)]
     secrets: Vec<String>,
@@ -53,14 +51,7 @@ pub struct ApplyArgs {
     change: ChangeArgs,
 }
 
-impl ApplyArgs {
-    /// Returns true if the command line has none of these arguments.
-    pub(super) fn is_empty(&self) -> bool {
-        let Self { id, secrets, change, .. } = self;
-        let has_option = !secrets.is_empty() || self.chooses_rate();
-        id.is_none() && !has_option && !change.dry_run && !change.confirm.yes
-    }
-
+impl UndoArgs {
     fn chooses_rate(&self) -> bool {
         self.throttle.is_some() || self.no_throttle
     }
@@ -91,7 +82,7 @@ impl Item for UndoRow {
     const IF_EMPTY: &str = "nothing to undo";
 }
 
-published!(UndoRow, "undo", "undo apply", "undo show");
+published!(UndoRow, "undo");
 
 impl From<&RestoredValue> for UndoRow {
     fn from(step: &RestoredValue) -> Self {
@@ -100,36 +91,10 @@ impl From<&RestoredValue> for UndoRow {
     }
 }
 
-/// Runs `kr undo show`.
-pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = select_change(Some(&args.id), &entries(context)?)?.clone();
-    let undo = undo_data_of(&entry)?;
-    if let UndoData::Registry { urls, changes } = &undo {
-        let (planned, _) =
-            PlannedUndo::of_registry(&select_registry(&entry, urls, context)?, &entry, changes).await?;
-        return print(Report::of(planned.values), context);
-    }
-    if let UndoData::Connectors { urls, changes } = &undo {
-        let connect = select_workers(&entry, urls, context)?;
-        let planned = connectors::plan(&connect, &entry.id, changes, &SuppliedSecrets::new()).await?;
-        return print(Report { failures: planned.incomplete, ..Report::of(planned.values) }, context);
-    }
-    check_cluster(&entry, cluster_identity(&context.client().await?, &context.environment))?;
-    let client = context.client_to_change().await?;
-    let mut parts = parts::read(&client, &undo).await?;
-    for reason in replaced::mark(&client, &entry, &entries(context)?, &mut parts).await? {
-        context.note(reason);
-    }
-    for finding in parts.iter().flat_map(|(_, plan)| &plan.findings) {
-        context.note(&finding.text);
-    }
-    print(Report::of(parts::values(&parts)), context)
-}
-
 /// Runs `kr undo`: restores the values that a change in the journal has replaced.
 ///
 /// Without `--unsafe`, it refuses if these values have changed since.
-pub async fn apply(args: ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(args: UndoArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entry = select_change(args.id.as_deref(), &entries(context)?)?.clone();
     require_id_or_question(&args, &entry, context)?;
     let mut undo = undo_data_of(&entry)?;
@@ -169,7 +134,7 @@ pub async fn apply(args: ApplyArgs, context: &mut Context) -> Result<Exit, CliEr
 
 /// Checks that the server of the change is selected, and plans the undo there.
 async fn plan(
-    args: &ApplyArgs,
+    args: &UndoArgs,
     entry: &JournalEntry,
     undo: &UndoData,
     context: &mut Context,
@@ -217,7 +182,7 @@ fn select_change<'a>(id: Option<&str>, entries: &'a [JournalEntry]) -> Result<&'
 /// during a question.
 async fn refuse_waiting_run(
     client: &Client,
-    args: &ApplyArgs,
+    args: &UndoArgs,
     entry: &JournalEntry,
     context: &mut Context,
 ) -> Result<(), CliError> {
@@ -236,12 +201,12 @@ async fn refuse_waiting_run(
         .hint(format!("interrupt that command, and then run `kr undo {id}`")))
 }
 
-fn is_asked(args: &ApplyArgs, context: &Context) -> bool {
+fn is_asked(args: &UndoArgs, context: &Context) -> bool {
     context.io.is_interactive() && !args.change.confirm.yes
 }
 
 /// Refuses to undo the last change unseen. It may be another one than the user has in mind.
-fn require_id_or_question(args: &ApplyArgs, entry: &JournalEntry, context: &Context) -> Result<(), CliError> {
+fn require_id_or_question(args: &UndoArgs, entry: &JournalEntry, context: &Context) -> Result<(), CliError> {
     let has_id = args.id.as_deref().is_some_and(|id| id != LAST);
     if has_id || args.change.dry_run || is_asked(args, context) {
         return Ok(());

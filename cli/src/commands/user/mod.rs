@@ -19,12 +19,6 @@ pub enum UserCommand {
     #[command(alias = "ls")]
     #[command(after_help = "Examples:\n  kr user list\n  kr user list alice")]
     List(list::ListArgs),
-    /// Show the SCRAM credentials of users
-    ///
-    /// Same as `kr user list`, but requires names.
-    #[command(alias = "get")]
-    #[command(hide = true)]
-    Describe(list::DescribeArgs),
     /// Set the password of a user
     ///
     /// Creates the user if needed, and asks for the password unless you use --generate or --password-stdin.
@@ -65,7 +59,6 @@ impl From<Mechanism> for ScramMechanism {
 pub async fn run(command: UserCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
         UserCommand::List(args) => list::run(&args, context).await,
-        UserCommand::Describe(args) => list::describe(&args, context).await,
         UserCommand::Set(args) => set::run(&args, context).await,
         UserCommand::Delete(args) => delete::run(&args, context).await,
     }

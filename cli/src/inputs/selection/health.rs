@@ -16,7 +16,7 @@ pub struct HealthArgs {
     #[arg(long, alias = "at-min-isr-partitions")]
     at_min_isr: bool,
     /// Only show topics or partitions without a leader
-    #[arg(long, aliases = ["unavailable", "unavailable-partitions"])]
+    #[arg(long, alias = "unavailable-partitions")]
     offline: bool,
 }
 

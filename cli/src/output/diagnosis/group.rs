@@ -1,4 +1,4 @@
-//! Answer about one group. `kr explain GROUP` and `kr group explain` both print it.
+//! Answer about one group.
 
 use kr_health::{Cause, FindingId, GroupSummary, GroupVerdict};
 

@@ -101,4 +101,4 @@ impl Item for ChangeRow {
     const IF_EMPTY: &str = "no changes were made from this machine";
 }
 
-published!(ChangeRow, "journal", "undo list");
+published!(ChangeRow, "journal");

@@ -8,4 +8,5 @@ pub mod lag;
 pub mod node;
 pub mod partition;
 pub mod producer;
+pub mod replica;
 pub mod replication_factor;

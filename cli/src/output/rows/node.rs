@@ -1,4 +1,4 @@
-//! Words for the state and the role of a node in tables. Programs get Kafka's words.
+//! Words for the state and the role of a node in tables.
 
 use kr_health::BrokerState;
 
@@ -16,16 +16,15 @@ pub fn broker_state_text(state: &BrokerState) -> &'static str {
     }
 }
 
-/// Returns the cell with the state of a broker.
+/// Returns the cell with the state of a broker. Programs get it without the evidence.
 pub fn broker_state_cell(state: &BrokerState) -> Cell {
-    let (exported, style) = match state {
-        BrokerState::Up => ("active", TextStyle::Good),
+    let (word, style) = match state {
+        BrokerState::Up => ("up", TextStyle::Good),
         BrokerState::Unknown => ("unknown", TextStyle::Warning),
-        BrokerState::Silent(_) => ("silent", TextStyle::Bad),
-        BrokerState::Fenced | BrokerState::ShutDown => ("fenced", TextStyle::Bad),
-        BrokerState::Missing => ("gone", TextStyle::Bad),
+        BrokerState::Silent(_) => ("no answer", TextStyle::Bad),
+        BrokerState::Fenced | BrokerState::ShutDown | BrokerState::Missing => ("down", TextStyle::Bad),
     };
-    Cell::text(broker_state_text(state)).exported_as(exported).styled(style)
+    Cell::text(broker_state_text(state)).exported_as(word).styled(style)
 }
 
 /// Returns the cell with a role in the quorum. Its leader is the active controller.

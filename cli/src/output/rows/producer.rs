@@ -56,7 +56,7 @@ impl Item for ProducerRow {
     }
 }
 
-published!(ProducerRow, "topic producers", "txn producers");
+published!(ProducerRow, "topic producers");
 
 /// Returns a table of producers with a single header for any number of partitions.
 pub fn table<'a>(rows: impl IntoIterator<Item = &'a ProducerRow>) -> Table {
@@ -65,7 +65,7 @@ pub fn table<'a>(rows: impl IntoIterator<Item = &'a ProducerRow>) -> Table {
         &[
             ("TOPIC", |row| Cell::text(&row.topic)),
             ("PARTITION", |row| Cell::number(row.partition)),
-            ("PRODUCER ID|PRODUCER", |row| Cell::number(row.producer_id)),
+            ("PRODUCER ID", |row| Cell::number(row.producer_id)),
             ("EPOCH|PRODUCER EPOCH", |row| Cell::number(row.producer_epoch)),
             ("SEQUENCE|LAST SEQUENCE", |row| Cell::maybe(row.last_sequence)),
             ("LAST WRITE", |row| Cell::time(row.last_timestamp_ms)),

@@ -1,8 +1,7 @@
-//! Translates a wrong guess into the command line that the user meant.
+//! Suggests the command line that the user meant by a wrong guess.
 //!
-//! A line is rewritten step by step, and suggested if the parser then knows all its words. The user gets an offer to
-//! run it only if each step comes from the table `equivalents.txt`, which [`rules`] and [`tools`] apply. All other steps
-//! give hints: the rules in `hints.txt`, the flags of Kafka's [`scripts`], and a [`search`] in the command tree.
+//! A line is rewritten step by step, and suggested if the parser then knows all its words. The steps come from the
+//! [`rules`] in `hints.txt`, the flags of Kafka's [`scripts`], and a [`search`] in the command tree.
 
 mod parsed;
 mod rules;
@@ -11,7 +10,6 @@ mod search;
 mod secrets;
 #[cfg(test)]
 mod tests;
-mod tools;
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -19,19 +17,15 @@ use std::path::PathBuf;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, FromArgMatches as _};
-use kr_client::options::properties;
 
-use crate::args::GlobalArgs;
 use crate::commands::consume::{ConsumeArgs, split_positions};
-use crate::inputs::record_options::console::is_console_property;
 use crate::parse::tree::{self, Parsed};
-use crate::process::environment::Environment;
 use crate::syntax::split_line::{SplitLine, needs_verb};
-pub(crate) use parsed::{has_foreign_value, is_guess};
+pub(crate) use parsed::has_foreign_value;
 use rules::Rewritten;
 pub(crate) use scripts::{is_only_run, script_flag_hint};
-pub(crate) use secrets::{runnable_line, shown_line};
-use tools::{Refusal, ToolLine};
+pub(crate) use secrets::runnable_line;
+use secrets::shown_line;
 
 /// Maximum number of steps of a translation.
 const STEPS_MAX: usize = 100;
@@ -54,108 +48,43 @@ pub(crate) struct Guess {
     fallback: String,
     /// Patterns of the rules that were applied, so that a test can find those without an example.
     patterns: Vec<&'static str>,
-    /// Words of the line that has the same meaning, and can be run in place of the guess.
-    pub(crate) equivalent: Option<Vec<String>>,
     /// Error that is more precise than the parser's, which blames the first word that it does not know.
     pub(crate) message: Option<String>,
-}
-
-/// Parts of the process that decide what a line of another tool means.
-#[derive(Clone, Copy)]
-pub(crate) struct Surroundings<'a> {
-    pub(crate) environment: &'a Environment,
-    pub(crate) stdin_is_terminal: bool,
-}
-
-/// Line during its translation.
-struct Candidate {
-    words: Vec<String>,
-    /// True if all steps so far come from the table of equivalents.
-    is_equivalent: bool,
 }
 
 impl Guess {
     /// Translates the words after the name of the program.
     ///
     /// Each step rewrites one candidate line into zero or more new ones. A line that nothing rewrites is a result.
-    pub(crate) fn of(root: &Command, typed: &[String], surroundings: Surroundings<'_>) -> Self {
+    pub(crate) fn of(root: &Command, typed: &[String]) -> Self {
         let start = SplitLine::of(root, typed);
         let mut guess = Self { fallback: help_hint(&start), ..Self::default() };
-        if let Some((advice, words)) = scripts::advice_to_run(root, &start) {
+        if let Some(advice) = scripts::advice_to_run(root, &start) {
             guess.notes.push(advice);
-            guess.equivalent = words;
             return guess;
         }
 
-        // The rules do not know where the options end.
-        let is_equivalent = !typed.iter().any(|word| word == "--");
-        let mut pending = VecDeque::from([Candidate { words: typed.to_vec(), is_equivalent }]);
+        let mut pending = VecDeque::from([typed.to_vec()]);
         for step in 0..STEPS_MAX {
             let Some(candidate) = pending.pop_front() else { break };
-            let mut line = SplitLine::of(root, &candidate.words);
-            if guess.add_line_of_tool(&line, candidate.is_equivalent, surroundings) {
-                continue;
-            }
+            let mut line = SplitLine::of(root, &candidate);
 
             // Global options before the command are kept as they are. Later ones are rewritten with the other words.
             line.rest.append(&mut line.between);
-            let next = |words: Vec<String>, is_equivalent| Candidate {
-                words: [line.leading.clone(), words].concat(),
-                is_equivalent,
-            };
+            let next = |words: Vec<String>| [line.leading.clone(), words].concat();
             match guess.rewrite(root, &line) {
-                Rewritten::Equivalent(words) => pending.push_back(next(words, candidate.is_equivalent)),
                 Rewritten::Advice(advice) => guess.notes.push(advice),
-                Rewritten::Lines(lines) if !lines.is_empty() => {
-                    pending.extend(lines.into_iter().map(|words| next(words, false)));
-                }
+                Rewritten::Lines(lines) if !lines.is_empty() => pending.extend(lines.into_iter().map(next)),
                 Rewritten::Lines(_) => {
                     guess.fallback = scripts::explain_flag(root, &line).unwrap_or_else(|| help_hint(&line));
                     // The first candidate is the typed line itself, which is no suggestion.
                     if step > 0 {
-                        guess.add(root, next([&line.path[..], &line.rest].concat(), candidate.is_equivalent));
+                        guess.add(root, &next([&line.path[..], &line.rest].concat()));
                     }
                 }
             }
         }
         guess
-    }
-
-    /// Translates a line of kcat or rpk in one step. Returns false if the table has no block for it.
-    fn add_line_of_tool(
-        &mut self,
-        line: &SplitLine<'_>,
-        is_equivalent: bool,
-        Surroundings { environment, stdin_is_terminal }: Surroundings<'_>,
-    ) -> bool {
-        let Some(tool_line) = ToolLine::from_line(line, stdin_is_terminal) else { return false };
-        let tool = tool_line.tool;
-        let refusal = match tool_line.translate() {
-            // A line that begins with an option may have nothing to do with kcat.
-            None if line.rest[0].starts_with('-') => return false,
-            None => {
-                self.message = Some(format!("this command of {tool} has no exact translation"));
-                return false;
-            }
-            Some(Err(refusal)) => Some(refusal),
-            Some(Ok(words)) => {
-                self.message.get_or_insert_with(|| format!("this is a command of {tool}, not of kr"));
-                let names_cluster = parse(&words).is_ok_and(|(cli, _)| cli.global.selects_cluster());
-                let refusal = tool_line.check_environment(environment, names_cluster);
-                // The line has no command of `kr`, so it ends at the root.
-                self.add(
-                    line.command,
-                    Candidate { words, is_equivalent: is_equivalent && refusal.is_none() },
-                );
-                refusal
-            }
-        };
-        // A hint may have added a mode that the user did not mean.
-        if let Some(Refusal { message, hint }) = refusal.filter(|_| is_equivalent) {
-            self.message = Some(message);
-            self.notes.push(hint);
-        }
-        true
     }
 
     /// Rewrites a line once: by a rule, else by the flags of Kafka's scripts, else by a search in the command tree.
@@ -176,28 +105,22 @@ impl Guess {
     }
 
     /// Adds a translation if it parses, or lacks only arguments. Otherwise names the option that its command lacks.
-    fn add(&mut self, root: &Command, Candidate { words, is_equivalent }: Candidate) {
-        let shown = shown_line(&words);
-        let parsed = parse(&words);
+    fn add(&mut self, root: &Command, words: &[String]) {
+        let shown = shown_line(words);
+        let parsed = parse(words);
         match parsed.as_ref().map_err(|error| (error.kind(), error.get(ContextKind::InvalidArg))) {
             // The last word of `kr send orders hello` is a value.
             Ok((_, matches)) if files_to_produce(matches).iter().any(|file| !file.exists()) => {
                 self.notes.push(VALUES_ON_STDIN.to_owned());
             }
             Ok((cli, matches)) if has_foreign_value(&cli.global) || has_contradictory_offsets(matches) => {}
-            Ok((cli, _)) if is_guess(&parsed) || has_unknown_property(&cli.global) => self.lines.push(shown),
-            Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => {
-                self.lines.push(shown);
-                if is_equivalent {
-                    self.equivalent = Some(words);
-                }
-            }
+            Ok(_) | Err((ErrorKind::DisplayHelp | ErrorKind::DisplayVersion, _)) => self.lines.push(shown),
             Err((ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing)))) => {
                 self.incomplete.push(format!("{shown} {}", missing.join(" ")));
             }
             Err((ErrorKind::UnknownArgument, Some(ContextValue::String(word)))) if word.starts_with('-') => {
                 let option = word.split('=').next().unwrap_or(word);
-                let command = SplitLine::of(root, &words).path.join(" ");
+                let command = SplitLine::of(root, words).path.join(" ");
                 self.message = Some(format!("the option {option} has no translation for `kr {command}`"));
             }
             Err(_) => {}
@@ -218,19 +141,8 @@ impl Guess {
     }
 }
 
-/// Returns the arguments of a process that runs a line.
-pub(crate) fn with_program(words: &[String]) -> Vec<OsString> {
-    std::iter::once("kr".into()).chain(words.iter().map(OsString::from)).collect()
-}
-
 fn parse(words: &[String]) -> Parsed {
-    tree::parse(&with_program(words))
-}
-
-/// Returns true if `-X` has a key that may belong to another tool. The command would only warn of it.
-fn has_unknown_property(global: &GlobalArgs) -> bool {
-    let mut keys = global.properties.iter().filter_map(|pair| pair.split('=').next());
-    keys.any(|key| properties::find(key).is_none() && !is_console_property(key))
+    tree::parse(&Vec::from_iter(std::iter::once("kr".into()).chain(words.iter().map(OsString::from))))
 }
 
 fn has_contradictory_offsets(matches: &ArgMatches) -> bool {

@@ -1,12 +1,8 @@
-//! Applies the rules in `equivalents.txt` and `hints.txt`. The first file explains their notation.
+//! Applies the rules in `hints.txt`, which explains their notation.
 
 use regex::Regex;
 
-const EQUIVALENTS: &str = include_str!("equivalents.txt");
 const HINTS: &str = include_str!("hints.txt");
-
-/// Start of the part of `equivalents.txt` that has the lines of other tools.
-const TOOLS_HEADING: &str = "# PART 2";
 
 /// Line of a table.
 #[derive(Clone, Copy, Debug)]
@@ -21,8 +17,7 @@ impl Rule {
         if line.starts_with('#') {
             return None;
         }
-        let without_source = line.split(" # ").next().unwrap_or(line);
-        let (pattern, result) = without_source.split_once(" =>")?;
+        let (pattern, result) = line.split_once(" =>")?;
         Some(Self { pattern, result: result.trim() })
     }
 
@@ -35,21 +30,10 @@ impl Rule {
 /// Result of a step of a translation.
 #[derive(Debug)]
 pub(super) enum Rewritten {
-    /// Words of a command line with the same meaning. Only the table of equivalents has these.
-    Equivalent(Vec<String>),
     /// Words of the command lines that may be meant.
     Lines(Vec<Vec<String>>),
     /// Advice for a line that has no single equivalent.
     Advice(String),
-}
-
-/// Returns the two parts of `equivalents.txt`: for the words of `kr`, and for other tools.
-pub(super) fn parts_of_equivalents() -> (&'static str, &'static str) {
-    EQUIVALENTS.split_at(EQUIVALENTS.find(TOOLS_HEADING).expect("the table has two parts"))
-}
-
-pub(super) fn equivalents() -> impl Iterator<Item = Rule> {
-    parts_of_equivalents().0.lines().filter_map(Rule::parse)
 }
 
 pub(super) fn hints() -> impl Iterator<Item = Rule> {
@@ -60,10 +44,6 @@ pub(super) fn hints() -> impl Iterator<Item = Rule> {
 pub(super) fn apply(path: &[String], rest: &[String]) -> Option<(&'static str, Rewritten)> {
     let words = [path, rest].concat();
     let matched = |rule: Rule| Some((rule, find(rule.pattern, &words, path.len())?));
-    if let Some((rule, (captures, rest))) = equivalents().find_map(matched) {
-        return Some((rule.pattern, Rewritten::Equivalent(fill(rule.result, &captures, rest))));
-    }
-
     let (rule, (captures, rest)) = hints().find_map(matched)?;
     let rewritten = match rule.advice() {
         Some(advice) => Rewritten::Advice(advice.to_owned()),
@@ -123,7 +103,7 @@ pub(super) fn with_value(words: &[String]) -> Option<(&str, &str, usize)> {
 }
 
 /// Matches one whole word, and returns the groups.
-pub(super) fn groups(part: &str, word: &str) -> Option<Vec<String>> {
+fn groups(part: &str, word: &str) -> Option<Vec<String>> {
     let is_among = |names: &str| names.split('|').any(|name| name == word);
     let inner = part.strip_prefix('(').and_then(|rest| rest.strip_suffix(')'));
     // Most parts need no regular expression, which takes long to compile.
@@ -139,7 +119,7 @@ pub(super) fn groups(part: &str, word: &str) -> Option<Vec<String>> {
 }
 
 /// Returns the words of a result, with the groups of its pattern and the rest of the line.
-pub(super) fn fill(result: &str, captures: &[String], mut rest: Vec<String>) -> Vec<String> {
+fn fill(result: &str, captures: &[String], mut rest: Vec<String>) -> Vec<String> {
     let mut words = Vec::new();
     let mut parts = result.split_whitespace().peekable();
     while let Some(part) = parts.next() {
@@ -193,7 +173,7 @@ mod tests {
 
     #[test]
     fn every_rule_has_the_groups_that_its_result_uses() {
-        for Rule { pattern, result } in equivalents().chain(hints()) {
+        for Rule { pattern, result } in hints() {
             let parts = pattern.split(' ').map(|part| Regex::new(part).expect(pattern).captures_len() - 1);
             let captures = vec![String::new(); parts.sum()];
             assert!(!fill(result, &captures, Vec::new()).concat().contains('$'), "{pattern}");

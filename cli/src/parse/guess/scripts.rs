@@ -15,12 +15,12 @@ const PARITY: &str = include_str!("../../../../docs/reference/parity.tsv");
 const VALUE: &str = "VALUE";
 
 /// Scripts with the commands that take their flags. The first command of a script replaces its name.
-const SCRIPTS: [(&str, &str); 29] = [
+const SCRIPTS: [(&str, &str); 28] = [
     ("acls", "acl"),
     ("broker-api-versions", "cluster api-versions"),
     ("client-metrics", "client-metrics"),
     ("cluster", "cluster"),
-    ("configs", "config"),
+    ("configs", "topic config"),
     ("console-consumer", "consume"),
     ("console-consumer", "tail"),
     ("console-producer", "produce"),
@@ -30,7 +30,6 @@ const SCRIPTS: [(&str, &str); 29] = [
     ("dump-log", "decode"),
     ("features", "feature"),
     ("get-offsets", "offset list"),
-    ("get-offsets", "topic offsets"),
     ("consumer-groups", "offset"),
     ("groups", "group"),
     ("leader-election", "partition leaders elect"),
@@ -70,8 +69,7 @@ pub(crate) fn is_only_run(word: &str) -> bool {
 }
 
 /// Points to the script for a line that lacks its full name, such as `kr topics --list` or `kr console-consumer`.
-/// Also returns the line for the script, if the script has all its options.
-pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<(String, Option<Vec<String>>)> {
+pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<String> {
     let first = line.rest.first()?;
     let (script, command) =
         SCRIPTS.iter().filter(|(script, _)| is_only_run(script)).find(|(script, command)| {
@@ -87,15 +85,7 @@ pub(super) fn advice_to_run(root: &Command, line: &SplitLine<'_>) -> Option<(Str
 
     let action = line.rest.iter().find(|word| ACTIONS.contains(&word.as_str()));
     let start = action.map_or(format!("kafka-{script}"), |action| format!("kafka-{script} {action}"));
-    let advice =
-        format!("put the options of Kafka's script after `kr {start}`, or see `kr {command} --help`");
-
-    let options = if line.path.is_empty() { &line.rest[1..] } else { &line.rest[..] };
-    let is_known = |word: &String| rows(script).any(|(flag, _)| word.split('=').next() == Some(flag));
-    let is_of_script = options.first().is_some_and(is_known)
-        && options.iter().filter(|word| word.starts_with("--")).all(is_known);
-    let words = [&line.leading[..], &line.between, &[format!("kafka-{script}")], options].concat();
-    Some((advice, is_of_script.then_some(words)))
+    Some(format!("put the options of Kafka's script after `kr {start}`, or see `kr {command} --help`"))
 }
 
 /// Returns the flags of a script with their equivalents.

@@ -19,10 +19,9 @@ const SYNONYMS: [&[&str]; 5] = [
 ];
 
 /// Nouns with the words that go before a name without a verb, as in `kr offsets orders`.
-const BEFORE_A_NAME: [(&str, &str); 7] = [
+const BEFORE_A_NAME: [(&str, &str); 6] = [
     ("offset", "offset list"),
     ("partition", "partition list"),
-    ("group offsets", "offset list --group"),
     ("group member", "group describe --section members"),
     ("topic config", "topic config get"),
     ("broker config", "broker config get"),
@@ -48,6 +47,9 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Rewritten {
     if let Some(verb) = synonyms_of(word).find(has_verb) {
         return Rewritten::Lines(vec![join_line(path, verb, after)]);
     }
+    if word == "describe" && has_verb(&"list") && with_default_command(path, rest).is_none() {
+        return Rewritten::Lines(vec![join_line(path, "list", after)]);
+    }
     if word == "help" {
         return Rewritten::Lines(vec![join_line(path, "--help", after)]);
     }
@@ -58,8 +60,10 @@ pub(super) fn commands(root: &Command, line: &SplitLine<'_>) -> Rewritten {
     {
         return Rewritten::Lines(vec![swapped]);
     }
-    // rpk has many nouns below `cluster` that are at the top level here.
-    if path == &["cluster"] && root.find_subcommand(word).is_some() {
+    // The word may be a command at the top level, as the many nouns that rpk has below `cluster`.
+    if matches!(&path[..], [noun] if noun != "dev" && noun != "migrate")
+        && root.find_subcommand(word).is_some()
+    {
         return Rewritten::Lines(vec![rest.clone()]);
     }
 
@@ -125,7 +129,6 @@ fn noun_first(root: &Command, verb: &str, after: &[String]) -> Option<Vec<String
     let (target, rest) = after.split_first()?;
     let target: Vec<String> = target.splitn(2, '/').map(str::to_owned).collect();
     let noun = match rules::apply(&[], &target[..1]) {
-        Some((_, Rewritten::Equivalent(words))) if words.len() == 1 => root.find_subcommand(&words[0]),
         Some((_, Rewritten::Lines(lines))) if lines.concat().len() == 1 => root.find_subcommand(&lines[0][0]),
         _ => root.find_subcommand(&target[0]),
     };

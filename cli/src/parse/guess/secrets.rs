@@ -28,7 +28,7 @@ pub(crate) fn runnable_line(words: &[String]) -> Option<String> {
 }
 
 /// Quotes a word, and hides the secrets of a property, a command or a URL.
-pub(super) fn shown_word(word: &str) -> String {
+fn shown_word(word: &str) -> String {
     let pair = word.strip_prefix("--property=").or_else(|| word.strip_prefix("-X")).unwrap_or(word);
     let before = |value: &str| word[..word.len() - value.len()].to_owned();
     // A name without a dot may be that of a topic, as in `secrets:3`.

@@ -265,5 +265,5 @@ fn run_that_cannot_read_a_group_keeps_its_earlier_offsets() {
     let restore = "copy orders --from-archive week-1.kra --as restored --group audit -c old --yes";
     clusters.says(restore, 3, &["the archive is incomplete"]);
 
-    assert!(text(&clusters.kr("group export audit -c old").stdout).contains("restored,0,0"));
+    assert!(text(&clusters.kr("offset export audit -c old").stdout).contains("restored,0,0"));
 }

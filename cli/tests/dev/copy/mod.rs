@@ -231,8 +231,8 @@ fn undo_removes_the_topic_of_a_copy() {
     clusters.done("copy orders --from old --to new");
     let id = clusters.item("journal --limit 1")["id"].as_str().unwrap().to_owned();
     clusters.produce("orders -c new", 0..1);
-    clusters.says(&format!("undo apply {id} -c new --yes"), 6, &["overwrites later changes"]);
-    clusters.done(&format!("undo apply {id} -c new --yes --unsafe"));
+    clusters.says(&format!("undo {id} -c new --yes"), 6, &["overwrites later changes"]);
+    clusters.done(&format!("undo {id} -c new --yes --unsafe"));
     assert_eq!(clusters.done("topic list -c new -o name"), "");
 }
 

@@ -13,7 +13,6 @@ const EVERYDAY: &[&str] = &[
     "topic list",
     "topic describe orders",
     "partition list",
-    "partition explain orders-0 --interval 10ms",
     "offset list orders",
     "consume orders -g billing --commit",
     "group describe billing",

@@ -50,12 +50,12 @@ fn dry_run_is_denied_without_the_right_to_make_the_change() {
         ("topic delete orders", [DESCRIBE, DESCRIBE, all], "TOPIC"),
         ("topic trim orders --to end -p 0", [all, DESCRIBE, all], "TOPIC"),
         ("topic set-rf orders 2", [DESCRIBE, all, all], "CLUSTER"),
-        ("partition elect orders-1 --preferred", [DESCRIBE, all, all], "CLUSTER"),
+        ("partition leaders elect orders-1 --preferred", [DESCRIBE, all, all], "CLUSTER"),
         ("group delete billing", [all, all, DESCRIBE], "GROUP"),
         ("group reset billing -t orders --to latest", [all, all, DESCRIBE], "GROUP"),
         ("group reset billing -t orders --to latest", [all, DESCRIBE, all], "TOPIC"),
         ("group create new -t orders --to latest", [all, all, DESCRIBE], "GROUP"),
-        ("group offsets delete billing -t orders", [all, all, DESCRIBE], "GROUP"),
+        ("offset delete billing -t orders", [all, all, DESCRIBE], "GROUP"),
     ] {
         let desk = in_use();
         authorize(&desk, all, all, all);
@@ -114,12 +114,12 @@ fn voters_of_a_static_quorum_are_not_changed() {
 fn dry_run_of_an_undo_fails_like_the_undo() {
     let desk = in_use();
     assert_eq!(desk.line("group reset billing -t orders:0 --to earliest --yes").code, 0);
-    assert_eq!(desk.line("undo apply last --dry-run").code, 0);
+    assert_eq!(desk.line("undo last --dry-run").code, 0);
     desk.cluster.state().groups.get_mut("billing").unwrap().member = Some("member-1".to_owned());
-    let ran = desk.line("undo apply last --dry-run");
+    let ran = desk.line("undo last --dry-run");
     assert!(ran.code == 6 && ran.stderr.contains("1 member is active"), "{}", ran.page());
     desk.commit("billing", "orders", 0, 2);
-    let ran = desk.line("undo apply last --dry-run");
+    let ran = desk.line("undo last --dry-run");
     assert!(ran.code == 6 && ran.stderr.contains("overwrites later changes"), "{}", ran.page());
 }
 
@@ -141,7 +141,7 @@ fn options_without_an_effect_are_refused() {
         ("logdir move orders-0@1:/data orders-0@1:/other".to_owned(), 2),
         ("token renew some-id --period 0s".to_owned(), 2),
         ("group clone billing copy -t payments".to_owned(), 1),
-        ("partition elect --preferred -t orders -p 7".to_owned(), 1),
+        ("partition leaders elect --preferred -t orders -p 7".to_owned(), 1),
     ] {
         let ran = desk.line(&format!("{line} --dry-run"));
         assert_eq!(ran.code, code, "{line}: {}", ran.page());

@@ -58,7 +58,7 @@ fn warning_about_an_empty_broker_names_the_option_that_keeps_it_empty() {
         let ran = fixture.line(command);
         assert!(ran.stderr.contains("if they were drained, use --exclude-broker 2,3"), "{}", ran.page());
 
-        let ran = fixture.line(&format!("{command} --exclude-brokers 3"));
+        let ran = fixture.line(&format!("{command} --exclude-broker 3"));
         assert!(ran.stderr.contains("broker 2 is empty and gets replicas"), "{}", ran.page());
     }
 }
@@ -83,7 +83,7 @@ fn typos_and_contradictions_in_exclusions_fail() {
     let fixture = on_one_broker(1);
     for (command, code, message) in [
         ("reassign plan racks --exclude-broker 9", 1, "there is no broker 9"),
-        ("reassign plan racks --exclude-topics order", 1, "no topic matches the exclusion"),
+        ("reassign plan racks --exclude-topic order", 1, "no topic matches the exclusion"),
         ("broker demote 1 --exclude-topic order", 1, "no topic matches the exclusion"),
         ("reassign plan add 2 --exclude-broker 2", 2, "is also excluded"),
         ("reassign plan drain 1 --to 2 --exclude-broker 2", 2, "is also excluded"),

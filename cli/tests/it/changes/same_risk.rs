@@ -21,9 +21,9 @@ fn max_blast_counts_the_partitions_that_a_command_changes() {
             "reassign run PLAN --no-wait",
             "topic trim orders --to end",
             "topic add-partitions orders 6",
-            "partition elect --preferred -t orders",
+            "partition leaders elect --preferred -t orders",
             "group reset billing -t orders --to latest",
-            "group offsets delete billing -t orders",
+            "offset delete billing -t orders",
         ] {
             let desk = Fixture::with(&format!("max_blast = {most}"));
             for index in 0..3 {
@@ -76,7 +76,7 @@ fn every_way_to_raise_min_isr_above_the_replicas_warns() {
     };
     check("topic create new -r 3 -C min.insync.replicas=4");
     check("topic config set orders min.insync.replicas=4");
-    check("config set topic/orders min.insync.replicas=4");
+    check("topic config set orders min.insync.replicas=4");
     check("broker config set --default min.insync.replicas=4");
     for value in [4, 2] {
         assert_eq!(desk.line(&format!("topic config set orders min.insync.replicas={value} --yes")).code, 0);
@@ -105,7 +105,7 @@ fn dry_run_of_a_shorter_retention_names_the_loss() {
 
     desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
     for line in
-        ["topic config set orders retention.ms=5", "config unset topic/orders retention.ms", "undo LAST_ID"]
+        ["topic config set orders retention.ms=5", "topic config unset orders retention.ms", "undo LAST_ID"]
     {
         let ran = desk.line(&format!("{line} --dry-run"));
         assert!(ran.stderr.contains("older records will be deleted"), "{line}: {}", ran.page());

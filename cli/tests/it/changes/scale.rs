@@ -31,7 +31,7 @@ fn number_of_requests_does_not_grow_with_the_objects() {
         &["topic set-rf t0 2 MORE --yes", "topic set-rf t0 3 MORE --throttle 1MiB/s --yes"],
         &["topic create NEW", "undo LAST_ID --yes"],
         &["group reset --all-groups --all-topics --to -1h --dry-run"],
-        &["group delete --all-groups --yes", "undo apply last --dry-run"],
+        &["group delete --all-groups --yes", "undo last --dry-run"],
     ] {
         let (few, many) = (requests(12, lines), requests(60, lines));
         // A client may ask each of the three brokers for metadata while it connects.

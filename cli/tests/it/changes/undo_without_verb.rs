@@ -34,7 +34,7 @@ fn script_must_name_the_change_that_it_undoes() {
         serde_json::from_str(&fixture.line("topic delete orders --yes -o json").stdout).unwrap();
     let id = deletion["journal_id"].as_str().unwrap();
 
-    for line in ["undo", "undo --yes", "undo last", "undo last --yes", "undo apply last --yes --unsafe"] {
+    for line in ["undo", "undo --yes", "undo last", "undo last --yes", "undo last --yes --unsafe"] {
         let refused = fixture.line(line);
         assert!(
             refused.code == 6 && refused.stderr.contains(&format!("kr undo {id}")),
@@ -50,7 +50,7 @@ fn script_must_name_the_change_that_it_undoes() {
 }
 
 #[test]
-fn unknown_verb_and_dry_run_before_a_released_verb_are_refused() {
+fn verb_before_the_id_is_refused() {
     let fixture = after_deletion();
     assert_eq!(fixture.line("undo delete last").code, 2);
     assert_eq!(fixture.line("undo --dry-run apply last").code, 2);
@@ -58,19 +58,17 @@ fn unknown_verb_and_dry_run_before_a_released_verb_are_refused() {
 }
 
 #[test]
-fn undo_and_its_list_keep_their_own_schemas() {
-    for (line, kind) in [("undo", "kr.undo.apply/v1"), ("undo list", "kr.journal.list/v1")] {
+fn undo_and_the_journal_keep_their_own_schemas() {
+    for (line, kind) in [("undo", "kr.undo.apply/v1"), ("journal", "kr.journal.list/v1")] {
         let ran = Fixture::with("").line(&format!("{line} --output-schema"));
         assert_eq!(serde_json::from_str::<serde_json::Value>(&ran.stdout).unwrap()["title"], kind);
     }
 }
 
 #[test]
-fn released_verb_and_empty_word_need_an_id() {
+fn empty_word_is_no_id() {
     let fixture = after_deletion();
-    for args in [&["undo", "apply", "--yes"][..], &["undo", "apply"], &["undo", "", "--yes"]] {
-        assert_eq!(fixture.kr(args).code, 2, "{args:?}");
-    }
+    assert_eq!(fixture.kr(&["undo", "", "--yes"]).code, 2);
     assert!(!fixture.has("orders"));
 }
 

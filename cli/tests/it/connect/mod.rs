@@ -283,7 +283,7 @@ fn deleted_connector_is_restored_with_a_supplied_secret() {
     let before = project.config("archive");
     project.write("secret", SECRET);
     project.expect("connect delete archive mirror --yes", 0, "an undo cannot restore connector \"archive\"");
-    let undo = format!("undo apply {}", project.run("journal -o name").stdout.trim());
+    let undo = format!("undo {}", project.run("journal -o name").stdout.trim());
 
     project.expect(&undo, 1, "archive:password=prompt:");
     assert!(project.config("archive").is_null() && project.config("mirror").is_object());
@@ -306,7 +306,7 @@ fn undo_changes_no_key_without_the_earlier_secret() {
     project
         .write("a.properties", "name=archive\nconnector.class=FileStreamSink\nfile=/out\npassword=newer\n");
     project.expect("connect apply ~/a.properties --yes", 0, "updated");
-    let undo = format!("undo apply {} --yes", project.run("journal -o name").stdout.trim());
+    let undo = format!("undo {} --yes", project.run("journal -o name").stdout.trim());
 
     project.expect(&undo, 1, "without the earlier value of password");
     assert_eq!(project.config("archive")["file"], "/out");
@@ -487,7 +487,7 @@ fn late_sink_stays_an_alarm_while_its_connector_is_idle() {
 
     for state in ["UNASSIGNED", "PAUSED"] {
         project.worker.state().connectors.get_mut("mirror").unwrap().state = state;
-        for line in ["doctor", "explain", "group explain connect-mirror", "pulse"] {
+        for line in ["doctor", "explain", "explain --group connect-mirror", "pulse"] {
             project.expect(&format!("{line} --fail-on alarm"), 3, "late");
         }
     }

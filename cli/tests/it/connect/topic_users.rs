@@ -33,7 +33,7 @@ fn topic_that_a_config_names_is_in_use() {
 
     assert_eq!(project.run(LIST_UNUSED).stdout, "idle\n");
     assert!(!project.run("topic delete idle --dry-run").page().contains("connector"));
-    project.expect("undo apply last --dry-run", 0, "used by connector \"dead\"");
+    project.expect("undo last --dry-run", 0, "used by connector \"dead\"");
 }
 
 #[test]

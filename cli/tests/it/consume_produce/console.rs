@@ -120,7 +120,7 @@ fn properties_and_options_of_the_consumer_take_effect() {
     for (line, wanted) in [
         ("consume t --from-beginning -e -u -C".to_owned(), "one\ntwo\nthree\n"),
         ("tail t --from-beginning -e".to_owned(), "one\ntwo\nthree\n"),
-        ("consume t --last 1 --isolation-level read_committed".to_owned(), "three\n"),
+        ("consume t --tail 1 --isolation-level read_committed".to_owned(), "three\n"),
         ("consume --whitelist t.* -n 1 --consumer-property auto.offset.reset=earliest".to_owned(), "one\n"),
         ("consume t -n 1 --property print.key=true --property key.separator=-".to_owned(), "null-one\n"),
         (format!("consume u -X print.key=true --value-deserializer {LONG}"), "k\t7\n"),

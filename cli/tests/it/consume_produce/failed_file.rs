@@ -122,8 +122,19 @@ fn whole_input_is_saved_if_the_command_cannot_start() {
 fn records_of_a_transaction_are_saved_unless_it_is_committed() {
     let (cluster, files) = (compacted(), Files::new());
     let run = |input, file| {
-        let args =
-            ["produce", "u", "-K", ":", "-Z", "--txn", "t", "--timeout", "2s", "--failed", &files.path(file)];
+        let args = [
+            "produce",
+            "u",
+            "-K",
+            ":",
+            "-Z",
+            "--transactional-id",
+            "t",
+            "--timeout",
+            "2s",
+            "--failed",
+            &files.path(file),
+        ];
         kr_with(&cluster, stdin(input), &args).code
     };
     assert_eq!((run("a:1\nb:2\n", "f"), files.read("f")), (0, String::new()));

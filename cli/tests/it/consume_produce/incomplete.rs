@@ -155,7 +155,11 @@ fn record_without_a_response_is_reported_as_unknown() {
 fn transaction_whose_commit_has_no_response_is_reported_as_unknown() {
     let cluster = cluster();
     cluster.script(|seen, _| (seen.header.api_key == 26).then_some(Reply::ActAndClose));
-    let ran = kr_with(&cluster, stdin("a\nb\n"), &["produce", "u", "--txn", "import", "--timeout", "2s"]);
+    let ran = kr_with(
+        &cluster,
+        stdin("a\nb\n"),
+        &["produce", "u", "--transactional-id", "import", "--timeout", "2s"],
+    );
     let expected = "0 records written, 2 more may have been written";
     assert!(ran.code == 4 && ran.stderr.starts_with(expected), "{}", ran.page());
 }

@@ -21,7 +21,7 @@ const MORE_ROWS: &[Row] = &[
     row("tail", Effect::Streams, "orders -e -g readers --commit", "", ""),
     row("topic consume", Effect::Streams, "orders -g readers --commit", "", ""),
     row("undo", Effect::Changes, "", "", ""),
-    row("undo apply", Effect::Changes, "LAST_ID", "", ""),
+    row("undo", Effect::Changes, "LAST_ID", "", ""),
 ];
 
 /// Nouns whose commands change only local files, a dev cluster or an HTTP service.

@@ -257,8 +257,7 @@ fn answer_may_have_capitals_blanks_and_corrections() {
 
 #[test]
 fn interrupt_at_a_question_changes_nothing_and_restores_the_terminal() {
-    let offered = row("topic purge", LosesData, "orders", "", "");
-    for asking in [DELETE_TOPIC, offered, row("context remove", Local, "prod", "", "")] {
+    for asking in [DELETE_TOPIC, row("context remove", Local, "prod", "", "")] {
         let scene = Scene::new(&asking, "");
         scene.expect("", "y\x03", 130).unwrap();
 
@@ -267,44 +266,6 @@ fn interrupt_at_a_question_changes_nothing_and_restores_the_terminal() {
         terminal.signal(Signal::TERM);
         assert!(!terminal.end().success());
         terminal.assert_restored();
-    }
-}
-
-#[test]
-fn offer_is_not_accepted_by_earlier_input_or_other_answers() {
-    const USAGE: i32 = 2;
-    let scene = Scene::new(&row("topic purge", LosesData, "orders", "", ""), "");
-    for (input, keys) in earlier_inputs().iter().cycle().zip(OTHER_ANSWERS) {
-        scene.expect(input, keys, USAGE).unwrap();
-    }
-
-    for paste in ["\rkr topic list\r", "\rkr topic list", "\r\r"] {
-        scene.expect("", paste, USAGE).unwrap();
-    }
-}
-
-#[test]
-fn answer_to_an_offer_does_not_answer_the_next_question() {
-    for keys in ["\r", "y\r", "y\ry\r"] {
-        let scene = Scene::new(&row("topic purge", LosesData, "orders", "", ""), "");
-        let mut terminal = scene.start("");
-        wait_for_question(&terminal);
-        terminal.write(keys);
-
-        terminal.wait_text("continue?");
-        assert_eq!(scene.changes(), [""; 0], "{keys:?}");
-        assert_eq!(answer(&mut terminal, "y\r"), 0, "{keys:?}");
-    }
-}
-
-#[test]
-fn answer_to_an_offer_is_not_produced() {
-    for keys in ["y\r", "yes\r"] {
-        let scene = Scene::new(&row("rpk topic produce", Changes, "archive", "", ""), "");
-
-        scene.expect("earlier\r", &format!("{keys}record\r\x04"), 0).unwrap();
-
-        assert_eq!(scene.test.run("consume", "archive", &[]).stdout, "record\n", "{keys:?}");
     }
 }
 

@@ -11,7 +11,6 @@ fn names_of_a_listing_are_read_by_the_next_command() {
     let test = TestRun::new();
     for (listing, next) in [
         ("partition list orders", "partition describe"),
-        ("partition list orders", "partition explain"),
         ("partition list orders", "partition leaders elect --preferred --dry-run"),
         ("topic list orders", "consume -p 0"),
         ("broker list", "broker describe"),
@@ -51,15 +50,15 @@ fn empty_list_gives_a_document_without_items() {
 fn groups_and_keys_work_as_arguments() {
     let test = TestRun::new();
     for (leaf, argument, option) in [
-        ("offset list", "billing", "--group billing"),
         ("topic config get", "orders retention.ms", "orders --key retention.ms"),
         ("broker config get", "1 log.retention.ms", "1 --key log.retention.ms"),
-        ("config get", "topic/orders retention.ms", "topic/orders --key retention.ms"),
     ] {
         let ran = test.run(leaf, argument, &[]);
         assert_eq!((ran.code, ran.stdout), (0, test.run(leaf, option, &[]).stdout), "{leaf}");
     }
     assert!(test.run("offset list", "nope", &[]).stderr.contains("cannot find topic \"nope\""));
+    let group = test.run("offset list", "billing", &[]);
+    assert!(group.code == 1 && group.stderr.contains("`kr offset list --group billing"), "{}", group.page());
 }
 
 #[test]
@@ -70,7 +69,7 @@ fn offset_list_has_no_empty_columns() {
         table.lines().next().unwrap().split_whitespace().collect::<Vec<_>>().join(" ")
     };
     assert_eq!(headings("orders"), "TOPIC PARTITION START END");
-    assert_eq!(headings("billing"), "GROUP TOPIC PARTITION COMMITTED END LAG");
+    assert_eq!(headings("--group billing"), "GROUP TOPIC PARTITION COMMITTED END LAG");
     assert_eq!(headings("orders --columns at,offset,timestamp"), "AT OFFSET TIMESTAMP");
 }
 

@@ -18,7 +18,7 @@ fn csv_has_the_rows_of_a_single_table() {
     check_rule(reading_commands(), |row| {
         let test = TestRun::new();
         let variants: &[&[&str]] = match row.leaf {
-            "group lag" => &[&[], &["--partitions"]],
+            "group lag" => &[&[], &["--per-partition"]],
             _ => &[&[]],
         };
         for variant in variants {
@@ -112,7 +112,7 @@ fn column_is_selected_by_its_heading_or_by_its_field() {
 #[test]
 fn lag_in_csv_has_a_number_or_nothing_in_each_cell() {
     let columns = ["-o", "csv", "--columns", "GROUP,TOPIC,PARTITION,COMMITTED,END,LAG,BEHIND"];
-    insta::assert_snapshot!(TestRun::new().run("group lag", "billing --partitions", &columns).stdout, @"
+    insta::assert_snapshot!(TestRun::new().run("group lag", "billing --per-partition", &columns).stdout, @"
     group,topic,partition,committed,end,lag,behind_ms
     billing,orders,0,2,2,0,0
     billing,orders,1,,2,,

@@ -1,8 +1,8 @@
 //! Control interface of a running cluster for other processes: a local socket with one JSON document per line.
 //!
 //! ```text
-//! → {"act":{"action":"kill","targets":["@controller"]}}
-//! ← {"reports":[{"node":2,"state":"killed","changed":true,"error":null}]}
+//! → "heal"
+//! ← {"reports":[{"node":2,"state":"running","changed":true,"error":null}]}
 //! ```
 
 use std::io;
@@ -23,7 +23,7 @@ use crate::faults::fault::{Fault, FaultError, RebalancedGroup};
 use crate::faults::targets::Target;
 use crate::nodes::membership::{ChangedNode, NodeChange, NodeChangeError};
 use crate::spec::TopicSpec;
-use crate::status::{Action, ClusterStatus, NodeReport};
+use crate::status::{ClusterStatus, NodeReport};
 use crate::traffic::TraceOptions;
 use crate::traffic::trace_stream;
 
@@ -42,18 +42,6 @@ pub(crate) const ACTION_TIMEOUT: Duration = Duration::from_secs(60);
 pub enum Request {
     /// Return the state of the cluster.
     Status,
-    /// Apply a fault to these nodes, or end one.
-    Act {
-        /// Kind of fault.
-        action: Action,
-        /// Targets as the user wrote them.
-        targets: Vec<String>,
-    },
-    /// Cut the links between these groups of nodes, and restore all others.
-    Partition {
-        /// Targets of each group, as the user wrote them.
-        groups: Vec<Vec<String>>,
-    },
     /// Inject a fault.
     Inject {
         /// Fault with its targets.
@@ -135,12 +123,10 @@ pub enum Request {
 pub enum Reply {
     /// Reply to `Status`.
     Status(Box<ClusterStatus>),
-    /// Reply to `Act`, `Inject`, `Heal` and `HealNodes`.
+    /// Reply to `Inject`, `Heal` and `HealNodes`.
     Reports(Vec<NodeReport>),
     /// Reply to `Rebalance` and `Evict`.
     Rebalanced(Vec<RebalancedGroup>),
-    /// Reply to `Partition`.
-    Partition,
     /// Reply to `Resolve`.
     Resolved(Vec<i32>),
     /// Reply to the requests about fault rules: those that were added, listed or removed.
@@ -213,11 +199,6 @@ impl Remote {
             Reply::Status(status) => Ok(*status),
             other => Err(invalid_response(&other)),
         }
-    }
-
-    /// Applies a fault to the targets, or ends one.
-    pub async fn act(&self, action: Action, targets: Vec<String>) -> Result<Vec<NodeReport>, RemoteError> {
-        self.reports_for(&Request::Act { action, targets }).await
     }
 
     /// Ends all faults.
@@ -380,8 +361,6 @@ async fn serve_trace(
 async fn answer(cluster: &Cluster, request: Request) -> Reply {
     match request {
         Request::Status => Reply::Status(Box::new(cluster.status().await)),
-        Request::Act { action, targets } => act(cluster, action, &targets).await,
-        Request::Partition { groups } => partition(cluster, &groups).await,
         Request::Inject { fault, duration_ms } => {
             let reports = cluster.inject(&fault, duration_ms.map(Duration::from_millis)).await;
             reports.map_or_else(|error| fault_failure(&error), Reply::Reports)
@@ -419,28 +398,6 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             Reply::Down
         }
     }
-}
-
-async fn act(cluster: &Cluster, action: Action, targets: &[String]) -> Reply {
-    let targets = targets.iter().map(|text| text.parse()).collect::<Result<Vec<_>, _>>();
-    let reports = match targets {
-        Ok(targets) => cluster.act(action, &targets).await,
-        Err(error) => Err(error),
-    };
-    match reports {
-        Ok(reports) => Reply::Reports(reports),
-        Err(error) => failure(error.to_string(), None),
-    }
-}
-
-async fn partition(cluster: &Cluster, groups: &[Vec<String>]) -> Reply {
-    let parse_group = |group: &Vec<String>| group.iter().map(|text| text.parse()).collect();
-    let groups: Result<Vec<Vec<Target>>, _> = groups.iter().map(parse_group).collect();
-    let cut = match groups {
-        Ok(groups) => cluster.inject(&Fault::Partition { groups }, None).await,
-        Err(error) => Err(FaultError::Target(error)),
-    };
-    cut.map_or_else(|error| fault_failure(&error), |_| Reply::Partition)
 }
 
 async fn create_topics(cluster: &Cluster, topics: &[String], timeout: Duration) -> Reply {

@@ -5,6 +5,8 @@ use kr_node::Roles;
 use crate::cluster::Cluster;
 use crate::cluster::control::{Remote, RemoteError};
 use crate::error::UpError;
+use crate::faults::fault::Fault;
+use crate::faults::targets::Target;
 use crate::nodes::dispatcher::NodeSnapshot;
 use crate::status::Action;
 
@@ -44,7 +46,8 @@ impl Remote {
     pub async fn start_failed_nodes(&self) -> Result<(), RemoteError> {
         let failed = self.status().await?.failed_nodes();
         if !failed.is_empty() {
-            self.act(Action::Start, failed.iter().map(i32::to_string).collect()).await?;
+            let targets = failed.iter().copied().map(Target::Node).collect();
+            self.inject(Fault::Process { action: Action::Start, targets }, None).await?;
         }
         Ok(())
     }

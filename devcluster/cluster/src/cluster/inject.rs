@@ -124,27 +124,16 @@ impl Cluster {
 }
 
 impl Remote {
-    /// Injects a fault, like [`Cluster::inject`]. A partition without a duration returns no reports.
+    /// Injects a fault, like [`Cluster::inject`].
     pub async fn inject(
         &self,
         fault: Fault,
         duration: Option<Duration>,
     ) -> Result<Vec<NodeReport>, RemoteError> {
-        let texts = |targets: &Vec<Target>| targets.iter().map(Target::to_string).collect();
-        // A cluster that an earlier release has started knows only the first two requests.
-        let request = match (fault, duration) {
-            (Fault::Process { action, targets }, None) => Request::Act { action, targets: texts(&targets) },
-            (Fault::Partition { groups }, None) => {
-                Request::Partition { groups: groups.iter().map(texts).collect() }
-            }
-            (fault, duration) => {
-                let duration_ms = duration.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
-                Request::Inject { fault, duration_ms }
-            }
-        };
+        let duration_ms = duration.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
+        let request = Request::Inject { fault, duration_ms };
         match self.call(&request, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Reports(reports) => Ok(reports),
-            Reply::Partition => Ok(Vec::new()),
             other => Err(invalid_response(&other)),
         }
     }

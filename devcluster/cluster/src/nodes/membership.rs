@@ -67,8 +67,7 @@ pub struct ChangedNode {
     pub node: NodeView,
     /// Next steps, for the user.
     pub notes: Vec<String>,
-    /// Problems that the cluster has now. A cluster that an earlier release runs sends none.
-    #[serde(default)]
+    /// Problems that the cluster has now.
     pub warnings: Vec<String>,
 }
 
@@ -257,10 +256,8 @@ pub(crate) fn check_disk_replacement(
     let lost: Vec<&Assignment> = partitions.iter().filter(is_last_copy).collect();
     if !lost.is_empty() {
         reasons.push(format!("no other broker has all records of {}", named(&lost)));
-        hints.push(
-            "give these partitions another in-sync replica; `kr partition explain` shows their state"
-                .to_owned(),
-        );
+        hints
+            .push("give these partitions another in-sync replica; `kr explain` shows their state".to_owned());
     }
 
     if voters.all.contains(&id) {

@@ -44,7 +44,7 @@ pub(super) fn resolve_stores(settings: &mut Properties, secrets: &Path) -> Resul
 }
 
 pub(super) fn read(path: &Path) -> Result<String, InterchangeError> {
-    kr_text::file::read_or_latin1(path).map_err(InterchangeError::at("read", path))
+    kr_text::file::read_settings(path).map_err(InterchangeError::at("read", path))
 }
 
 /// Returns the path of the JAAS file in the options of a JVM, such as `$KAFKA_OPTS`.

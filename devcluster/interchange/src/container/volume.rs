@@ -77,7 +77,7 @@ fn choose(default: PathBuf, log_dir: Option<PathBuf>, image: &Path, notes: &mut 
 }
 
 fn mounted_directory(image: &Path) -> Option<PathBuf> {
-    let mounts = kr_text::file::read_or_latin1(&image.join("proc/self/mounts")).ok()?;
+    let mounts = kr_text::file::read_lossy(&image.join("proc/self/mounts")).ok()?;
     let points: Vec<&str> =
         mounts.lines().filter_map(|line| line.split(' ').nth(1)?.strip_prefix('/')).collect();
     VOLUMES.iter().find(|(point, _)| points.contains(point)).map(|(_, dir)| image.join(dir))

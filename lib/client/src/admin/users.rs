@@ -205,10 +205,6 @@ mod tests {
         assert_eq!(names, [vec!["audit", "billing"], vec!["audit"]]);
     }
 
-    fn hex(bytes: &[u8]) -> String {
-        bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-    }
-
     /// Example of RFC 7677, section 3: user "user", password "pencil".
     #[test]
     fn a_password_is_salted_like_in_the_rfc() {
@@ -216,7 +212,7 @@ mod tests {
             [0x5b, 0x6d, 0x99, 0x68, 0x9d, 0x12, 0x35, 0x8e, 0xec, 0xa0, 0x4b, 0x14, 0x12, 0x36, 0xfa, 0x81];
         let iterations = NonZeroU32::new(4096).unwrap();
         let salted = ScramMechanism::Sha256.salted("pencil", &salt, iterations).unwrap();
-        assert_eq!(hex(&salted), "c4a49510323ab4f952cac1fa99441939e78ea74d6be81ddf7096e87513dc615d");
+        assert_eq!(hex::encode(&salted), "c4a49510323ab4f952cac1fa99441939e78ea74d6be81ddf7096e87513dc615d");
         assert_eq!(ScramMechanism::Sha512.salted("pencil", &salt, iterations).unwrap().len(), 64);
     }
 }

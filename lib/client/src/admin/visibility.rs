@@ -171,11 +171,11 @@ impl Client {
             .find_map(|(_, extent)| visibility.result(listing, extent))
     }
 
-    /// Returns the reason why the positions that were read for a group may lack some topics.
+    /// Returns the reason why the positions that were read for a named group may lack some topics.
     pub async fn hidden_offsets_of(&self, group: &str) -> Option<Hidden> {
         match self.hidden_topic_of(group) {
             Some(hidden) => Some(hidden),
-            None => self.hidden_offsets().await,
+            None => self.use_listing(Listing::CommittedOffsets, Extent::Exceptions).await,
         }
     }
 

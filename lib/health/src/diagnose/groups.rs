@@ -10,7 +10,7 @@ use kr_client::cluster_view::Topic;
 use kr_kafka::coordinator::partition_for;
 use kr_kafka::topic_name::CONSUMER_OFFSETS;
 use kr_maps::CollectMap;
-use kr_text::shell::operand;
+use kr_text::shell::option;
 
 use crate::cause::Cause;
 use crate::facts::Facts;
@@ -158,7 +158,8 @@ fn of_group(group: &GroupSummary, problem: &GroupProblem) -> Option<Cause> {
     let name = format!("group {id}");
     let title = (problem.kind.problem().group.as_ref()?.title)(&name, problem);
     // Recordings do not contain the advice.
-    let next = problem.advice.clone().unwrap_or_else(|| format!("see `kr group explain {}`", operand(id)));
+    let next =
+        problem.advice.clone().unwrap_or_else(|| format!("see `kr explain {}`", option("--group", id)));
 
     let mut cause =
         Cause::new(problem.kind, name, title).because(problem.evidence.iter().cloned()).then(next);

@@ -119,6 +119,6 @@ fn take_lagging(facts: &Facts, links: &mut Links<'_>) -> Option<Cause> {
         cause.evidence.push("reassignments are unknown: one may be adding these replicas".to_owned());
     }
     let example = operand(&partitions.first()?.name.to_string());
-    let cause = cause.then(format!("see if it catches up: `kr partition explain {example}`"));
+    let cause = cause.then(format!("see if it catches up: `kr explain {example}`"));
     Some(slow_replication::excuse_restart(facts, cause))
 }

@@ -1,4 +1,4 @@
-//! Health of groups of all types. `kr group explain` and the screen take the same steps:
+//! Health of groups of all types. `kr explain` and the screen take the same steps:
 //!
 //! 1. `kr-collect` requests members and positions, which become a [`GroupObservation`].
 //! 2. [`times`] derives from the previous observation since when each of its facts holds.

@@ -20,16 +20,16 @@ pub enum Health {
 }
 
 impl Health {
-    /// Words of all states in exports and filters. They must not change.
+    /// Words of all states.
     pub const WORDS: [&'static str; 6] =
-        ["ok", "not preferred", "reassigning", "URP !", "<MIN !!", "OFFLINE !!!"];
+        ["ok", "not preferred", "reassigning", "under-replicated", "below min ISR", "offline"];
 
-    /// Other words that filters accept, each with one of [`Self::WORDS`] in lower case.
+    /// Other words that filters accept, each with one of [`Self::WORDS`] in lower case. Recordings contain typed filters.
     pub const SYNONYMS: [(&'static str, &'static str); 4] = [
         ("moved", "not preferred"),
-        ("under-replicated", "urp !"),
-        ("below min isr", "<min !!"),
-        ("offline", "offline !!!"),
+        ("urp !", "under-replicated"),
+        ("<min !!", "below min isr"),
+        ("offline !!!", "offline"),
     ];
 
     /// Returns the state of a partition. If the minimum is unknown, it is never [`Health::UnderMin`].

@@ -207,7 +207,7 @@ pub(crate) fn advise(facts: &Facts, cause: &mut Cause) {
     let own_offline = offline().find(|(_, partition)| partition.replicas.contains(&id));
     if is_down && let Some((topic, partition)) = own_offline {
         let name = operand(&format!("{}-{}", topic.name, partition.id));
-        cause.next.push(format!("if it will not return, see what is left: `kr partition explain {name}`"));
+        cause.next.push(format!("if it will not return, see what is left: `kr explain {name}`"));
     }
 
     if cause.effects.stalled_reassignments > 0 {

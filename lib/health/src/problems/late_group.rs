@@ -30,7 +30,7 @@ pub(crate) const CHECK: Check = Check {
     id: CheckId::LateGroup,
     severity: Severity::Warning,
     title: "group is late",
-    fix: "a record has waited longer than the group's limit; see `kr group explain GROUP`",
+    fix: "a record has waited longer than the group's limit; see `kr explain --group GROUP`",
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::LateGroup) },
 };
 
@@ -297,8 +297,8 @@ pub(crate) fn finding(case: &GroupEvidence, alarm: &LateAlarm) -> Option<GroupFi
     let reason = dropped.map(|topic| format!("it no longer reads {topic}"));
     let advice = match dropped {
         Some(topic) => format!(
-            "subscribe its consumers to {topic} again, unless it was dropped on purpose; see `kr group explain {}`",
-            case.operand()
+            "subscribe its consumers to {topic} again, unless it was dropped on purpose; see `kr explain {}`",
+            kr_text::shell::option("--group", &case.second.group.id)
         ),
         None => format!("see `kr group lag {}`", case.operand_with("--time")),
     };

@@ -29,7 +29,7 @@ pub(crate) const CHECK: Check = Check {
     id: CheckId::SlowGroup,
     severity: Severity::Warning,
     title: "group falls behind",
-    fix: "process each record faster; `kr group explain GROUP` says whether more members help",
+    fix: "process each record faster; `kr explain --group GROUP` says whether more members help",
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::SlowGroup) },
 };
 
@@ -141,8 +141,8 @@ pub(crate) fn behind(case: &GroupEvidence) -> Option<GroupFinding> {
         format!("{}: a backlog that may be growing", counted(evidence.len(), "partition")),
         evidence,
         format!(
-            "the lag also varies between two commits; watch it for longer: `kr group explain {}`",
-            case.operand_with("--between 30s")
+            "the lag also varies between two commits; watch it for longer: `kr explain {} --interval 30s`",
+            kr_text::shell::option("--group", &case.second.group.id)
         ),
     )
 }

@@ -34,7 +34,7 @@ pub(crate) const CHECK: Check = Check {
     id: CheckId::StuckGroup,
     severity: Severity::Warning,
     title: "group makes no progress",
-    fix: "a member hangs, fails on the same record, is limited or commits rarely; see `kr group explain GROUP`",
+    fix: "a member hangs, fails on the same record, is limited or commits rarely; see `kr explain --group GROUP`",
     rule: Rule { needs: LAG_DATA, judge: |facts| problems(facts, CauseKind::StuckGroup) },
 };
 

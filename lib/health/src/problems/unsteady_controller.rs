@@ -17,8 +17,9 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
     }
 
     let title = format!("{changes} controller changes in 10 minutes");
-    let cause = Cause::new(CauseKind::UnsteadyController, "quorum", title)
-        .then("unless they were restarted, check the network and the disks of the controllers: `kr quorum replication`");
+    let cause = Cause::new(CauseKind::UnsteadyController, "quorum", title).then(
+        "unless they were restarted, check the network and the disks of the controllers: `kr quorum status`",
+    );
 
     // In a rolling restart, each voter can be the leader when its turn comes. The metadata log has the shutdowns of
     // brokers only, so these stand for the restarts of the cluster.

@@ -30,7 +30,7 @@ pub(crate) fn of(facts: &Facts, topic: &Topic, partition: &Partition) -> Cause {
             "no leader is elected although the brokers run",
         )
         .because(findings.iter().map(PartitionFinding::describe).map(|seen| format!("{name}: {seen}")))
-        .then(format!("compare the replicas: `kr partition explain {}`", operand(&name)));
+        .then(format!("compare the replicas: `kr explain {}`", operand(&name)));
     }
 
     let is_growing = !facts.replication(topic, partition).adding.is_empty();

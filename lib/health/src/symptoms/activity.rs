@@ -69,7 +69,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::Rebalancing,
         severity: Severity::Information,
         title: "group is rebalancing",
-        fix: "if this continues, run `kr group explain GROUP`",
+        fix: "if this continues, run `kr explain --group GROUP`",
         rule: Rule {
             needs: GROUP_DATA,
             judge: |facts| {

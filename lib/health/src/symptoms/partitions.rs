@@ -23,7 +23,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::Offline,
         severity: Severity::Error,
         title: "partition without a leader",
-        fix: "find the replica that can lead with `kr partition explain TOPIC-PARTITION`",
+        fix: "find the replica that can lead with `kr explain TOPIC-PARTITION`",
         rule: Rule {
             needs: &[Data::Topics],
             judge: |facts| of_partitions(facts, |f, _, p| f.is_offline(p.leader), "replicas"),
@@ -195,7 +195,7 @@ fn of_partitions(
             comma_separated(nodes.iter().map(|node| node.0)),
             comma_separated(first.replicas.iter().map(|node| node.0))
         );
-        // For partitions with a leader, `kr partition explain` finds the cause by reading the logs.
+        // For partitions with a leader, `kr explain` finds the cause by reading the logs.
         let findings = facts.findings(topic, first);
         if let Some(finding) = findings.iter().find(|finding| finding.cause != Reason::Unknown) {
             seen.push_str(&format!("; {}", finding.describe()));

@@ -44,7 +44,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::VoterBehind,
         severity: Severity::Warning,
         title: "voter is behind",
-        fix: "check its process, network and disk; see `kr quorum replication`",
+        fix: "check its process, network and disk; see `kr quorum status`",
         rule: Rule {
             needs: &[Data::Quorum],
             judge: |facts| {
@@ -59,7 +59,7 @@ pub const CHECKS: &[Check] = &[
         id: CheckId::ObserverBehind,
         severity: Severity::Warning,
         title: "observer is behind",
-        fix: "a broker that is behind uses outdated metadata; see `kr quorum replication` and its log",
+        fix: "a broker that is behind uses outdated metadata; see `kr quorum status` and its log",
         rule: Rule {
             needs: &[Data::Quorum],
             judge: |facts| behind(facts, |quorum| &quorum.observers, Target::Observer),

@@ -71,9 +71,8 @@ impl Properties {
             }
             return Ok(nodes);
         }
-        let text = file.text()?;
-        if container::is_env_file(&text) {
-            return Ok(vec![Container::read_env_file(name, &text)]);
+        if container::is_env_file(&file.outline()?) {
+            return Ok(vec![Container::read_env_file(name, &file.text()?)]);
         }
         Ok(vec![Self::of_file(file)?])
     }

@@ -1,4 +1,4 @@
-//! Polls that watch groups and judge them with the rules of `kr group explain`. Every group gets a summary. Displayed
+//! Polls that watch groups and judge them with the rules of `kr explain`. Every group gets a summary. Displayed
 //! groups also get details, as do all groups of a small cluster, so that their past is known when the user opens them.
 
 use std::collections::{BTreeMap, BTreeSet};

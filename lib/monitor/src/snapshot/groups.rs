@@ -6,7 +6,7 @@ use kr_client::admin::TopicPartition;
 use kr_health::{GroupVerdict, Since, StuckRebalance};
 use serde::{Deserialize, Serialize};
 
-/// Judgement of a group by the rules of `kr group explain`, at the time of its details.
+/// Judgement of a group by the rules of `kr explain`, at the time of its details.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupReport {
     /// Protocol of the group, such as `classic`.

@@ -1,4 +1,4 @@
-//! Reads the [`Facts`] about a cluster once, for `kr doctor`, `kr pulse` and the `explain` commands.
+//! Reads the [`Facts`] about a cluster once, for `kr doctor`, `kr pulse` and `kr explain`.
 
 mod gaps;
 mod group_list;

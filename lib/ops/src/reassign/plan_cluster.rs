@@ -163,10 +163,7 @@ pub fn without_offline(client: &Client, moves: &mut Vec<Move>) -> Vec<Failure> {
     };
     let failure = |one: Move| {
         let name = one.partition.to_string();
-        let hint = format!(
-            "plan again when the partition has a leader; see `kr partition explain {}`",
-            operand(&name)
-        );
+        let hint = format!("plan again when the partition has a leader; see `kr explain {}`", operand(&name));
         Failure::new(
             "LEADER_NOT_AVAILABLE",
             &name,

@@ -66,7 +66,7 @@ impl fmt::Display for KeyExcerpt {
                 .join(middle);
 
         if text.contains(is_unsafe) || text.contains(char::REPLACEMENT_CHARACTER) {
-            write!(f, "{schema}0x{}{middle}{}", hex(start), hex(end))
+            write!(f, "{schema}0x{}{middle}{}", hex::encode(start), hex::encode(end))
         } else {
             write!(f, "{schema}{text}")
         }
@@ -80,10 +80,6 @@ fn after_connect_schema(key: &[u8]) -> Option<&[u8]> {
     let rest = key.strip_prefix(br#"{"schema":"#)?;
     let position = rest.windows(PAYLOAD.len()).position(|window| window == PAYLOAD)?;
     Some(&rest[position..])
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |digits, byte| format!("{digits}{byte:02x}"))
 }
 
 #[cfg(test)]

@@ -405,7 +405,7 @@ impl<'a> Cursor<'a> {
                 STANDARD_NO_PAD.decode(&bytes).map_err(|error| wrong(error.to_string()))?
             }
             Encoding::Hex => {
-                unhex(&bytes).ok_or_else(|| wrong("expected an even number of hex digits".into()))?
+                hex::decode(&bytes).map_err(|_| wrong("expected an even number of hex digits".into()))?
             }
         };
         Ok(Some(decoded.into()))
@@ -444,15 +444,6 @@ fn fit(number: i64, what: &str) -> Result<i32, Stop> {
         .ok()
         .filter(|number| *number >= 0)
         .ok_or_else(|| Stop::Wrong(format!("{number} is not a valid {what}")))
-}
-
-fn unhex(text: &[u8]) -> Option<Vec<u8>> {
-    let digit = |byte: u8| char::from(byte).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
-    let (pairs, rest) = text.as_chunks::<2>();
-    if !rest.is_empty() {
-        return None;
-    }
-    pairs.iter().map(|[high, low]| Some(digit(*high)? << 4 | digit(*low)?)).collect()
 }
 
 /// Parses headers in the format of kcat: `a=1,b=2`.

@@ -214,9 +214,7 @@ impl RecordWriter {
         match form {
             DataForm::Plain if self.style.for_terminal => safe(out, bytes),
             DataForm::Plain => out.extend_from_slice(bytes),
-            DataForm::Hex => {
-                bytes.iter().for_each(|byte| out.extend_from_slice(format!("{byte:02x}").as_bytes()))
-            }
+            DataForm::Hex => out.extend_from_slice(hex::encode(bytes).as_bytes()),
             DataForm::Base64 => out.extend_from_slice(STANDARD.encode(bytes).as_bytes()),
             DataForm::Base64Raw => out.extend_from_slice(STANDARD_NO_PAD.encode(bytes).as_bytes()),
             DataForm::Json => {

@@ -8,7 +8,7 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use kr_os::lock::{LockedFile, truncate};
-use kr_text::stream::TextStream;
+use kr_text::file::decode_stream;
 
 use super::{Cut, InputRules, Origin, READ_BYTES};
 
@@ -231,5 +231,5 @@ fn open_empty(path: &Path) -> io::Result<LockedFile> {
 /// Returns true if a text that starts with these bytes would lose a byte-order mark or be decoded as UTF-16.
 fn looks_encoded(raw: &[u8]) -> bool {
     let mut read = Vec::new();
-    TextStream::new(raw).read_to_end(&mut read).is_err() || read != raw
+    decode_stream(raw).and_then(|mut text| text.read_to_end(&mut read)).is_err() || read != raw
 }

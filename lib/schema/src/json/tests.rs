@@ -151,17 +151,18 @@ fn open_object_can_be_added_to_one_of() {
 
 #[test]
 fn validation_ends_at_the_limit_of_its_work() {
-    let ending_with = |last: Value| {
-        let link = |n: usize| json!({"$ref": format!("#/definitions/{}", n + 1)});
-        let mut links: serde_json::Map<_, _> =
-            (0..40).map(|n| (n.to_string(), json!({"allOf": [link(n), link(n)]}))).collect();
-        links.insert("40".to_owned(), last);
-        with_imports(&json!({"$ref": "#/definitions/0", "definitions": links}), &[]).unwrap()
-    };
-    assert!(encode(&ending_with(json!({"minimum": 0})), "1").is_ok());
-    // The library remembers no result within a cycle.
-    let cycle = ending_with(json!({"$ref": "#/definitions/0"}));
-    assert!(encode(&cycle, "1").unwrap_err().starts_with("the schema is too complex"));
+    let link = |n: usize| json!({"$ref": format!("#/definitions/{n}")});
+    let mut doubling: serde_json::Map<_, _> =
+        (0..40).map(|n| (n.to_string(), json!({"allOf": [link(n + 1), link(n + 1)]}))).collect();
+    doubling.insert("40".to_owned(), json!({"minimum": 0}));
+    let schema = with_imports(&json!({"$ref": "#/definitions/0", "definitions": doubling}), &[]).unwrap();
+    assert!(encode(&schema, "1").is_ok(), "the library remembers the result of each reference");
+
+    let wide = json!({"items": {"allOf": vec![link(0); 2_000]}, "definitions": {"0": {"minimum": 0}}});
+    let schema = with_imports(&wide, &[]).unwrap();
+    let list = |length| json!(vec![1; length]).to_string();
+    assert!(encode(&schema, &list(10)).is_ok());
+    assert!(encode(&schema, &list(1_000)).unwrap_err().starts_with("the schema is too complex"));
 }
 
 #[test]

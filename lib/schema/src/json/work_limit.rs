@@ -1,4 +1,4 @@
-//! A limit on the work of validation. References can make it exponential, and the library has no limit of its own.
+//! A limit on the work of validation. References multiply it, and the library has no limit of its own.
 //!
 //! The validator gets a copy of the schema in which a keyword of ours precedes each reference and counts it.
 

@@ -3,7 +3,6 @@
 //! MD5 is broken and the mechanism is obsolete, but a broker uses it if its JAAS file contains `DigestLoginModule`.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
 
 use kr_client::options::Secret;
 use md5::{Digest, Md5};
@@ -66,10 +65,7 @@ fn proof(secret: &[u8], (server_nonce, nonce): (&str, &str), request: &str) -> S
 
 /// Returns the MD5 hash as hexadecimal digits.
 fn hex(bytes: &[u8]) -> String {
-    Md5::digest(bytes).iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("writing to a string does not fail");
-        text
-    })
+    hex::encode(Md5::digest(bytes))
 }
 
 /// Encodes a text for hashing: as ISO 8859-1 if possible, otherwise as UTF-8.

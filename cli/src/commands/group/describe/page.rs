@@ -112,7 +112,7 @@ fn lag_table(offsets: &[OffsetRow], member: fn(&OffsetRow) -> Cell) -> Table {
             ("END", |row| Cell::maybe(row.end)),
             ("LAG", |row| lag_cell(row.lag)),
             ("MEMBER", member),
-            ("CLIENT ID|CLIENT", |row| Cell::text_or_dash(row.client_id.as_ref())),
+            ("CLIENT ID", |row| Cell::text_or_dash(row.client_id.as_ref())),
             ("HOST", |row| Cell::text_or_dash(row.host.as_ref())),
         ],
     )
@@ -134,7 +134,7 @@ fn idle_table(members: &[&MemberRow]) -> Table {
         members,
         &[
             ("IDLE MEMBER", |row| Cell::text(&row.member_id)),
-            ("CLIENT ID|CLIENT", |row| Cell::text(&row.client_id)),
+            ("CLIENT ID", |row| Cell::text(&row.client_id)),
             ("HOST", |row| Cell::text(&row.host)),
         ],
     )
@@ -147,7 +147,7 @@ fn members_table(group: &Description) -> Table {
         &[
             ("MEMBER", |(_, member)| Cell::text(&member.member_id)),
             ("INSTANCE", |(_, member)| Cell::text_or_dash(member.instance_id.as_ref())),
-            ("CLIENT ID|CLIENT", |(_, member)| Cell::text(&member.client_id)),
+            ("CLIENT ID", |(_, member)| Cell::text(&member.client_id)),
             ("HOST", |(_, member)| Cell::text(&member.host)),
             ("RACK", |(_, member)| Cell::text_or_dash(member.rack.as_ref())),
             ("EPOCH", |(_, member)| Cell::maybe(member.epoch)),
@@ -173,7 +173,7 @@ fn assignment_table(members: &[MemberRow]) -> Table {
         members,
         &[
             ("MEMBER", |row| Cell::text(&row.member_id)),
-            ("CLIENT ID|CLIENT", |row| Cell::text(&row.client_id)),
+            ("CLIENT ID", |row| Cell::text(&row.client_id)),
             ("EPOCH", |row| Cell::maybe(row.epoch)),
             ("CURRENT", |row| Cell::list(row.partitions.iter().flatten())),
             ("TARGET", |row| Cell::list(row.target.iter().flatten())),

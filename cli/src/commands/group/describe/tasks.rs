@@ -55,7 +55,7 @@ pub(super) fn table(group: &Description) -> Table {
         &rows.collect::<Vec<_>>(),
         &[
             ("MEMBER", |(member, _)| Cell::text(&member.member_id)),
-            ("CLIENT ID|CLIENT", |(member, _)| Cell::text(&member.client_id)),
+            ("CLIENT ID", |(member, _)| Cell::text(&member.client_id)),
             ("PROCESS", |(_, tasks)| Cell::text(&tasks.process_id)),
             ("EPOCH", |(member, _)| Cell::maybe(member.epoch)),
             ("ACTIVE", |(_, tasks)| Cell::list(&tasks.current.active)),

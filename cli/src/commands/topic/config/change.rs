@@ -115,8 +115,8 @@ impl Item for TopicConfigChangeRow {
     const COLUMNS: Columns<Self> = &[
         ("TOPIC", |row| Cell::text(&row.topic)),
         ("CONFIG|KEY", |row| Cell::text(&row.key)),
-        ("BEFORE|OLD", |row| Cell::text(format_value(row.before.as_ref(), row.own_before.is_none()))),
-        ("AFTER|NEW", |row| Cell::text(format_value(row.after.as_ref(), row.own_after.is_none()))),
+        ("BEFORE", |row| Cell::text(format_value(row.before.as_ref(), row.own_before.is_none()))),
+        ("AFTER", |row| Cell::text(format_value(row.after.as_ref(), row.own_after.is_none()))),
         ("OUTCOME", |row| if row.changed { Cell::done("changed") } else { Cell::text("unchanged") }),
     ];
     const IF_EMPTY: &str = "nothing to change";

@@ -35,7 +35,7 @@ pub struct CreateArgs {
     #[arg(short = 'p', long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
     partitions: Option<i32>,
     /// Replicas per partition [default: default.replication.factor of the cluster]
-    #[arg(short = 'r', long = "replication-factor", aliases = ["replicas", "rf"], value_name = "N")]
+    #[arg(short = 'r', long = "replication-factor", alias = "replicas", value_name = "N")]
     #[arg(value_parser = clap::value_parser!(i16).range(1..))]
     replication_factor: Option<i16>,
     /// Set a topic config, also with --config KEY=VALUE; may be repeated
@@ -90,7 +90,7 @@ impl Item for TopicCreateRow {
     const COLUMNS: Columns<Self> = &[
         ("TOPIC|NAME", |row| Cell::text(&row.name)),
         ("PARTITIONS", |row| Cell::maybe(row.partitions)),
-        ("REPLICATION FACTOR|REPLICAS", |row| Cell::maybe(row.replication_factor)),
+        ("REPLICATION FACTOR", |row| Cell::maybe(row.replication_factor)),
         ("OUTCOME", |row| if row.existed { Cell::text("exists") } else { Cell::done("created") }),
     ];
 }

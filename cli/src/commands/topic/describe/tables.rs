@@ -14,9 +14,7 @@ pub(super) fn summary(items: &[Description]) -> Table {
             ("TOPIC", |row| Cell::text(&row.name)),
             ("ID", |row| Cell::text_or_dash(row.id.as_deref())),
             ("PARTITIONS", |row| Cell::number(row.partitions.len())),
-            ("REPLICATION FACTOR|REPLICAS", |row| {
-                factor_cell(row.replication_factor, row.highest_replication_factor)
-            }),
+            ("REPLICATION FACTOR", |row| factor_cell(row.replication_factor, row.highest_replication_factor)),
             ("INTERNAL", |row| Cell::yes_or_no(row.internal)),
         ],
     )

@@ -60,9 +60,7 @@ fn check(case: &Case, choice: &Choice, tree: &mut clap::Command) -> Result<(), S
 
     for spelling in &choice.spellings {
         let other = line.with(choice, &word.replacen(&choice.option, spelling, 1));
-        // `kr acl add` checks that `--allow-host` and `--deny-host` fit its principals.
-        let is_checked = case.command == "acl add" && spelling.ends_with("-host");
-        if arguments(&other) != parsed && !is_checked {
+        if arguments(&other) != parsed {
             return Err(format!("`{other}` differs from `{line}`"));
         }
     }

@@ -77,7 +77,7 @@ pub fn decrypt_traditional(dek_info: &str, data: &[u8], password: &str) -> Resul
         "DES-CBC" => (Cipher::Des, 8),
         _ => return Err(Unsupported(name.escape_debug().to_string())),
     };
-    let iv = from_hex(iv).ok_or(Damaged)?;
+    let iv = hex::decode(iv).map_err(|_| Damaged)?;
     let salt = iv.get(..8).ok_or(Damaged)?;
 
     // OpenSSL's EVP_BytesToKey with one iteration.
@@ -257,9 +257,4 @@ fn decrypt_cbc<C: BlockCipherDecrypt + KeyInit>(
 
 fn md5(parts: &[&[u8]]) -> [u8; 16] {
     parts.iter().fold(Md5::new(), Md5::chain_update).finalize().into()
-}
-
-fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let byte = |start| u8::from_str_radix(text.get(start..start + 2)?, 16).ok();
-    (0..text.len()).step_by(2).map(byte).collect()
 }

@@ -1,7 +1,6 @@
 //! Server side of TLS, for the brokers of `kr dev`. It shares the readers of stores and the rules for certificates with
 //! the client side.
 
-use std::fmt::Write;
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerifier};
@@ -225,11 +224,7 @@ fn attribute_text(attribute: &AttributeTypeAndValue<'_>) -> String {
         length @ ..0x100 => format!("81{length:02x}"),
         length => format!("82{length:04x}"),
     };
-    let mut text = format!("{}=#{tag:02x}{length}", keyword.unwrap_or(&oid));
-    for byte in content {
-        let _ = write!(text, "{byte:02x}");
-    }
-    text
+    format!("{}=#{tag:02x}{length}{}", keyword.unwrap_or(&oid), hex::encode(content))
 }
 
 #[cfg(test)]

@@ -49,7 +49,7 @@ fn directory(dir: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     let mut found = Vec::new();
     let entries = std::fs::read_dir(dir).map_err(|error| error.to_string())?;
     for entry in entries.flatten() {
-        let Ok(text) = kr_text::file::read_or_latin1(&entry.path()) else { continue };
+        let Ok(text) = kr_text::file::read_lossy(&entry.path()) else { continue };
         found.extend(pem_certificates(&text).map_err(|why| format!("{}: {why}", entry.path().display()))?);
     }
     Ok(found)
@@ -132,7 +132,7 @@ fn parse(data: Vec<u8>, password: Option<&str>) -> Result<Contents, String> {
         return archive.map(Contents::Pkcs12).map_err(|error| explain_pkcs12(&error, password));
     }
     // The text around the sections can contain names in any encoding.
-    let text = kr_text::file::decode_or_latin1(data).map_err(|error| error.to_string())?;
+    let text = kr_text::file::decode_lossy(&data);
     if text.contains("-----BEGIN ") {
         Ok(Contents::Pem(text))
     } else {

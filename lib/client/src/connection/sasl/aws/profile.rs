@@ -27,7 +27,7 @@ impl Profile {
             [("AWS_CONFIG_FILE", "config"), ("AWS_SHARED_CREDENTIALS_FILE", "credentials")]
         {
             let Some(path) = locate(options, variable, file) else { continue };
-            let text = match kr_text::file::read_or_latin1(&path) {
+            let text = match kr_text::file::read_settings(&path) {
                 Ok(text) => text,
                 Err(error) if error.kind() == ErrorKind::NotFound => continue,
                 Err(error) => return Err(format!("cannot read {}: {error}", path.display())),

@@ -60,7 +60,7 @@ fn presign(credentials: &Credentials, host: &str, region: &str, now: Timestamp) 
     let to_sign = format!("{ALGORITHM}\n{time}\n{}\n{}", scope.join("/"), sha256(&request));
     let secret = format!("AWS4{}", credentials.secret.expose()).into_bytes();
     let key = scope.into_iter().fold(secret, |key, part| sign(&key, part));
-    parameters.push(("X-Amz-Signature", hex(&sign(&key, &to_sign))));
+    parameters.push(("X-Amz-Signature", hex::encode(sign(&key, &to_sign))));
     parameters
 }
 
@@ -79,11 +79,7 @@ fn sign(key: &[u8], text: &str) -> Vec<u8> {
 }
 
 fn sha256(text: &str) -> String {
-    hex(digest::digest(&digest::SHA256, text.as_bytes()).as_ref())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
+    hex::encode(digest::digest(&digest::SHA256, text.as_bytes()).as_ref())
 }
 
 #[cfg(test)]
