@@ -56,7 +56,8 @@ impl Context {
         summary: &impl serde::Serialize,
     ) -> Result<Exit, CliError> {
         let answer = self.wants_answer().then_some(answer);
-        let summary = serde_json::to_value(summary).map_err(CliError::json)?;
+        let mut summary = serde_json::to_value(summary).map_err(CliError::json)?;
+        self.hint_target().in_value(&mut summary, false);
         self.show_contents(AnyReport { answer, summary: Some(&summary), ..AnyReport::of(report) }, None)?;
         Ok(Exit::of(report))
     }

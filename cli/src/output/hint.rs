@@ -143,7 +143,7 @@ impl Target {
         self.in_value(item, false);
     }
 
-    fn in_value(&self, value: &mut Value, is_in_advice: bool) {
+    pub(crate) fn in_value(&self, value: &mut Value, is_in_advice: bool) {
         match value {
             Value::String(text) if is_in_advice => *text = self.in_text(text),
             Value::Array(values) => values.iter_mut().for_each(|value| self.in_value(value, is_in_advice)),

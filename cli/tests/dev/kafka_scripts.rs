@@ -87,6 +87,11 @@ fn topics_are_managed_with_kafkas_options_and_appear_in_the_journal() {
     scripts.done(&topics("--alter --topic a --partitions 3"));
     scripts.done(&topics("--alter --topic a --partitions 3"));
     scripts.done("kafka-configs --bootstrap-server BROKER --alter --topic a --add-config cleanup.policy=[compact,delete]");
+    let dash = scripts.run(
+        "kafka-configs --bootstrap-server BROKER --alter --topic - --add-config segment.ms=77777777",
+        "",
+    );
+    assert!(!dash.status.success() && text(&dash.stderr).contains("--regex"), "{dash:?}");
     let described = scripts.done(&topics("--describe --topic a"));
     for part in
         ["\tPartitionCount: 3\t", "cleanup.policy=compact,delete", "\tPartition: 2\tLeader: 1\tReplicas: 1\t"]

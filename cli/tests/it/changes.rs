@@ -220,7 +220,11 @@ fn undo_does_not_delete_a_topic_with_new_records() {
     let ran = desk.kr(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(ran.code, 6, "{}", ran.page());
     assert!(desk.has("new"));
-    assert!(desk.kr(&["undo", "last", "--dry-run"]).page().contains("2 records written"));
+    assert!(
+        desk.kr(&["undo", "last", "--dry-run", "--unsafe=changed-since"])
+            .stdout
+            .contains("2 records written")
+    );
     assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes", "--unsafe=changed-since"]).code, 0);
 }
 

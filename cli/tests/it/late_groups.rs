@@ -235,6 +235,9 @@ fn group_is_explained_with_its_verdict_and_measurements() {
         assert!(page.starts_with(verdict) && page.contains("Coordinator"), "{page}");
         let document: Value = serde_json::from_str(&operator.run("explain billing -o json").stdout).unwrap();
         assert_eq!(document["summary"]["group"]["lag"], 3, "{document}");
+        let advice =
+            operator.run("explain billing -c prod -o jsonpath=$.summary.group.findings[0].advice").stdout;
+        assert!(advice.contains("-c prod"), "{advice}");
     }
 }
 
@@ -252,4 +255,9 @@ fn name_of_both_a_topic_and_a_group_needs_an_option() {
     assert!(operator.diagnose("explain --group orders", 0).starts_with("Group orders is stopped"));
     assert!(operator.diagnose("explain --topic orders", 0).contains("topic orders"));
     assert!(operator.run("offset list orders").stdout.starts_with("TOPIC"));
+
+    operator.cluster.state().groups.clear();
+    operator.diagnose("explain orders", 0);
+    operator.run("context edit prod --max-lag orders=1m");
+    operator.diagnose("explain orders", 2);
 }

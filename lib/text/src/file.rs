@@ -7,7 +7,7 @@ use std::fmt;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
-use encoding_rs::UTF_8;
+use encoding_rs::{Encoding, UTF_8};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
 /// Maximum size of a text that is read as a whole.
@@ -208,10 +208,27 @@ fn decode_checking(bytes: &[u8], matters: impl Fn(&str) -> bool) -> Result<Strin
 pub fn decode_stream<'a>(stream: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
     let mut stream = BufReader::new(stream);
     // The library waits for three bytes, so it would hold back a typed line with one letter.
-    if matches!(stream.fill_buf()?, [b'\n'] | [_, b'\n']) {
+    let start = stream.fill_buf()?;
+    if matches!(start, [b'\n'] | [_, b'\n']) {
         return Ok(Box::new(stream));
     }
-    Ok(Box::new(DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(stream)))
+    let is_utf16 = Encoding::for_bom(start).is_some_and(|(encoding, _)| encoding != UTF_8);
+    let text = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(stream);
+    Ok(if is_utf16 { Box::new(WithoutReplacements(text)) } else { Box::new(text) })
+}
+
+/// Reader that fails where the decoder has replaced damaged UTF-16.
+struct WithoutReplacements<R>(R);
+
+impl<R: Read> Read for WithoutReplacements<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.0.read(buffer)?;
+        match buffer[..length].utf8_chunks().any(|chunk| chunk.valid().contains(char::REPLACEMENT_CHARACTER))
+        {
+            true => Err(io::Error::new(io::ErrorKind::InvalidData, "damaged UTF-16: save the file as UTF-8")),
+            false => Ok(length),
+        }
+    }
 }
 
 /// Reads the text of a TOML file.
@@ -292,6 +309,14 @@ mod tests {
         #[test]
         fn stream_without_a_mark_keeps_its_bytes(bytes in proptest::string::bytes_regex(r"(?-u)[\x00\nd\xc8A]{0,20}").unwrap()) {
             assert_eq!(streamed(&bytes), bytes);
+        }
+    }
+
+    #[test]
+    fn damaged_utf16_in_a_stream_is_an_error() {
+        for bytes in [&b"\xff\xfea\0\n\0b"[..], b"\xff\xfe\0\xd8AB\n\0"] {
+            let error = decode_stream(bytes).unwrap().read_to_end(&mut Vec::new()).unwrap_err();
+            assert!(error.to_string().starts_with("damaged UTF-16"), "{bytes:?}");
         }
     }
 

@@ -7,7 +7,7 @@ mod scope;
 use std::time::Duration;
 
 use kr_health::checks::Finding;
-use kr_health::{Cause, Checked, Data, GroupEvidence};
+use kr_health::{Cause, Checked, Data, Expectations, GroupEvidence};
 use kr_kafka::profile::MetadataStore;
 use kr_ops::facts::{Reading, Wanted};
 use kr_text::duration::parse_duration;
@@ -180,7 +180,7 @@ async fn read(
 ) -> Result<(Reading, Option<GroupEvidence>), CliError> {
     let name = args.name().filter(|name| name.kind != NameKind::Topic);
     let listed = match name {
-        Some(name) => is_listed_group(client, name).await?.then_some(name),
+        Some(name) => is_listed_group(client, name, &wanted.expectations).await?.then_some(name),
         None => None,
     };
     let watch = async |name: Option<Name<'_>>| match name {
@@ -211,7 +211,11 @@ async fn read(
 }
 
 /// Returns true if the brokers list a group with this name. Fails if it may also mean a topic.
-async fn is_listed_group(client: &Client, Name { text, kind }: Name<'_>) -> Result<bool, CliError> {
+async fn is_listed_group(
+    client: &Client,
+    Name { text, kind }: Name<'_>,
+    expectations: &Expectations,
+) -> Result<bool, CliError> {
     // Describing a group would make the brokers create `__consumer_offsets`. A failure here recurs with the other facts.
     let is_group =
         client.visible_groups().await.is_ok_and(|(groups, _)| groups.iter().any(|group| group.id == text));
@@ -221,7 +225,7 @@ async fn is_listed_group(client: &Client, Name { text, kind }: Name<'_>) -> Resu
             .await
             .is_ok_and(|topics| topics.iter().any(|(_, topic)| topic.is_ok()))
     };
-    if is_group && kind == NameKind::Any && is_topic().await {
+    if (is_group || expectations.requires_group(text)) && kind == NameKind::Any && is_topic().await {
         let [group, topic] = ["--group", "--topic"].map(|name| option(name, text));
         return Err(CliError::usage(format!("both a topic and a group are named \"{text}\""))
             .hint(format!("use `kr explain {group}` or `kr explain {topic}`")));

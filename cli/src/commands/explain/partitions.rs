@@ -1,6 +1,5 @@
 //! Measures the replicas of partitions. Each log end offset is requested twice, to tell slow replicas from stuck ones.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,6 +7,7 @@ use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_health::partition::{Evidence, PartitionEvidence, ReplicaObservations, ReplicaRow, State};
 use kr_health::{Cause, CauseKind, Confidence, Facts, Missing, Subject, causes_of, diagnose};
+use kr_ops::cluster::unconfirmed;
 use kr_ops::partition::observe::{self, Replicas};
 use kr_wire::ids::NodeId;
 use tokio::time::Instant;
@@ -88,7 +88,8 @@ pub(super) async fn measure(
     let partitions = Vec::from_iter(selected.iter().map(|(topic, partition)| name_of(topic, partition)));
     selected.dedup_by_key(|(topic, _)| topic.name.clone());
     let mut topics: Vec<Topic> = selected.into_iter().map(|(topic, _)| topic.clone()).collect();
-    let silent: BTreeSet<NodeId> = facts.unreachable.keys().copied().collect();
+    let mut silent = unconfirmed::find_unconfirmed_state(client).await.brokers;
+    silent.extend(facts.unreachable.keys());
 
     let began = Instant::now();
     let before = observe::replicas(client, &topics, &partitions, &silent).await;

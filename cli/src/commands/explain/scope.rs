@@ -109,8 +109,10 @@ impl<'a> Scope<'a> {
     /// Returns the next step. Of several objects with one name, it picks the one with the most urgent cause.
     fn next_step(&self, causes: &[Cause]) -> String {
         match self {
-            // The answer about a partition has its details.
-            Self::Objects(subjects) if !matches!(subjects[..], [Subject::Partition(_)]) => {
+            // The answer about a partition or a group has its details.
+            Self::Objects(subjects)
+                if !matches!(subjects[..], [Subject::Partition(_) | Subject::Group(_)]) =>
+            {
                 let affected =
                     causes.first().and_then(|cause| subjects.iter().rfind(|subject| cause.concerns(subject)));
                 format!("see the details with `{}`.", details(affected.unwrap_or(&subjects[0])))

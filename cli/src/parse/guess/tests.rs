@@ -18,7 +18,7 @@ consume t --timeout-ms 5 => did you mean `kr consume t`?; --timeout-ms is not ne
 partition leaders elect --election-type PREFERRED --all-topic-partitions => partition leaders elect --all-topic-partitions --preferred
 reassign --reassignment-json-file p.json --verify => reassign show p.json
 -C -t t => use `kr consume TOPIC`, `kr produce TOPIC` or `kr topic list`, which have their own defaults
-group explain g => explain g
+group explain g => explain --group g
 partition explain t-0 => explain t-0
 topic offsets t => offset list t
 quota describe --user a => quota list --user a
@@ -93,7 +93,8 @@ fn rules_name_existing_options() {
 #[test]
 fn suggestion_switches_off_no_question_or_guard_by_itself() {
     for Rule { pattern, result } in rules::hints() {
-        assert!(!options_in(result).any(|option| ["-y", "--yes", "--unsafe"].contains(&option)), "{pattern}");
+        let is_override = options_in(result).any(|option| ["-y", "--yes", "--unsafe"].contains(&option));
+        assert!(!is_override || pattern.ends_with(" --force|--execute") && result == "$1 --yes", "{pattern}");
     }
 }
 

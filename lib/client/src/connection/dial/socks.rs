@@ -26,10 +26,10 @@ async fn negotiate(stream: &mut impl Duplex, target: &Address, tunnel: &Tunnel) 
         Some(user) => Socks5Stream::connect_with_password_and_socket(stream, target, user, password).await,
         None => Socks5Stream::connect_with_socket(stream, target).await,
     };
-    connected.map(drop).map_err(explain)
+    connected.map(drop).map_err(|error| explain(error, tunnel.username.is_some()))
 }
 
-fn explain(error: Error) -> io::Error {
+fn explain(error: Error, has_login: bool) -> io::Error {
     use ErrorKind::{ConnectionAborted, ConnectionReset, Other, UnexpectedEof};
     let (kind, reason) = match error {
         // This is how `ssh -D` reports every failure.
@@ -38,9 +38,13 @@ fn explain(error: Error) -> io::Error {
         }
         Error::Io(error) => return error,
         Error::InvalidResponseVersion => (Other, "it does not respond like a SOCKS5 proxy"),
-        Error::NoAcceptableAuthMethods | Error::AuthorizationRequired | Error::InvalidAuthValues(_) => {
-            (Other, "it requires authentication: set both proxy.username and proxy.password")
+        Error::NoAcceptableAuthMethods | Error::AuthorizationRequired if has_login => {
+            (Other, "it does not accept password authentication")
         }
+        Error::NoAcceptableAuthMethods | Error::AuthorizationRequired => {
+            (Other, "it requires authentication: set proxy.username and proxy.password")
+        }
+        Error::InvalidAuthValues(_) => (Other, "proxy.username and proxy.password each need 1 to 255 bytes"),
         Error::PasswordAuthFailure(_) => (Other, "it rejected proxy.username and proxy.password"),
         Error::ConnectionNotAllowedByRuleset => {
             (ErrorKind::PermissionDenied, "its rules do not allow this connection")
@@ -87,6 +91,7 @@ mod tests {
     async fn failures_of_the_proxy_are_explained() {
         for (user, replies, reason) in [
             (None, &[5, 255][..], "it requires authentication"),
+            (Some("me"), &[5, 255][..], "it does not accept password"),
             (Some("me"), &[5, 2, 1, 1][..], "it rejected proxy.username"),
             (None, &b"HTTP/1.1 400"[..], "it does not respond like"),
             (None, &[5, 0, 5, 4, 0, 1][..], "it cannot resolve or reach the host"),
