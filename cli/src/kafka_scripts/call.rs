@@ -199,6 +199,11 @@ impl Call {
         &mut self,
         words: &[&str],
     ) -> Result<Document<T>, ScriptError> {
+        // The command would take the names of topics from standard input.
+        if words[0] == "topic" && words.iter().skip_while(|word| **word != "--").any(|word| *word == "-") {
+            let hint = "select an existing one in `kr topic` with --regex '[-]'";
+            return Err(CliError::usage("a script cannot change a topic named -").hint(hint).into());
+        }
         let line = self.consent.added_to(words);
         if self.consent.is_dry_run {
             self.run(&line).await?;

@@ -57,12 +57,6 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     }
 
     let (description, entity) = match &name {
-        // The command would read names from standard input.
-        EntityName::Named(name) if kind == "topic" && name == "-" => {
-            return Err(options
-                .replaced("--topic -", Some("use `kr topic config set --regex '[-]'`".to_owned()))
-                .into());
-        }
         EntityName::Named(name) => (format!("config for {kind} {name}"), ["--", name]),
         EntityName::Default => (format!("default config for {kind}s in the cluster"), ["--default", "--"]),
         EntityName::All => return Err(options.missing("--entity-name").into()),

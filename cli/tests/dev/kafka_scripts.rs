@@ -92,6 +92,7 @@ fn topics_are_managed_with_kafkas_options_and_appear_in_the_journal() {
         "",
     );
     assert!(!dash.status.success() && text(&dash.stderr).contains("--regex"), "{dash:?}");
+    assert!(!scripts.run(&topics("--create --topic -"), "").status.success());
     let described = scripts.done(&topics("--describe --topic a"));
     for part in
         ["\tPartitionCount: 3\t", "cleanup.policy=compact,delete", "\tPartition: 2\tLeader: 1\tReplicas: 1\t"]

@@ -3,12 +3,12 @@
 //! Text is UTF-8, unless a byte-order mark says that it is UTF-16. Nothing else selects an encoding. The files of brokers
 //! are ISO 8859-1 instead of UTF-8; see [`crate::properties::to_latin1`].
 
+use std::collections::VecDeque;
 use std::fmt;
-use std::io::{self, BufRead, BufReader, Read};
+use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::{Path, PathBuf};
 
-use encoding_rs::{Encoding, UTF_8};
-use encoding_rs_io::DecodeReaderBytesBuilder;
+use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8};
 
 /// Maximum size of a text that is read as a whole.
 const MAX_BYTES: u64 = 64 * 1024 * 1024;
@@ -21,6 +21,9 @@ const PROPERTIES_MAX: usize = 20_000;
 
 /// Maximum number of keys and values in TOML. Each needs up to 2 KB.
 const TOML_VALUES_MAX: usize = 100_000;
+
+/// Length of the longest byte-order mark.
+const MARK_MAX_BYTES: u64 = 3;
 
 /// Starts of the comments in files with settings.
 const COMMENTS: [&str; 3] = ["#", "!", "//"];
@@ -207,27 +210,48 @@ fn decode_checking(bytes: &[u8], matters: impl Fn(&str) -> bool) -> Result<Strin
 /// The first read fails.
 pub fn decode_stream<'a>(stream: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
     let mut stream = BufReader::new(stream);
-    // The library waits for three bytes, so it would hold back a typed line with one letter.
-    let start = stream.fill_buf()?;
-    if matches!(start, [b'\n'] | [_, b'\n']) {
-        return Ok(Box::new(stream));
+    let mut start = Vec::new();
+    // A user may be typing, so only a possible mark waits for more bytes.
+    if matches!(stream.fill_buf()?, [0xef | 0xfe | 0xff, ..]) {
+        stream.by_ref().take(MARK_MAX_BYTES).read_to_end(&mut start)?;
     }
-    let is_utf16 = Encoding::for_bom(start).is_some_and(|(encoding, _)| encoding != UTF_8);
-    let text = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(stream);
-    Ok(if is_utf16 { Box::new(WithoutReplacements(text)) } else { Box::new(text) })
+    let (encoding, mark_length) = Encoding::for_bom(&start).unwrap_or((UTF_8, 0));
+    let input = Cursor::new(start.split_off(mark_length)).chain(stream);
+    if encoding == UTF_8 {
+        return Ok(Box::new(input));
+    }
+    let decoder = Some(encoding.new_decoder_without_bom_handling());
+    Ok(Box::new(Utf16Reader { input, decoder, text: VecDeque::new() }))
 }
 
-/// Reader that fails where the decoder has replaced damaged UTF-16.
-struct WithoutReplacements<R>(R);
+/// Reader that fails at damaged UTF-16. The crate `encoding_rs_io` would replace it silently.
+struct Utf16Reader<R> {
+    input: R,
+    /// Absent after the end of the input.
+    decoder: Option<Decoder>,
+    text: VecDeque<u8>,
+}
 
-impl<R: Read> Read for WithoutReplacements<R> {
+impl<R: BufRead> Read for Utf16Reader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let length = self.0.read(buffer)?;
-        match buffer[..length].utf8_chunks().any(|chunk| chunk.valid().contains(char::REPLACEMENT_CHARACTER))
+        while self.text.is_empty()
+            && let Some(decoder) = &mut self.decoder
         {
-            true => Err(io::Error::new(io::ErrorKind::InvalidData, "damaged UTF-16: save the file as UTF-8")),
-            false => Ok(length),
+            let bytes = self.input.fill_buf()?;
+            let is_end = bytes.is_empty();
+            let mut text = String::with_capacity(2 * bytes.len() + char::MAX_LEN_UTF8);
+            let (result, length) = decoder.decode_to_string_without_replacement(bytes, &mut text, is_end);
+            if matches!(result, DecoderResult::Malformed(..)) {
+                return Err(io::Error::new(
+                    io::ErrorKind::InvalidData,
+                    "damaged UTF-16: save the file as UTF-8",
+                ));
+            }
+            self.input.consume(length);
+            self.text = text.into_bytes().into();
+            self.decoder.take_if(|_| is_end);
         }
+        self.text.read(buffer)
     }
 }
 
@@ -290,15 +314,21 @@ mod tests {
         assert_eq!(decode(b"\xff\xfea\0b".to_vec()), Err(NotText::Encoding { line: 1, name: "UTF-16LE" }));
     }
 
+    /// Splits the bytes within a mark.
+    fn in_two_reads(bytes: &[u8]) -> impl Read {
+        let (first, rest) = bytes.split_at(bytes.len().min(1));
+        first.chain(rest)
+    }
+
     fn streamed(bytes: &[u8]) -> Vec<u8> {
         let mut read = Vec::new();
-        decode_stream(bytes).unwrap().read_to_end(&mut read).unwrap();
+        decode_stream(in_two_reads(bytes)).unwrap().read_to_end(&mut read).unwrap();
         read
     }
 
     proptest::proptest! {
         #[test]
-        fn stream_with_a_mark_becomes_utf8(text in "[a-zäß€😀\r\n]{0,40}") {
+        fn stream_with_a_mark_becomes_utf8(text in "[a-zäß€😀\u{fffd}\r\n]{0,40}") {
             let marked = format!("\u{feff}{text}");
             let (little, big) = (utf16_bytes(&marked, u16::to_le_bytes), utf16_bytes(&marked, u16::to_be_bytes));
             for bytes in [text.as_bytes(), marked.as_bytes(), &little, &big] {
@@ -315,7 +345,7 @@ mod tests {
     #[test]
     fn damaged_utf16_in_a_stream_is_an_error() {
         for bytes in [&b"\xff\xfea\0\n\0b"[..], b"\xff\xfe\0\xd8AB\n\0"] {
-            let error = decode_stream(bytes).unwrap().read_to_end(&mut Vec::new()).unwrap_err();
+            let error = decode_stream(in_two_reads(bytes)).unwrap().read_to_end(&mut Vec::new()).unwrap_err();
             assert!(error.to_string().starts_with("damaged UTF-16"), "{bytes:?}");
         }
     }

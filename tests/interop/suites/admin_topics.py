@@ -137,11 +137,9 @@ class TopicTests:
         self.kr("topic", "config", "unset", "configured", "segment.ms", "--yes")
         wanted = {"cleanup.policy": "delete", "max.message.bytes": "123456"}
         self.agree(lambda: self.their_configs("configured"), lambda: self.our_configs("configured"), wanted)
-        get = lambda: {row["key"]: row["value"] for row in self.items("topic", "config", "get", "configured")}
-        self.agree(lambda: self.their_configs("configured"), get, wanted)
         self.refused(1, "retention.ms", "topic", "config", "set", "configured", "retention.ms=soon", "--yes")
         self.kr("topic", "config", "set", "configured", "retention.ms=1", "--dry-run")
-        self.agree(lambda: self.their_configs("configured"), get, wanted)
+        self.agree(lambda: self.their_configs("configured"), lambda: self.our_configs("configured"), wanted)
 
     def test_a_change_is_undone(self):
         self.create("undone", 1, 3)
@@ -151,7 +149,7 @@ class TopicTests:
         change = [row for row in self.items("journal") if row["undoable"]][-1]
         self.assertIn(change["id"], [entry["id"] for entry in self.items("journal")])
         self.kr("undo", change["id"], "--dry-run")
-        self.kr("undo", "apply", change["id"], "--yes")
+        self.kr("undo", change["id"], "--yes")
         before = {"retention.ms": "3600000"}
         self.agree(lambda: self.their_configs("undone"), lambda: self.our_configs("undone"), before)
 

@@ -56,7 +56,7 @@ class Operations(unittest.TestCase):
         for group in ODD_GROUPS:
             self.cluster.admin("consume", "orders", "-g", group, "-n", "1", "--commit")
         for is_healthy in (True, False):
-            for command in (["pulse"], ["doctor"], ["group", "lag", "--time", "--partitions"]):
+            for command in (["pulse"], ["doctor"], ["group", "lag", "--time", "--per-partition"]):
                 text = self.cluster.admin(*command, "-o", "prometheus", check=False).stdout
                 run(["promtool", "check", "metrics"], stdin=text)
                 series = [line.rpartition(b" ")[0] for line in text.splitlines() if not line.startswith(b"#")]

@@ -7,7 +7,7 @@ mod scope;
 use std::time::Duration;
 
 use kr_health::checks::Finding;
-use kr_health::{Cause, Checked, Data, Expectations, GroupEvidence};
+use kr_health::{Cause, Checked, Data, GroupEvidence, Subject};
 use kr_kafka::profile::MetadataStore;
 use kr_ops::facts::{Reading, Wanted};
 use kr_text::duration::parse_duration;
@@ -121,7 +121,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let group = facts.groups.iter().find(|group| Some(&*group.id) == group_name).cloned();
     let mut failures = gaps.failures(&wanted.data);
     let partitions =
-        partitions::measure(&client, &scope, &facts, args.interval, &mut failures, context).await?;
+        partitions::measure(&client, &scope, &facts, args.interval, &mut failures, context).await;
     let warnings = scope.topic_warnings(&facts, &wanted.data, context);
     let (causes, ignored) = scope.causes(facts, context);
     if let Scope::UnknownName(name) = scope {
@@ -179,25 +179,39 @@ async fn read(
     context: &mut Context,
 ) -> Result<(Reading, Option<GroupEvidence>), CliError> {
     let name = args.name().filter(|name| name.kind != NameKind::Topic);
-    let listed = match name {
-        Some(name) => is_listed_group(client, name, &wanted.expectations).await?.then_some(name),
-        None => None,
+    let watch =
+        async |id: &str| Box::pin(group::watch(client, id, args.interval, &wanted.expectations)).await;
+    let early = async {
+        match name {
+            Some(name) if is_listed_group(client, name).await? => Ok(Some(watch(name.text).await?)),
+            _ => Ok::<_, CliError>(None),
+        }
     };
-    let watch = async |name: Option<Name<'_>>| match name {
-        Some(name) => group::watch(client, name.text, args.interval, &wanted.expectations).await,
-        None => Ok(None),
-    };
-    let (reading, case) = tokio::join!(Box::pin(Reading::of(client, wanted)), Box::pin(watch(listed)));
-    let (mut reading, mut case) = (reading?, case?);
+    let (mut reading, early) = tokio::try_join!(Box::pin(Reading::of(client, wanted)), early)?;
     let facts = &mut reading.facts;
 
-    // Event Hubs does not list groups without members.
-    let is_unknown =
-        |name: &Name<'_>| name.kind == NameKind::Group || scope::subjects(facts, name.text).is_empty();
-    if listed.is_none() && facts.profile.store == MetadataStore::Undisclosed {
-        case =
-            Box::pin(watch(name.filter(is_unknown))).await?.filter(|case| !case.second.positions.is_empty());
-    }
+    let subjects = name.map(|name| scope::subjects(facts, name.text)).unwrap_or_default();
+    let is_group = subjects.iter().any(|subject| matches!(subject, Subject::Group(_)));
+    let is_topic = subjects.iter().any(|subject| matches!(subject, Subject::Topic(_)));
+    let case = match (name, early) {
+        (Some(Name { text, kind: NameKind::Any }), _)
+            if is_topic && (is_group || wanted.expectations.requires_group(text)) =>
+        {
+            return Err(ambiguous(text));
+        }
+        (_, Some(case)) => case,
+        (Some(name), None) if facts.groups.iter().any(|group| *group.id == *name.text) => {
+            watch(name.text).await?
+        }
+        // Event Hubs does not list groups without members.
+        (Some(name), None)
+            if facts.profile.store == MetadataStore::Undisclosed
+                && (subjects.is_empty() || name.kind == NameKind::Group) =>
+        {
+            watch(name.text).await?.filter(|case| !case.second.positions.is_empty())
+        }
+        _ => None,
+    };
     if let Some(watched) = case.as_ref().map(GroupEvidence::summary) {
         facts.groups.retain(|group| group.id != watched.id);
         facts.groups.push(watched.into());
@@ -210,27 +224,29 @@ async fn read(
     Ok((reading, case))
 }
 
-/// Returns true if the brokers list a group with this name. Fails if it may also mean a topic.
-async fn is_listed_group(
-    client: &Client,
-    Name { text, kind }: Name<'_>,
-    expectations: &Expectations,
-) -> Result<bool, CliError> {
-    // Describing a group would make the brokers create `__consumer_offsets`. A failure here recurs with the other facts.
-    let is_group =
-        client.visible_groups().await.is_ok_and(|(groups, _)| groups.iter().any(|group| group.id == text));
+/// Returns true if the brokers promptly list a group with this name. Fails if it may also mean a topic.
+async fn is_listed_group(client: &Client, Name { text, kind }: Name<'_>) -> Result<bool, CliError> {
+    /// A frozen broker must not delay the diagnosis, which lists the groups of the others itself.
+    const PATIENCE: Duration = Duration::from_secs(2);
+
+    // Describing a group would make the brokers create `__consumer_offsets`.
+    let Ok(Ok((groups, _))) = tokio::time::timeout(PATIENCE, client.visible_groups()).await else {
+        return Ok(false);
+    };
+    let is_group = groups.iter().any(|group| group.id == text);
     let is_topic = async || {
         client
             .describe_topics(&[text])
             .await
             .is_ok_and(|topics| topics.iter().any(|(_, topic)| topic.is_ok()))
     };
-    if (is_group || expectations.requires_group(text)) && kind == NameKind::Any && is_topic().await {
-        let [group, topic] = ["--group", "--topic"].map(|name| option(name, text));
-        return Err(CliError::usage(format!("both a topic and a group are named \"{text}\""))
-            .hint(format!("use `kr explain {group}` or `kr explain {topic}`")));
-    }
-    Ok(is_group)
+    if is_group && kind == NameKind::Any && is_topic().await { Err(ambiguous(text)) } else { Ok(is_group) }
+}
+
+fn ambiguous(name: &str) -> CliError {
+    let [group, topic] = ["--group", "--topic"].map(|kind| option(kind, name));
+    CliError::usage(format!("both a topic and a group are named \"{name}\""))
+        .hint(format!("use `kr explain {group}` or `kr explain {topic}`"))
 }
 
 /// Returns an entry for each cause, and for each warning that no cause explains.

@@ -73,16 +73,17 @@ pub(super) async fn measure(
     interval: Option<Duration>,
     failures: &mut Vec<Failure>,
     context: &mut Context,
-) -> Result<Vec<PartitionDetails>, CliError> {
+) -> Vec<PartitionDetails> {
     let mut selected = select(scope, facts, context);
     if selected.is_empty() {
-        return Ok(Vec::new());
+        return Vec::new();
     }
     if selected.len() > MEASURED_MAX {
         context.note(format!(
             "{} partitions have problems; only the first {MEASURED_MAX} are measured",
             selected.len()
         ));
+        selected.sort_by_key(|(topic, _)| topic.is_internal);
         selected.truncate(MEASURED_MAX);
     }
     let partitions = Vec::from_iter(selected.iter().map(|(topic, partition)| name_of(topic, partition)));
@@ -104,8 +105,12 @@ pub(super) async fn measure(
 
         // Leaders and ISRs may have changed between the two requests, so use the newer state.
         let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-        let described = successes(client.describe_topics(&names).await?, failures);
-        topics = described.into_iter().map(|(_, topic)| topic).collect();
+        match client.describe_topics(&names).await {
+            Ok(described) => {
+                topics = successes(described, failures).into_iter().map(|(_, topic)| topic).collect()
+            }
+            Err(error) => failures.push(Failure::of("topics", &error)),
+        }
         later = Some(observe::replicas(client, &topics, &partitions, &silent).await);
     }
     let (observations, between) = ([&before, later.as_ref().unwrap_or(&before)], began.elapsed());
@@ -113,7 +118,7 @@ pub(super) async fn measure(
     let causes = diagnose(facts);
     let details =
         |name| without_replicas(name, &topics).or_else(|| row(name, observations, between, facts, &causes));
-    Ok(partitions.iter().filter_map(details).collect())
+    partitions.iter().filter_map(details).collect()
 }
 
 /// Returns the named partition. If the output has room for details, also returns the unhealthy ones of a topic or the cluster.

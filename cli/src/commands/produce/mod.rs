@@ -283,8 +283,11 @@ impl ProduceArgs {
         let reader = RecordReader::parse(format).map_err(wrong)?;
         let reader = if self.binary { reader.binary() } else { reader };
         if !reader.has_value() && !self.empty_is_null {
-            return Err(wrong("the format has no value, %v".to_owned())
-                .hint("with -Z, all records become tombstones"));
+            let hint = match format.contains('%') {
+                true => "add %v, or add -Z to write only tombstones, which delete their keys",
+                false => "-f is a format; name a file without an option, as in `kr produce TOPIC FILE`",
+            };
+            return Err(wrong("the format has no value, %v".to_owned()).hint(hint));
         }
         Ok(Cut::Format(reader))
     }

@@ -93,8 +93,7 @@ fn rules_name_existing_options() {
 #[test]
 fn suggestion_switches_off_no_question_or_guard_by_itself() {
     for Rule { pattern, result } in rules::hints() {
-        let is_override = options_in(result).any(|option| ["-y", "--yes", "--unsafe"].contains(&option));
-        assert!(!is_override || pattern.ends_with(" --force|--execute") && result == "$1 --yes", "{pattern}");
+        assert!(!options_in(result).any(|option| ["-y", "--yes", "--unsafe"].contains(&option)), "{pattern}");
     }
 }
 
