@@ -113,7 +113,8 @@ pub(super) async fn measure(
         }
         later = Some(observe::replicas(client, &topics, &partitions, &silent).await);
     }
-    let (observations, between) = ([&before, later.as_ref().unwrap_or(&before)], began.elapsed());
+    let between = began.elapsed();
+    let observations = [&before, later.as_ref().unwrap_or(&before)];
 
     let causes = diagnose(facts);
     let details =

@@ -1,7 +1,5 @@
 //! `kr user list`: lists all or some users.
 
-use kr_client::admin::{ScramCredential, UserResults};
-
 use super::row::UserRow;
 use crate::commands::prelude::*;
 
@@ -23,12 +21,9 @@ published_as! { UserRow, UserRow::table:
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let names = (!args.names.is_empty()).then_some(args.names.as_slice());
     let users = context.client().await?.describe_users(names).await?;
-    context.show(&report(users))
-}
 
-fn report(users: UserResults<Vec<ScramCredential>>) -> Report<UserListRow> {
-    let mut report = Report::default();
+    let mut report = Report::<UserListRow>::default();
     let users = successes(users, &mut report.failures).into_iter();
     report.items = users.map(|(name, credentials)| UserRow::of(name, &credentials).into()).collect();
-    report
+    context.show(&report)
 }
