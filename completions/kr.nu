@@ -3194,7 +3194,7 @@ module completions {
     ...names: string          # Topics to read
   ]
 
-  # Show the lag of consumer groups, and reset it
+  # List consumer groups, show lag, reset offsets
   export extern "kr group" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -5974,9 +5974,9 @@ module completions {
 
   # Explain the problems of one topic, partition, group or broker
   export extern "kr explain" [
-    --group(-g): string       # Explain this group, also if a topic has its name
-    --topic(-t): string       # Explain this topic, also if a group has its name
-    --interval: string        # Time between two measurements; for a group, exceed its auto.commit.interval.ms [default: 6s, and 2s for replicas]
+    --group(-g): string       # Explain this group, even if a topic has the same name
+    --topic(-t): string       # Explain this topic, even if a group has the same name
+    --interval: string        # Time between two measurements; must be longer than a group's auto.commit.interval.ms [default: 6s for groups, 2s for replicas]
     --fail-on: string@"nu-complete kr explain fail_on" # Exit with code 3 only for an alarm, and for every alarm
     --output(-o): string@"nu-complete kr explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work

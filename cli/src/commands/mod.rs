@@ -94,7 +94,7 @@ pub enum Command {
     /// change with --dry-run. To write and read records, use `kr produce` and `kr consume`.
     #[command(subcommand, alias = "topics")]
     Topic(TopicOrRecordsCommand),
-    /// Show the lag of consumer groups, and reset it
+    /// List consumer groups, show lag, reset offsets
     ///
     /// Works with classic, consumer, share and streams groups. Start with `kr group lag` to see how far
     /// they are behind, and `kr explain --group GROUP` to find out why. A group must have no members before you can

@@ -42,13 +42,13 @@ pub struct ExplainArgs {
     #[arg(add = Names::AnyOf(&[Names::TOPICS, Names::GROUPS, Names::BROKERS, Names::CONNECTORS]))]
     #[arg(add = Dash::PipedNames)]
     name: Option<String>,
-    /// Explain this group, also if a topic has its name
+    /// Explain this group, even if a topic has the same name
     #[arg(short = 'g', long, value_name = "GROUP", conflicts_with_all = ["name", "topic"], add = Names::GROUPS)]
     group: Option<String>,
-    /// Explain this topic, also if a group has its name
+    /// Explain this topic, even if a group has the same name
     #[arg(short = 't', long, value_name = "TOPIC", conflicts_with = "name", add = Names::TOPICS)]
     topic: Option<String>,
-    /// Time between two measurements; for a group, exceed its auto.commit.interval.ms [default: 6s, and 2s for replicas]
+    /// Time between two measurements; must be longer than a group's auto.commit.interval.ms [default: 6s for groups, 2s for replicas]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     interval: Option<Duration>,
     #[command(flatten)]
@@ -60,6 +60,11 @@ impl ExplainArgs {
         let names =
             [(&self.name, NameKind::Any), (&self.group, NameKind::Group), (&self.topic, NameKind::Topic)];
         names.into_iter().find_map(|(text, kind)| Some(Name { text: text.as_deref()?, kind }))
+    }
+
+    /// Returns the name if it can mean a group.
+    fn group_name(&self) -> Option<Name<'_>> {
+        self.name().filter(|name| name.kind != NameKind::Topic)
     }
 }
 
@@ -117,7 +122,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         examined.checked = Checked::Part;
     }
     let Reading { facts, gaps, excused, .. } = reading;
-    let group_name = args.name.as_deref().or(args.group.as_deref());
+    let group_name = args.group_name().map(|name| name.text);
     let group = facts.groups.iter().find(|group| Some(&*group.id) == group_name).cloned();
     let mut failures = gaps.failures(&wanted.data);
     let partitions =
@@ -178,7 +183,7 @@ async fn read(
     wanted: &Wanted,
     context: &mut Context,
 ) -> Result<(Reading, Option<GroupEvidence>), CliError> {
-    let name = args.name().filter(|name| name.kind != NameKind::Topic);
+    let name = args.group_name();
     let watch =
         async |id: &str| Box::pin(group::watch(client, id, args.interval, &wanted.expectations)).await;
     let early = async {

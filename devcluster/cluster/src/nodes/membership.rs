@@ -256,8 +256,9 @@ pub(crate) fn check_disk_replacement(
     let lost: Vec<&Assignment> = partitions.iter().filter(is_last_copy).collect();
     if !lost.is_empty() {
         reasons.push(format!("no other broker has all records of {}", named(&lost)));
-        hints
-            .push("give these partitions another in-sync replica; `kr explain` shows their state".to_owned());
+        hints.push(
+            "give these partitions another in-sync replica; `kr explain -v` shows their state".to_owned(),
+        );
     }
 
     if voters.all.contains(&id) {

@@ -16,7 +16,7 @@ use crate::finding::{Finding, Loss, Mistake};
 /// Returns the mistake of a step other than an election that leads to the loss of [`erased_records`].
 pub fn erases_log(loss: String) -> Finding {
     Finding::mistake(Mistake::ErasesLog, loss)
-        .hint("bring its brokers back, or first elect its most complete replica; see `kr explain`")
+        .hint("bring its brokers back, or first elect its most complete replica; see `kr explain -v`")
 }
 
 /// Describes an election, and sets the new leaders in the predicted state. Refuses an unclean election that would pick a
@@ -42,7 +42,7 @@ pub fn elect(
         );
         if let Some(reason) = partitions.iter().find_map(|name| erased_records(name, state)) {
             review.report([Finding::mistake(Mistake::ErasesLog, reason)
-                .hint("compare the replicas with `kr explain`, and try again")]);
+                .hint("compare the replicas with `kr explain -v`, and try again")]);
         }
     }
 

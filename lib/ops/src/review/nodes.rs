@@ -130,7 +130,8 @@ pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> 
     let offline = of_broker().filter(|(_, partition)| partition.leader.is_none()).count();
     if offline > 0 {
         let partitions = counted(offline, "offline partition");
-        let text = format!("broker {id} may have the last records of {partitions}: first see `kr explain`");
+        let text =
+            format!("broker {id} may have the last records of {partitions}: first see `kr explain -v`");
         review.report([Finding::consequence(Loss::Records, text)]);
     }
 
