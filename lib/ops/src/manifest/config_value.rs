@@ -1,8 +1,16 @@
 //! Config values with units. Kafka only accepts numbers of milliseconds and bytes; users can write `7d` and `1Gi`.
 //! Lists may be in the square brackets that `kafka-configs` requires.
 
+use std::borrow::Cow;
+
 use kr_text::duration::parse_duration;
-use kr_text::size::parse_bytes;
+use kr_text::size::{exact_bytes, parse_bytes};
+
+/// Units of durations with their milliseconds, the largest first.
+const DURATION_UNITS: [(&str, u64); 4] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1_000)];
+
+/// Maximum number of digits before a unit. It allows `36500d`; a longer amount is no easier to read than the plain number.
+const ROUND_DIGITS_MAX: usize = 5;
 
 /// Last words of the configs whose values are lists. In other values, such as passwords, brackets are kept.
 const LISTS: [&str; 13] = [
@@ -37,6 +45,31 @@ pub fn in_kafkas_unit(key: &str, value: &str) -> String {
     converted.unwrap_or_else(|| value.to_owned())
 }
 
+/// Formats the value of a config or a quota with its unit: `1209600000` for `retention.ms` becomes `14d`.
+///
+/// The result is exact, and `kr` reads it back as the same number. Values that are not round, such as -1, are not changed.
+pub fn show_value<'a>(key: &str, value: &'a str) -> Cow<'a, str> {
+    let Ok(number) = value.parse::<u64>() else { return value.into() };
+    let with_unit = match key.rsplit('.').next() {
+        _ if number < 1000 => None,
+        Some("ms") => exact_duration(number),
+        Some("bytes") => Some(exact_bytes(number)),
+        _ if key.ends_with("_byte_rate") => Some(exact_bytes(number)),
+        _ => None,
+    };
+
+    let digits = |text: &str| text.chars().filter(char::is_ascii_digit).count();
+    let is_round = |text: &String| digits(text) < digits(value) && digits(text) <= ROUND_DIGITS_MAX;
+    let is_plain_number = number.to_string() == value;
+    with_unit.filter(|text| is_plain_number && is_round(text)).map_or(value.into(), Cow::Owned)
+}
+
+/// Formats milliseconds in the largest unit that divides them.
+fn exact_duration(ms: u64) -> Option<String> {
+    let (unit, factor) = DURATION_UNITS.into_iter().find(|(_, factor)| ms.is_multiple_of(*factor))?;
+    Some(format!("{}{unit}", ms / factor))
+}
+
 /// Returns true for the topic configs that throttle a reassignment. They name brokers and last only as long as it does.
 pub fn is_throttle(key: &str) -> bool {
     key.ends_with(".replication.throttled.replicas")
@@ -58,6 +91,39 @@ mod tests {
             ("cleanup.policy", "7d", "7d"),
         ] {
             assert_eq!(in_kafkas_unit(key, value), wanted, "{key}={value}");
+        }
+    }
+
+    #[test]
+    fn only_round_values_are_shown_with_a_unit() {
+        for (key, value, wanted) in [
+            ("retention.ms", "1209600000", "14d"),
+            ("retention.ms", "86400000", "1d"),
+            ("consumer.session.timeout.ms", "90000", "90s"),
+            ("log.segment.bytes", "1073741824", "1GiB"),
+            ("producer_byte_rate", "50000000", "50MB"),
+        ] {
+            assert_eq!(show_value(key, value), wanted, "{key}={value}");
+        }
+        for key in ["retention.ms", "retention.bytes"] {
+            for value in
+                ["-1", "0", "500", "1001", "01000", "1048588", "123457000", "9223372036854775807", ""]
+            {
+                assert_eq!(show_value(key, value), value, "{key}");
+            }
+        }
+        assert_eq!(show_value("flush.messages", "60000"), "60000");
+    }
+
+    #[test]
+    fn shown_value_is_read_back() {
+        let factors = [1, 1000, 1 << 10, 60_000, 1_000_000, 1 << 20, 3_600_000, 86_400_000, 1 << 30, 1 << 40];
+        for amount in (0..2000).chain([36_500, 99_999, 100_001]) {
+            for value in factors.map(|factor: u64| (amount * factor).to_string()) {
+                for key in ["retention.ms", "retention.bytes"] {
+                    assert_eq!(in_kafkas_unit(key, &show_value(key, &value)), value, "{key}");
+                }
+            }
         }
     }
 
