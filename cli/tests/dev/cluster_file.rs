@@ -205,6 +205,23 @@ fn records_and_offsets_are_loaded_once() {
 }
 
 #[test]
+fn plain_json_is_loaded_with_keys_from_a_field_only_if_every_line_has_it() {
+    let user = User::new();
+    user.file("whole.jsonl", r#"{"key":"c1","value":{"id":1}}"#);
+    user.file("values.jsonl", "{\"customer\":{\"id\":\"c2\"}}\n\n{\"id\":3}\n");
+    let content = "topics: [{name: p, partitions: 1}]\nrecords:\n- {topic: p, file: whole.jsonl, format: json}\n\
+        - {topic: p, file: values.jsonl, key_field: customer.id}\n";
+    let up = ["dev", "up", "-d", "-n", "1", "--port", "0", "--file", &user.file("f.yaml", content)];
+    let (_, message) = user.fails(&up);
+    assert!(message.contains("values.jsonl line 3: its value has no field customer.id"), "{message}");
+
+    user.file("values.jsonl", r#"{"customer":{"id":"c2"}}"#);
+    user.done(&up);
+    let records = user.done(&["consume", "p", "-f", "%k=%v "]);
+    assert_eq!(records, r#"c1={"id":1} c2={"customer":{"id":"c2"}} "#);
+}
+
+#[test]
 fn record_file_with_a_typing_error_is_loaded_whole_after_its_correction() {
     let user = User::new();
     user.file("r.jsonl", "{\"value\": \"1\"}\n{bad\n");

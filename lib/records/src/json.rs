@@ -8,9 +8,13 @@
 //! value. When reading, `offset` and `timestamp_type` are ignored, and `topic` is used only if none was specified. The
 //! field names of kcat (`payload`, `ts`, `tstype`, `broker`) are accepted as well.
 //!
+//! Input may also have plain JSON as a key or value; `data_in` has the rules.
+//!
 //! An uncommitted record also has `"transaction":"aborted"` or `"pending"`.
 //!
 //! Data with a schema is `{"json": ..., "schema": {"id": 7}}`, or `{"base64": "..", "error": ".."}` if it cannot be decoded.
+
+mod data_in;
 
 use std::borrow::Cow;
 use std::fmt;
@@ -34,6 +38,8 @@ use kr_text::whole::Whole;
 
 use crate::number::NumberType;
 use crate::schemas::{Decoded, DecodedRecord, FieldMark, FieldMarks, Fields, Outcome};
+
+use data_in::DataIn;
 
 /// First fields of each printed record, and so the first columns of its CSV.
 pub const POSITION_FIELDS: [&str; 5] = ["topic", "partition", "offset", "timestamp", "timestamp_type"];
@@ -221,65 +227,6 @@ impl Serialize for DataOut<'_> {
     }
 }
 
-/// Deserialized bytes, and the note on their schema.
-#[derive(Debug)]
-struct DataIn(Vec<u8>, Option<Box<FieldMark>>);
-
-impl<'de> Deserialize<'de> for DataIn {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(DataVisitor)
-    }
-}
-
-struct DataVisitor;
-
-impl<'de> Visitor<'de> for DataVisitor {
-    type Value = DataIn;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a string, {\"base64\": \"..\"} or {\"json\": ..}")
-    }
-
-    fn visit_str<E: de::Error>(self, text: &str) -> Result<DataIn, E> {
-        Ok(DataIn(text.as_bytes().to_vec(), None))
-    }
-
-    fn visit_string<E: de::Error>(self, text: String) -> Result<DataIn, E> {
-        Ok(DataIn(text.into_bytes(), None))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<DataIn, A::Error> {
-        let missing = || {
-            de::Error::custom(
-                "the object must have the field `base64` or `json`; write other JSON as a string",
-            )
-        };
-        let mut data = None;
-        let mut mark = None;
-        while let Some(name) = map.next_key::<String>()? {
-            match name.as_str() {
-                "base64" if data.is_none() => {
-                    let text: String = map.next_value()?;
-                    let wrong = |error| de::Error::custom(format!("`base64` is invalid: {error}"));
-                    data = Some(STANDARD.decode(&text).map_err(wrong)?);
-                }
-                "json" if data.is_none() => {
-                    data = Some(map.next_value::<Box<RawValue>>()?.get().as_bytes().to_vec())
-                }
-                "schema" if mark.is_none() => {
-                    mark = Some(map.next_value::<SchemaNote<'_>>()?.into_mark().map_err(de::Error::custom)?);
-                }
-                "error" if mark.is_none() => {
-                    mark = map.next_value::<String>().map(|_| Some(FieldMark::Undecoded))?
-                }
-                _ if data.is_none() => return Err(missing()),
-                other => return Err(de::Error::custom(format!("unexpected field `{other}`"))),
-            }
-        }
-        Ok(DataIn(data.ok_or_else(missing)?, mark.map(Box::new)))
-    }
-}
-
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct HeaderIn {
@@ -333,13 +280,8 @@ impl<'de> Visitor<'de> for HeadersVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<HeadersIn, A::Error> {
         let mut headers = Vec::new();
-        while let Some((key, json)) = map.next_entry::<DataIn, &RawValue>()? {
-            let value = match json.get().as_bytes() {
-                // Numbers and booleans are their text.
-                text @ [b'0'..=b'9' | b'-' | b't' | b'f', ..] => Some(DataIn(text.to_vec(), None)),
-                other => serde_json::from_slice(other).map_err(de::Error::custom)?,
-            };
-            headers.push(HeaderIn { key, value });
+        while let Some((name, value)) = map.next_entry::<String, Option<DataIn>>()? {
+            headers.push(HeaderIn { key: DataIn(name.into_bytes(), None), value });
         }
         Ok(HeadersIn(headers))
     }
@@ -477,6 +419,8 @@ mod tests {
             prop::collection::vec(any::<u8>(), 0..40),
             any::<String>().prop_map(String::into_bytes),
             r#" ?\{"a" ?: ?\[[0-9]{1,20}, ?"\\u001b", null, 1\.50\]\} ?"#.prop_map(String::into_bytes),
+            r#"\{"(json|base64|jsno)":(null|"YQ==")(,"(error|schema|id)":"x")?\}|null|true|7"#
+                .prop_map(String::into_bytes),
         ];
         prop::option::of(any.prop_map(Bytes::from))
     }
@@ -589,9 +533,7 @@ mod tests {
             (r#"{"value":"x"}"#, "no topic: add `topic` to the line, or name one on the command line"),
             (r#"{"topic":"t","valeu":"x"}"#, "unknown field `valeu`"),
             (r#"{"topic":"t","value":{"base64":"*"}}"#, "`base64` is invalid"),
-            (r#"{"topic":"t","value":{"a":"*"}}"#, "the object must have the field `base64` or `json`"),
             ("[", "it begins a JSON array: write one record per line"),
-            (r#"{"topic":"t","value":3}"#, "invalid type: integer `3`, expected a string"),
         ] {
             let error = read(line.as_bytes(), None).unwrap_err();
             assert!(error.starts_with(why), "{error}");

@@ -29,6 +29,7 @@ pub mod input;
 pub mod inspector;
 pub mod json;
 mod json_text;
+pub mod key_field;
 pub mod latest;
 pub mod load;
 pub mod log_position;

@@ -11,6 +11,7 @@ use crate::console::LineSyntax;
 use crate::format::read::Fields;
 use crate::input::{JsonLayout, find};
 use crate::json::{self, LineNotes};
+use crate::key_field::KeyField;
 
 /// A field of the input that is not written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +56,8 @@ pub struct Recipe {
     pub key: Option<Bytes>,
     /// Part of the path of each file that replaces `key`.
     pub file_key: Option<FileKey>,
+    /// Field of each value that replaces the key.
+    pub key_field: Option<KeyField>,
     /// Delimiter between key and value.
     pub key_delimiter: Option<Vec<u8>>,
     /// Syntax of Kafka's console producer, which replaces `key_delimiter`.
@@ -88,12 +91,12 @@ impl Recipe {
         Self { topic: Some(topic.into()), ..Self::default() }
     }
 
-    /// Returns true for a blank line that cannot be a record. Without -K, -J and a schema, it is an empty value.
+    /// Returns true for a blank line that cannot be a record. Without -K, -J, --key-field and a schema, it is an empty value.
     pub fn skips(&self, line: &[u8]) -> bool {
         if !line.trim_ascii().is_empty() {
             return false;
         }
-        if self.is_json || (self.skips_empty && line.is_empty()) {
+        if self.is_json || self.key_field.is_some() || (self.skips_empty && line.is_empty()) {
             return true;
         }
         match (&self.line_syntax, &self.key_delimiter) {
@@ -106,8 +109,8 @@ impl Recipe {
     /// Converts a line or another piece of input to a record, with the notes of a JSON line.
     pub fn record(&self, line: Bytes) -> Result<(NewRecord, LineNotes), String> {
         if self.is_json {
-            return json::read(&line, self.topic.as_ref())
-                .map(|(record, notes)| (self.finish(record), notes));
+            let (record, notes) = json::read(&line, self.topic.as_ref())?;
+            return self.finish(record, notes);
         }
         if let Some(syntax) = &self.line_syntax {
             return self.of_fields(syntax.fields(line)?);
@@ -146,11 +149,20 @@ impl Recipe {
             headers: fields.headers,
             timestamp_ms: fields.timestamp_ms,
         };
-        Ok((self.finish(record), LineNotes::default()))
+        self.finish(record, LineNotes::default())
     }
 
     /// Applies the options for all records, which override the input; headers are added.
-    fn finish(&self, mut record: NewRecord) -> NewRecord {
+    fn finish(&self, mut record: NewRecord, mut notes: LineNotes) -> Result<(NewRecord, LineNotes), String> {
+        if let Some(field) = &self.key_field {
+            record.key = Some(field.key_of(record.value.as_deref())?);
+            // The schema, and the partition of a consumed record, belong to the old key.
+            notes.schemas.key = None;
+            if notes.was_consumed {
+                record.partition = None;
+            }
+        }
+
         for ignored in &self.ignored {
             match ignored {
                 Ignored::Partition => record.partition = None,
@@ -165,7 +177,7 @@ impl Recipe {
             record.key = record.key.filter(|key| !key.is_empty());
             record.value = record.value.filter(|value| !value.is_empty());
         }
-        record
+        Ok((record, notes))
     }
 }
 
@@ -188,6 +200,20 @@ mod tests {
         let (made, _) = recipe.record("k:v:w".into()).unwrap();
         assert_eq!((made.key.as_deref(), made.value.as_deref()), (Some(&b"k"[..]), Some(&b"v:w"[..])));
         assert!(recipe.record("no key".into()).is_err());
+    }
+
+    #[test]
+    fn key_field_replaces_the_key_and_partition_of_a_consumed_record() {
+        let recipe = Recipe { is_json: true, key_field: "id".parse().ok(), ..Recipe::plain("t") };
+        let consumed =
+            r#"{"partition":1,"offset":7,"key":{"json":1,"schema":{"id":3}},"value":"{\"id\":2}"}"#;
+        let (made, notes) = recipe.record(consumed.into()).unwrap();
+        assert_eq!((made.key.as_deref(), made.partition), (Some(&b"2"[..]), None));
+        assert!(notes.schemas.key.is_none());
+
+        let (made, _) = recipe.record(r#"{"partition":1,"value":{"id":2}}"#.into()).unwrap();
+        assert_eq!(made.partition, Some(PartitionId(1)));
+        assert!(recipe.record(r#"{"key":"k","value":null}"#.into()).unwrap_err().contains("tombstone"));
     }
 
     #[test]

@@ -17,6 +17,7 @@ use kr_ops::apply::positions::{at, file_error};
 use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
 use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source};
+use kr_records::key_field::KeyField;
 use kr_records::recipe::Recipe;
 use kr_text::list::first_few;
 use kr_wire::fetch::IsolationLevel;
@@ -31,7 +32,7 @@ use crate::inputs::cluster_files::NAMES_MAX;
 use crate::process::ask::Terminal;
 use crate::process::io::{CapturedOutput, Io};
 
-/// Fails if a record file cannot be opened.
+/// Fails if a record file cannot be opened, or if its `key_field` is no path.
 pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
     for (records, origin) in loaded.manifest.records.iter().zip(&loaded.record_origins) {
         if let Err(error) = std::fs::metadata(&records.path) {
@@ -39,8 +40,14 @@ pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
                 origin.key("file").error(format!("cannot read {}: {error}", records.path.display())),
             ));
         }
+        key_field(records, origin)?;
     }
     Ok(())
+}
+
+fn key_field(records: &RecordFile, origin: &Origin) -> Result<Option<KeyField>, CliError> {
+    let parsed = records.key_field.as_deref().map(str::parse::<KeyField>).transpose();
+    parsed.map_err(|reason| file_error(origin.key("key_field").error(reason)))
 }
 
 /// Writes the records, and then commits the offsets.
@@ -94,8 +101,10 @@ async fn load_topic(
     loads: &mut Loads,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    for (records, origin) in files.iter().filter(|(records, _)| records.is_json) {
-        check_json(records).await.map_err(|error| at(error, origin))?;
+    for (records, origin) in
+        files.iter().filter(|(records, _)| records.is_json || records.key_field.is_some())
+    {
+        check_json(records, key_field(records, origin)?).await.map_err(|error| at(error, origin))?;
     }
 
     let load = load_of(topic);
@@ -113,11 +122,12 @@ async fn load_topic(
 }
 
 /// Fails if a file of JSON has a part that is no record.
-async fn check_json(records: &RecordFile) -> Result<(), CliError> {
+async fn check_json(records: &RecordFile, key_field: Option<KeyField>) -> Result<(), CliError> {
     let recipe = Recipe {
         topic: Some(records.topic.as_str().into()),
-        is_json: true,
-        json_layout: JsonLayout::ValuesAndArrays,
+        is_json: records.is_json,
+        key_field,
+        json_layout: if records.is_json { JsonLayout::ValuesAndArrays } else { JsonLayout::Documents },
         ..Recipe::default()
     };
     let rules = InputRules { cut: Cut::Delimiter(b"\n".to_vec()), recipe, keeps_raw: false };
@@ -219,6 +229,7 @@ async fn write_records(client: &Client, records: &RecordFile, context: &mut Cont
     words.extend(
         records.key_delimiter.as_ref().map(|delimiter| OsString::from(format!("--key-delim={delimiter}"))),
     );
+    words.extend(records.key_field.as_ref().map(|path| OsString::from(format!("--key-field={path}"))));
     words.extend([OsString::from("--"), records.topic.clone().into(), records.path.clone().into()]);
 
     // The current context may be that of another cluster, and its rules do not apply to this one.

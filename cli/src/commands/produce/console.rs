@@ -78,6 +78,9 @@ fn line_syntax(
         )
         .hint("describe the input format either with these properties or with that option"));
     }
+    if args.key_field.is_some() && syntax.after_key.is_some() {
+        return Err(CliError::usage("use either --key-field or parse.key=true"));
+    }
     Ok(Some(syntax))
 }
 

@@ -26,6 +26,7 @@ use kr_records::deliveries::Deliveries;
 use kr_records::format as record_format;
 use kr_records::format::read::RecordReader;
 use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source, Unread};
+use kr_records::key_field::KeyField;
 use kr_records::rate::{Rate, parse_rate};
 use kr_records::recipe::{FileKey, Ignored, Recipe};
 use kr_records::topic_format::TopicFormat;
@@ -55,6 +56,7 @@ const DELIVERY: &str = "Delivery";
 const EVERYDAY: EverydayOptions = EverydayOptions(&[
     ("key", "Key of all records"),
     ("key-delim", "Split each line into key and value"),
+    ("key-field", "Take the key from a JSON field"),
     ("header", "Add a header"),
     ("partition", "Write to this partition"),
     ("null", "Write empty values as tombstones"),
@@ -84,6 +86,10 @@ pub struct ProduceArgs {
     /// Text between key and value in each line, such as :
     #[arg(short = 'K', long = "key-delim", aliases = ["key-delimiter", "key-separator"], value_name = "TEXT")]
     key_delimiter: Option<String>,
+    /// Take the key from this field of each JSON value, such as customer.id
+    #[arg(long, value_name = "FIELD", conflicts_with_all = ["key", "key_delimiter", "file_key", "format"])]
+    #[arg(add = Names::FreeText)]
+    key_field: Option<KeyField>,
     /// Text between records [default: \\n]
     #[arg(short = 'D', long = "delim", alias = "delimiter", value_name = "TEXT", conflicts_with_all = ["format", "json"])]
     #[arg(help_heading = INPUT)]
@@ -107,7 +113,7 @@ pub struct ProduceArgs {
     /// Treat empty keys and values as null; a null value is a tombstone
     #[arg(short = 'Z', long = "null")]
     empty_is_null: bool,
-    /// Read records as JSON objects, as `kr consume -J` prints them
+    /// Read records as JSON objects, as `kr consume -J` prints them; keys and values may also be plain JSON
     #[arg(short = 'J', long = "json", conflicts_with_all = ["key", "key_delimiter", "empty_is_null", "format"])]
     json: bool,
     /// Format of the input; --help lists its tokens
@@ -184,6 +190,7 @@ const AFTER_HELP: &str = "\
 Examples:
   echo hello | kr produce orders --key order-17 -H region=eu
   kr produce orders -K : orders.txt
+  kr produce orders --key-field customer.id orders.jsonl
   kr consume orders -J | kr produce orders-copy -J --ignore partition
   kr produce orders -f '%k\\t%T\\t%v\\n' --transactional-id import-1 orders.tsv
   kr produce orders orders.txt --failed unwritten.txt
@@ -254,7 +261,10 @@ impl ProduceArgs {
 
     /// Returns true if records have neither keys nor timestamps.
     fn has_only_values(&self) -> bool {
-        let has_keys = self.key.is_some() || self.key_delimiter.is_some() || self.file_key.is_some();
+        let has_keys = self.key.is_some()
+            || self.key_delimiter.is_some()
+            || self.key_field.is_some()
+            || self.file_key.is_some();
         let has_fields = self.json || self.format.is_some() || self.line_syntax.is_some();
         !has_keys && !has_fields && self.timestamp.is_none()
     }
@@ -338,6 +348,7 @@ impl ProduceArgs {
             topic,
             key: self.key.clone().map(Bytes::from),
             file_key: self.file_key.map(FileKey::from),
+            key_field: self.key_field.clone(),
             key_delimiter,
             line_syntax: self.line_syntax.clone(),
             headers: headers.collect::<Result<_, CliError>>()?,

@@ -118,7 +118,7 @@ fn key_hint(deliveries: &Deliveries, has_stopped: bool, args: &ProduceArgs) -> O
     let is_invalid = |record: &FailedRecord| matches!(&record.cause, RecordFailure::Rejected(_, error) if error.code() == Some(ErrorCode::INVALID_RECORD));
     if args.has_only_values() && deliveries.failures.iter().any(is_invalid) {
         return Some(
-            "for a compacted topic, write lines as KEY:VALUE, and add -K :; with -Z, the line KEY: deletes a key",
+            "for a compacted topic, write lines as KEY:VALUE, and add -K :; with -Z, the line KEY: deletes a key; for JSON values, use --key-field",
         );
     }
 

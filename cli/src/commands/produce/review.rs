@@ -247,7 +247,7 @@ pub(super) fn check_options(args: &ProduceArgs, context: &mut Context) -> Result
     };
     let literal_path = |option: &String| {
         Finding::mistake(Mistake::MisreadInput, format!("every record would get the text {option}"))
-            .hint("-k and -H take no paths; put a field before each line with `jq -r '.id + \"\\t\" + tojson'`, and add -K '\\t'")
+            .hint("-k and -H take no paths; to take the key from a field, use --key-field, as in --key-field customer.id")
     };
 
     let split = args.headers.iter().filter_map(|header| name_with_value(header)).map(split_header);

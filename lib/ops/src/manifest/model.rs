@@ -104,6 +104,8 @@ pub struct RecordFile {
     pub is_json: bool,
     /// Text between key and value in each line.
     pub key_delimiter: Option<String>,
+    /// Path of the field in each JSON value that becomes the key.
+    pub key_field: Option<String>,
 }
 
 /// Committed offset of a group.

@@ -6,7 +6,7 @@ use super::sections::topic_name;
 use crate::manifest::model::{GroupOffset, OffsetPosition, RecordFile};
 
 pub(super) fn record_file(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
-    entry.allow(&["topic", "file", "format", "key_delimiter"])?;
+    entry.allow(&["topic", "file", "format", "key_delimiter", "key_field"])?;
     entry.refuse_empty_values()?;
     let is_json = entry.optional("format", |format| match format.text()? {
         "json" => Ok(true),
@@ -18,7 +18,11 @@ pub(super) fn record_file(collector: &mut Collector, entry: &Field<'_>) -> Parse
         path: entry.origin.directory().join(entry.require("file")?.name()?),
         is_json: is_json.unwrap_or(false),
         key_delimiter: entry.optional("key_delimiter", Field::name)?,
+        key_field: entry.optional("key_field", Field::name)?,
     };
+    if records.key_field.is_some() && records.key_delimiter.is_some() {
+        return Err(entry.require("key_field")?.error("use either key_field or key_delimiter"));
+    }
     if records.is_json && records.key_delimiter.is_some() {
         return Err(entry.require("key_delimiter")?.error("records in JSON have a field for the key"));
     }

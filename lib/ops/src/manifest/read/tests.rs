@@ -86,7 +86,7 @@ fn blank_field_is_an_error_and_omitted_field_is_not() {
             &["partitions", "replication_factor", "replicas", "assign"][..],
         ),
         ("users:\n  - name: a\n    ", &["password", "mechanisms", "iterations"]),
-        ("records:\n  - topic: a\n    file: a.txt\n    ", &["format", "key_delimiter"]),
+        ("records:\n  - topic: a\n    file: a.txt\n    ", &["format", "key_delimiter", "key_field"]),
         ("offsets:\n  - group: g\n    topic: a\n    offset: 1\n    ", &["partition"]),
         ("scope:\n  topics: [a]\n  except:\n    users: [b]\n    ", &["topics"]),
         (strimzi_topic, &["partitions", "replicas", "topicName"]),
