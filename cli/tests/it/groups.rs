@@ -229,6 +229,31 @@ fn peek_shows_how_to_see_more_and_what_a_skip_includes() {
 }
 
 #[test]
+fn peek_starts_with_lag_and_folds_partitions_without_it() {
+    let cluster = cluster();
+    let commit = |partition, offset| {
+        let mut state = cluster.state();
+        state.groups.get_mut("billing").unwrap().committed.insert(("orders".to_owned(), partition), offset);
+    };
+    let peek =
+        |options: &[&str]| kr_on(&cluster, &[&["group", "peek", "billing", "-B", "1"], options].concat());
+    cluster.state().partition("orders", 1).append(&batch(&["stuck"], Codec::None)).unwrap();
+    commit(0, 3);
+    commit(1, 0);
+
+    let folded = peek(&[]);
+    assert!(folded.stdout.lines().count() == 2 && folded.stdout.contains("stuck"), "{}", folded.page());
+    assert!(folded.stderr.contains("not shown: 1 partition without lag"), "{}", folded.page());
+    assert_eq!(peek(&["-o", "name"]).stdout, "orders-1:0\norders-0:2\n");
+    for options in [["-o", "wide"], ["-t", "orders:0,1"]] {
+        assert_eq!(peek(&options).stdout.lines().count(), 3, "{options:?}");
+    }
+
+    commit(1, 1);
+    assert_eq!(peek(&[]).stdout.lines().count(), 3, "nothing is folded if no partition has lag");
+}
+
+#[test]
 fn peek_counts_records_across_the_gaps_of_compaction() {
     let cluster = cluster();
     let offsets = [0, 1, 2, 40, 2_000, 2_001, 9_000];

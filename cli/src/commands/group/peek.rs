@@ -1,6 +1,7 @@
 //! `kr group peek`: shows the records around the position of a group, without joining it or committing offsets.
 //!
 //! This includes records of open and aborted transactions, because they may be the reason why the group is stuck.
+//! Partitions with lag come first, and the usual view only counts the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -138,7 +139,8 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut excerpts = excerpts_around(&client, args, &committed, &mut report.failures, context).await;
     report.failures.extend(read_excerpts(&client, &mut excerpts).await?);
     let has_more = excerpts.values().any(Excerpt::has_more);
-    let records: Vec<_> = excerpts.into_values().flat_map(|excerpt| excerpt.records).collect();
+    let folded = if context.wants_answer() { fold_caught_up(&mut excerpts, &args.topics) } else { 0 };
+    let records = longest_wait_first(excerpts);
 
     let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
     if undecoded.count > 0 && decoder.outage().is_none() {
@@ -153,6 +155,12 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     }
 
     let exit = context.show(&report)?;
+    if folded > 0 {
+        context.status(format!(
+            "not shown: {} without lag; use -o wide to see all",
+            counted(folded, "partition")
+        ));
+    }
     if has_more {
         let after = args.after.saturating_mul(10).max(RECORDS_PER_POLL);
         context.status(format!(
@@ -165,6 +173,30 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         note_how_to_skip(&args.group, next, context);
     }
     Ok(exit)
+}
+
+/// Removes the partitions without lag if others have some, except those that `--topic` names by number. Returns their count.
+fn fold_caught_up(excerpts: &mut BTreeMap<TopicPartition, Excerpt>, choices: &[TopicChoice]) -> usize {
+    if excerpts.values().all(Excerpt::is_caught_up) {
+        return 0;
+    }
+
+    let count = excerpts.len();
+    excerpts.retain(|partition, excerpt| {
+        let is_named = choices.iter().any(|choice| choice.partitions.is_some() && choice.includes(partition));
+        is_named || !excerpt.is_caught_up()
+    });
+    count - excerpts.len()
+}
+
+/// Returns the records by partition, starting with the partition whose next record is the oldest.
+fn longest_wait_first(excerpts: BTreeMap<TopicPartition, Excerpt>) -> Vec<ConsumedRecord> {
+    let mut excerpts: Vec<Excerpt> = excerpts.into_values().collect();
+    excerpts.sort_by_key(|excerpt| {
+        let waits_since = excerpt.next_record().and_then(|record| record.timestamp_ms);
+        (excerpt.is_caught_up(), waits_since.unwrap_or(i64::MAX))
+    });
+    excerpts.into_iter().flat_map(|excerpt| excerpt.records).collect()
 }
 
 /// Explains how to skip a record. Only the application knows if one is bad, so the example is a dry run.

@@ -55,6 +55,17 @@ impl Excerpt {
         self.has_enough_after() && following.max(self.committed) < self.bounds.end
     }
 
+    /// Returns true if the group is known to have no record left to read. Transaction markers do not count.
+    pub fn is_caught_up(&self) -> bool {
+        let is_known = !self.has_failed && self.committed <= self.bounds.end;
+        is_known && self.next_record().is_none() && !self.has_more()
+    }
+
+    /// Returns the record that the group reads next, if it was read.
+    pub fn next_record(&self) -> Option<&ConsumedRecord> {
+        self.records.get(self.count_before())
+    }
+
     fn count_before(&self) -> usize {
         self.records.partition_point(|record| record.offset.0 < self.committed)
     }
