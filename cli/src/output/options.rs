@@ -155,6 +155,10 @@ pub struct SortOrder {
 }
 
 fn parse_sort(text: &str) -> Result<SortOrder, String> {
+    if text.starts_with('-') {
+        return Err("write COLUMN, or COLUMN:desc for descending order".to_owned());
+    }
+
     let (column, is_descending) = match text.rsplit_once(':') {
         Some((column, "desc")) => (column, true),
         Some((column, "asc")) => (column, false),
@@ -180,7 +184,7 @@ pub(crate) struct ViewArgs {
     #[arg(add = Names::Fields)]
     columns: Vec<String>,
     /// Sort by a column or field; COLUMN:desc sorts in descending order
-    #[arg(long, value_name = "COLUMN", value_parser = parse_sort, help_heading = HEADING)]
+    #[arg(long, value_name = "COLUMN", value_parser = parse_sort, allow_hyphen_values = true, help_heading = HEADING)]
     #[arg(add = Names::Fields)]
     sort_by: Option<SortOrder>,
     /// Omit the header row

@@ -92,8 +92,9 @@ impl Guess {
         if matches!(&line.rest[..], [word] if word == "--help" || word == "-h") {
             return Rewritten::Lines(Vec::new());
         }
-        if let Some((pattern, rewritten)) = rules::apply(&line.path, &line.rest) {
-            self.patterns.push(pattern);
+        if let Some((rule, rewritten)) = rules::apply(&line.path, &line.rest) {
+            self.patterns.push(rule.pattern);
+            self.notes.extend(rule.note.map(str::to_owned));
             return rewritten;
         }
 

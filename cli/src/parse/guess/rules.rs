@@ -9,6 +9,8 @@ const HINTS: &str = include_str!("hints.txt");
 pub(super) struct Rule {
     pub(super) pattern: &'static str,
     pub(super) result: &'static str,
+    /// Explanation that follows the suggested line.
+    pub(super) note: Option<&'static str>,
 }
 
 impl Rule {
@@ -18,7 +20,9 @@ impl Rule {
             return None;
         }
         let (pattern, result) = line.split_once(" =>")?;
-        Some(Self { pattern, result: result.trim() })
+        let (result, note) =
+            result.split_once(" # ").map_or((result, None), |(words, note)| (words, Some(note)));
+        Some(Self { pattern, result: result.trim(), note })
     }
 
     /// Returns the result if it is advice instead of words.
@@ -40,8 +44,8 @@ pub(super) fn hints() -> impl Iterator<Item = Rule> {
     HINTS.lines().filter_map(Rule::parse)
 }
 
-/// Applies the first rule that matches a line with the commands in `path`. Also returns its pattern.
-pub(super) fn apply(path: &[String], rest: &[String]) -> Option<(&'static str, Rewritten)> {
+/// Applies the first rule that matches a line with the commands in `path`. Also returns that rule.
+pub(super) fn apply(path: &[String], rest: &[String]) -> Option<(Rule, Rewritten)> {
     let words = [path, rest].concat();
     let matched = |rule: Rule| Some((rule, find(rule.pattern, &words, path.len())?));
     let (rule, (captures, rest)) = hints().find_map(matched)?;
@@ -51,7 +55,7 @@ pub(super) fn apply(path: &[String], rest: &[String]) -> Option<(&'static str, R
             rule.result.split(" || ").map(|line| fill(line, &captures, rest.clone())).collect(),
         ),
     };
-    Some((rule.pattern, rewritten))
+    Some((rule, rewritten))
 }
 
 /// Returns the groups of a pattern, and the words that it does not cover. The first `command_count` words are commands.
@@ -173,7 +177,7 @@ mod tests {
 
     #[test]
     fn every_rule_has_the_groups_that_its_result_uses() {
-        for Rule { pattern, result } in hints() {
+        for Rule { pattern, result, .. } in hints() {
             let parts = pattern.split(' ').map(|part| Regex::new(part).expect(pattern).captures_len() - 1);
             let captures = vec![String::new(); parts.sum()];
             assert!(!fill(result, &captures, Vec::new()).concat().contains('$'), "{pattern}");

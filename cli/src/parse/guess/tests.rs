@@ -52,6 +52,13 @@ version => --version
 topic create t --partitons 3 => topic create t --partitions 3
 -vv describe group $(x) => -vv group describe '$(x)'
 list topics -X sasl.password=a => topic list -X sasl.password=SECRET
+broker drain 3 --dry-run => did you mean `kr reassign plan drain 3`?; a plan changes nothing; save it with --out FILE, and execute it with `kr reassign run FILE`
+reassign run p.json --wait --yes => did you mean `kr reassign run p.json --yes`?; `kr reassign run` waits until the reassignment is done, unless you add --no-wait
+topic list --size --sort-by -size => topic list --size --sort-by size:desc
+group lag --sort-by=-lag => group lag --sort-by lag:desc
+topic list --sort -size => topic list --sort-by size:desc
+topic list --sort-by size --reverse => topic list --sort-by size:desc
+topic exists t => did you mean `kr topic describe t`?; it exits with 0 if the topic exists, with 1 if it does not, and with 4 if the cluster is unreachable
 ksql list => list the commands with `kr --help`
 group leek => list the commands with `kr group --help`
 broker trim 1 => list the commands with `kr broker --help`
@@ -83,7 +90,7 @@ fn options_in(result: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn rules_name_existing_options() {
     let root = tree::full();
-    for Rule { pattern, result } in rules::hints() {
+    for Rule { pattern, result, .. } in rules::hints() {
         for option in options_in(result) {
             assert!(has_option(&root, result, option), "{pattern}: {option}");
         }
@@ -92,7 +99,7 @@ fn rules_name_existing_options() {
 
 #[test]
 fn suggestion_switches_off_no_question_or_guard_by_itself() {
-    for Rule { pattern, result } in rules::hints() {
+    for Rule { pattern, result, .. } in rules::hints() {
         assert!(!options_in(result).any(|option| ["-y", "--yes", "--unsafe"].contains(&option)), "{pattern}");
     }
 }
