@@ -212,10 +212,13 @@ fn offsets_of_another_group_are_an_error() {
     let cluster = cluster();
     let setting = Setting { stdin: b"billing,orders,0,1\n".to_vec(), ..Setting::clean() };
     let ran = kr_with(&cluster, setting, &["group", "reset", "other", "--to", "file:-", "--yes"]);
-    insta::assert_snapshot!(ran.page(), @r#"
-    [exit 2]
-    [stderr]
-    error: standard input has no offsets of group "other"
-    hint: it contains those of billing
-    "#);
+
+    assert_eq!(ran.code, 2);
+    for text in [
+        "has no offsets of group \"other\"",
+        "it contains those of billing",
+        "--columns topic,partition,offset",
+    ] {
+        assert!(ran.stderr.contains(text), "{}", ran.page());
+    }
 }

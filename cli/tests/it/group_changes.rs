@@ -317,7 +317,7 @@ fn question_lists_the_invalid_names() {
 fn exported_offsets_can_be_imported() {
     let cluster = cluster();
     let exported = kr_on(&cluster, &["offset", "export", "billing"]);
-    assert_eq!((exported.code, exported.stdout.as_str()), (0, "orders,0,1\norders,1,2\n"));
+    assert_eq!((exported.code, exported.stdout.as_str()), (0, "billing,orders,0,1\nbilling,orders,1,2\n"));
     kr_on(&cluster, &["group", "reset", "billing", "--all-topics", "--to", "latest", "-y"]);
     assert_eq!(committed(&cluster, "billing", 0), Some(3));
     let setting = Setting { stdin: exported.stdout.into_bytes(), ..Setting::clean() };
@@ -326,6 +326,37 @@ fn exported_offsets_can_be_imported() {
     assert_eq!((committed(&cluster, "billing", 0), committed(&cluster, "billing", 1)), (Some(1), Some(2)));
     let many = kr_on(&cluster, &["offset", "export", "--all-groups"]);
     assert_eq!(many.stdout, "billing,orders,0,1\nbilling,orders,1,2\n");
+}
+
+fn import(cluster: &FakeCluster, file: &str, groups: &[&str]) -> Ran {
+    let setting = Setting { stdin: file.into(), ..Setting::clean() };
+    kr_with(cluster, setting, &[&["offset", "import", "-", "--yes"], groups].concat())
+}
+
+#[test]
+fn export_in_every_format_is_imported_without_naming_the_group() {
+    let cluster = cluster();
+    for format in ["table", "csv", "tsv", "json", "jsonl", "yaml"] {
+        let exported = run(&cluster, &format!("offset export billing -o {format}")).stdout;
+        run(&cluster, "group reset billing --all-topics --to latest --yes");
+
+        let ran = import(&cluster, &exported, &[]);
+        assert_eq!((ran.code, committed(&cluster, "billing", 0)), (0, Some(1)), "{format}: {}", ran.page());
+    }
+}
+
+#[test]
+fn offsets_without_a_group_are_imported_only_into_a_named_one() {
+    let cluster = cluster();
+    for file in ["orders,0,2\n", "orders,0,2\nbilling,orders,1,1\n"] {
+        let ran = import(&cluster, file, &[]);
+        assert_eq!((ran.code, writes(&cluster)), (2, 0), "{}", ran.page());
+        assert!(ran.stderr.contains("`kr offset import - GROUP"), "{}", ran.page());
+    }
+
+    let exported = run(&cluster, "offset export billing -o csv --columns topic,partition,offset").stdout;
+    assert_eq!(import(&cluster, &exported, &["other"]).code, 0);
+    assert_eq!(committed(&cluster, "other", 1), Some(2));
 }
 
 /// Members are removed by member id or instance id.

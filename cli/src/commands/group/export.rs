@@ -35,7 +35,7 @@ pub struct ExportArgs {
     #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
     #[arg(add = Names::TOPICS)]
     topics: Vec<TopicChoice>,
-    /// Write CSV as Kafka's own tools do (the default)
+    /// Write the CSV that Kafka's own tools read (the default)
     #[arg(long, conflicts_with = "json")]
     csv: bool,
     /// Write one JSON document; same as -o json
@@ -142,7 +142,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
             context.warning(format!("this format does not record that \"{group}\" is a share group"));
             context.hint("use -o json, so that an import can recreate the group with its type");
         }
-        return write_lines(context, &exported, args.pick.is_many(), &report.failures);
+        return write_lines(context, &exported, &report.failures);
     }
     for (group, offsets) in exported {
         report.items.extend(offsets.into_iter().map(|(topic_partition, committed)| ExportedOffsetRow {
@@ -161,23 +161,21 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     context.show(&report)
 }
 
-/// Prints the offsets as CSV, and then the failures. `with_group` adds the group as the first column. Warns of a name that
-/// a spreadsheet would run as a formula.
+/// Prints the offsets as CSV, and then the failures. Warns of a name that a spreadsheet would run as a formula.
 fn write_lines(
     context: &mut Context,
     exported: &BTreeMap<String, Offsets>,
-    with_group: bool,
     failures: &[Failure],
 ) -> Result<Exit, CliError> {
     let lines = exported.iter().flat_map(|(group, offsets)| {
         offsets.iter().map(move |(partition, committed)| (group.as_str(), partition, committed.offset.0))
     });
-    let escapes_names = with_group
-        && offsets_file::needs_escaping(&Vec::from_iter(lines.clone()), context.io.stdout_is_terminal);
+    let escapes_names =
+        offsets_file::needs_escaping(&Vec::from_iter(lines.clone()), context.io.stdout_is_terminal);
     // A file with escaped names marks formulas as text.
-    let formula = if escapes_names { None } else { first_formula(exported, with_group) };
+    let formula = if escapes_names { None } else { first_formula(exported) };
 
-    let bytes = offsets_file::write_csv(lines, with_group, escapes_names)
+    let bytes = offsets_file::write_csv(lines, escapes_names)
         .map_err(|error| CliError::internal("cannot write the offsets").caused_by(error))?;
     // Names come from a broker, so a terminal must not get their control characters.
     if context.io.stdout_is_terminal {
@@ -198,10 +196,10 @@ fn write_lines(
 }
 
 /// Returns the first name in the CSV file that a spreadsheet would run as a formula.
-fn first_formula(exported: &BTreeMap<String, Offsets>, with_group: bool) -> Option<&str> {
+fn first_formula(exported: &BTreeMap<String, Offsets>) -> Option<&str> {
     for (group, offsets) in exported {
         for partition in offsets.keys() {
-            if with_group && is_formula(group) {
+            if is_formula(group) {
                 return Some(group);
             }
             if is_formula(&partition.topic) {

@@ -18,6 +18,7 @@ use kr_ops::group::topics::{self, TopicChoice};
 use kr_records::log_position::{PositionError, check_offset};
 use kr_text::duration::parse_duration;
 use kr_text::list::first_few;
+use kr_text::shell;
 
 use super::offsets_file::OffsetsFile;
 use super::select::GroupSelection;
@@ -69,8 +70,8 @@ pub struct ResetArgs {
 
 const IMPORT_EXAMPLES: &str = "\
 Examples:
-  kr offset import offsets.csv billing --dry-run
-  kr offset import all-groups.csv --topic orders";
+  kr offset import offsets.csv --dry-run
+  kr offset import all-groups.csv billing --topic orders";
 
 /// Arguments of `kr offset import`, which is a reset to the offsets in a file.
 #[derive(Debug, Args)]
@@ -176,8 +177,7 @@ async fn selected_groups(
 ) -> Result<Vec<String>, CliError> {
     let Some(file) = file else { return args.pick.read(context).await };
     if args.pick.names.is_empty() && !args.pick.is_many() {
-        return named_in(file)
-            .ok_or_else(|| CliError::usage("specify a group: the file has no column for it"));
+        return groups_in_file(file, args);
     }
 
     let names = args.pick.read(context).await?;
@@ -224,7 +224,10 @@ fn check_groups(file: &FileOffsets, names: &[String], to: &str) -> Result<(), Cl
     let others: Vec<&str> = file.keys().flatten().map(String::as_str).take(GROUPS_NAMED).collect();
     let name = if to == "file:-" { "standard input" } else { to.trim_start_matches("file:") };
     let message = format!("{name} has no offsets of group \"{missing}\"");
-    Err(CliError::usage(message).hint(format!("it contains those of {}", others.join(", "))))
+    Err(CliError::usage(message).hint(format!("it contains those of {}", others.join(", "))).hint(
+        "to give them to another group, export them without a group: \
+        `kr offset export GROUP -o csv --columns topic,partition,offset`",
+    ))
 }
 
 /// Lists the groups whose offsets in the file are not used, because their names may differ in case.
@@ -238,8 +241,24 @@ fn note_unused_groups(file: &FileOffsets, names: &[String], context: &mut Contex
     }
 }
 
-/// Returns the groups in a file.
-fn named_in(file: &FileOffsets) -> Option<Vec<String>> {
-    let names: Vec<String> = file.keys().flatten().cloned().collect();
-    (!names.is_empty()).then_some(names)
+/// Returns the groups in a file. Fails if an offset has none, because it may belong to any group.
+fn groups_in_file(file: &FileOffsets, args: &ResetArgs) -> Result<Vec<String>, CliError> {
+    if !file.contains_key(&None) {
+        return Ok(file.keys().flatten().cloned().collect());
+    }
+
+    let line = match args.to.strip_prefix("file:") {
+        Some("-") if args.creates_groups => "offset import - GROUP".to_owned(),
+        Some(path) if args.creates_groups => format!("offset import {} GROUP", shell::operand(path)),
+        _ => format!("group reset GROUP {}", shell::option("--to", &args.to)),
+    };
+    let dry_run = if args.change.dry_run { " --dry-run" } else { "" };
+    let topics: String = args
+        .topics
+        .topics
+        .iter()
+        .map(|choice| format!(" {}", shell::option("--topic", &choice.to_string())))
+        .collect();
+    Err(CliError::usage("specify a group: the file has offsets without one")
+        .hint(format!("name the group that gets them: `kr {line}{topics}{dry_run}`")))
 }
