@@ -580,6 +580,9 @@ fn copy_of_a_share_group_is_a_share_group() {
         }
     }
     assert_eq!(user.done(&["consume", "jobs", "--share", "a", "-f", "%o "]).trim(), "1 2");
+
+    let again = user.done(&words("group create packers -t jobs --to earliest --if-not-exists -o json"));
+    assert!(again.contains(r#""actual": "Share""#), "{again}");
 }
 
 /// Runs group commands against a real group coordinator: reset, export, clone and delete.

@@ -359,6 +359,28 @@ fn offsets_without_a_group_are_imported_only_into_a_named_one() {
     assert_eq!(committed(&cluster, "other", 1), Some(2));
 }
 
+#[test]
+fn existing_group_is_compared_with_the_requested_topics() {
+    let cluster = cluster();
+    cluster.state().add_topic("audit", 2);
+    let create = |options: &str| {
+        let ran =
+            run(&cluster, &format!("group create billing --to latest --if-not-exists -o json {options}"));
+        assert_eq!((ran.code, writes(&cluster)), (0, 0), "{}", ran.page());
+        json(&ran)["summary"]["differences"].clone()
+    };
+
+    assert_eq!(create("-t orders"), serde_json::json!([]), "offsets move, so their values are not compared");
+
+    let missing = &create("-t orders -t audit")[0];
+    assert_eq!((&missing["actual"], &missing["requested"]), (&"none".into(), &"audit:0,1".into()));
+    assert!(
+        missing["hint"].as_str().unwrap().contains("`kr group reset billing --topic audit:0,1 --to latest")
+    );
+
+    assert_eq!(create("-t nope")[0]["actual"], Value::Null);
+}
+
 /// Members are removed by member id or instance id.
 #[test]
 fn members_can_be_removed_and_groups_cloned() {

@@ -206,6 +206,13 @@ fn exception_from_a_wildcard_is_found() {
 }
 
 #[test]
+fn hidden_config_of_an_existing_topic_is_unknown() {
+    let cluster = cluster(Rights { describes_configs: false, ..ALL });
+    let ran = kr_on(&cluster, &["topic", "create", "orders", "--if-not-exists", "-C", "retention.ms=7d"]);
+    assert!(ran.code == 0 && ran.stdout.contains("retention.ms: unknown (requested 7d)"), "{}", ran.page());
+}
+
+#[test]
 fn command_without_a_report_warns_too() {
     let cluster = cluster(Rights { describes_topic: |name| name != "secret", ..ALL });
     let ran = kr_on(&cluster, &["offset", "export", "billing"]);

@@ -197,8 +197,38 @@ fn create_reports_each_topic() {
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
     TOPIC   PARTITIONS  REPLICATION FACTOR  OUTCOME
-    orders           -                   -  exists
+    orders           3                   3  exists
     ");
+}
+
+#[test]
+fn existing_topic_is_compared_with_options_a_model_or_a_file() {
+    let cluster = cluster();
+    kr_on(&cluster, &["topic", "create", "model", "-p", "6", "-C", "retention.ms=30d"]);
+    cluster.state().topics.get_mut("orders").unwrap().configs.insert("retention.ms".into(), "60000".into());
+    let create = |options: &str| {
+        let stdin = b"- {name: orders, partitions: 6, configs: {retention.ms: 30d}}".to_vec();
+        let line = format!("topic create --if-not-exists {options}");
+        let ran = kr_with(&cluster, Setting { stdin, ..Setting::clean() }, &Vec::from_iter(line.split(' ')));
+        assert_eq!(ran.code, 0, "{}", ran.page());
+        ran
+    };
+
+    for options in
+        ["orders -p 6 -C retention.ms=30d", "orders --like model", "--file -", "--file - --dry-run"]
+    {
+        let ran = create(options);
+        assert!(
+            ran.stdout.contains("partitions: 3 (requested 6), retention.ms: 1m (requested 30d)"),
+            "{}",
+            ran.page()
+        );
+        assert!(ran.stderr.contains("`kr topic add-partitions orders 6"), "{}", ran.page());
+
+        let document = document(&create(&format!("{options} -o json")));
+        assert_eq!(document["items"][0]["differences"][1]["requested"], "2592000000");
+    }
+    assert_eq!(create("orders -p 3 -C retention.ms=1m").stderr, "");
 }
 
 #[test]
@@ -217,7 +247,8 @@ fn create_dry_run_is_validated_by_the_cluster() {
           "id": null,
           "partitions": 4,
           "replication_factor": 3,
-          "existed": false
+          "existed": false,
+          "differences": []
         }
       ],
       "review": {

@@ -8,6 +8,7 @@
 //! - [`review`] determines the risk, warnings and refusals of every change. [`advice`] applies it to the remedies of the diagnosis.
 //! - [`manifest`] parses and compares cluster files. [`export`] and [`apply`] connect them to a cluster.
 //! - [`undo`], [`facts`], [`diff`] and [`condition`] implement `kr undo`, `kr doctor`, `kr diff` and `kr wait`.
+//! - [`existing`] compares a topic or group with the one that `--if-not-exists` would have created.
 //! - [`produce`] reviews a stream of records, and [`resend`] sends dead letters back.
 //!   [`keys`] finds the records that a written one would replace.
 
@@ -24,6 +25,7 @@ pub mod credentials;
 pub mod denied;
 pub mod diff;
 pub mod error;
+pub mod existing;
 pub mod export;
 pub mod facts;
 pub mod finding;

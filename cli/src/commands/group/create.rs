@@ -6,17 +6,22 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use kr_client::ErrorCode;
 use kr_client::admin::GroupType;
+use kr_ops::existing::SettingDifference;
+use kr_ops::existing::group::RequestedGroup;
 use kr_ops::group::changeable;
 use kr_ops::group::reset::changes::RequestedPositions;
 use kr_ops::group::reset::findings::findings;
+use kr_ops::group::reset::offset_change::OffsetChange;
 use kr_ops::group::reset::positions::{Target, positions_in};
 use kr_ops::group::reset::whole;
 use kr_ops::group::topics::{self, TopicChoice};
+use schemars::{Schema, SchemaGenerator};
 
 use super::reset::apply::{self, PlannedOffsets};
-use super::reset::offset_change::CreateRow;
+use super::reset::offset_change::table;
 use super::reset::{check_position, parse_target};
 use crate::commands::prelude::*;
+use crate::output::Incomplete;
 
 declare!("group create", selects: Cluster, needs: [], covers: Visible);
 
@@ -44,7 +49,7 @@ pub struct CreateArgs {
     /// Type of the group that will use the offsets
     #[arg(long = "type", value_name = "TYPE", value_enum, default_value_t, ignore_case = true)]
     group_type: NewGroupType,
-    /// Succeed if the group already exists, and leave its offsets unchanged
+    /// Succeed if the group already exists; leave it unchanged, and warn of another type or missing offsets
     #[arg(long)]
     if_not_exists: bool,
     #[command(flatten)]
@@ -62,6 +67,42 @@ enum NewGroupType {
     Share,
 }
 
+/// A row of `kr group create`.
+#[derive(Debug, Serialize, JsonSchema)]
+#[serde(transparent)]
+struct CreateRow(OffsetChange);
+
+impl From<OffsetChange> for CreateRow {
+    fn from(change: OffsetChange) -> Self {
+        Self(change)
+    }
+}
+
+impl Item for CreateRow {
+    const KIND: &'static str = "kr.group.create/v1";
+
+    fn summary_schema(generator: &mut SchemaGenerator) -> Option<Schema> {
+        Some(generator.subschema_for::<ExistingGroup>())
+    }
+
+    fn write(items: &[Self], page: &mut Page) {
+        page.table_or(&table(items.iter().map(|item| &item.0)), "nothing to set");
+    }
+
+    fn name(&self) -> String {
+        self.0.name()
+    }
+}
+
+published!(CreateRow, "group create");
+
+/// Result of `--if-not-exists`; present only if the group already existed.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ExistingGroup {
+    /// Requested settings that the group does not have, or that could not be read.
+    differences: Vec<SettingDifference>,
+}
+
 /// Runs `kr group create`.
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
@@ -76,8 +117,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let is_idle = found.values().any(|group| group.state.is_some());
     let is_active = failures.iter().any(|failure| failure.code == Some(ErrorCode::NON_EMPTY_GROUP.0));
     if args.if_not_exists && (is_idle || is_active) {
-        context.status(format!("group \"{}\" already exists", args.name));
-        return context.show(&args.change.empty_report::<CreateRow>());
+        return show_existing(args, &client, context).await;
     }
 
     if is_active {
@@ -112,6 +152,35 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let findings = findings(&target, &changes, now.as_millisecond());
     let planned = PlannedOffsets { action: "create", step: Change::CreateGroups, changes, findings };
     apply::run::<CreateRow>(context, planned, failures, &args.change).await
+}
+
+/// Reports how the existing group differs from the requested one. A failed read is only a warning.
+async fn show_existing(args: &CreateArgs, client: &Client, context: &mut Context) -> Result<Exit, CliError> {
+    let group_type = match args.group_type {
+        NewGroupType::Classic => GroupType::Classic,
+        NewGroupType::Share => GroupType::Share,
+    };
+    let requested = RequestedGroup { name: &args.name, group_type, topics: &args.topics, position: &args.to };
+    let mut failures = Vec::new();
+    let differences = requested.compare(client, &mut failures).await;
+    for Failure { message, .. } in failures {
+        context.note_incomplete(Incomplete { subject: "settings".to_owned(), needs: None, message });
+    }
+
+    if differences.is_empty() {
+        context.status(format!("group \"{}\" already exists", args.name));
+    }
+    for difference in &differences {
+        context.warning(format!("group \"{}\" already exists; {difference}", args.name));
+        if let Some(hint) = &difference.hint {
+            context.hint(hint);
+        }
+    }
+
+    let mut summary = serde_json::to_value(ExistingGroup { differences }).map_err(CliError::json)?;
+    context.hint_target().in_item(&mut summary);
+    context.show_with_summary(&args.change.empty_report::<CreateRow>(), &summary)?;
+    Ok(Exit::DONE)
 }
 
 /// Parses `--to`, which must be the same position in each partition.

@@ -4,7 +4,8 @@ use kr_ops::group::reset::offset_change::OffsetChange;
 
 use crate::commands::prelude::*;
 
-fn table<'a>(changes: impl Iterator<Item = &'a OffsetChange>) -> Table {
+/// Returns the table of changed offsets.
+pub fn table<'a>(changes: impl Iterator<Item = &'a OffsetChange>) -> Table {
     Table::of_items(
         changes,
         &[
@@ -43,8 +44,6 @@ fn note(row: &OffsetChange) -> Cell {
 published_as! { OffsetChange, table:
     /// A row of `kr group reset`.
     ResetRow = "kr.group.reset/v1", "group reset" | "offset reset" | "offset import", "nothing to set";
-    /// A row of `kr group create`.
-    CreateRow = "kr.group.create/v1", "group create", "nothing to set";
     /// A row of `kr group clone`.
     CloneRow = "kr.group.clone/v1", "group clone", "nothing to set";
 }

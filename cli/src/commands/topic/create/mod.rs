@@ -9,12 +9,16 @@ use std::collections::BTreeMap;
 use kr_client::ErrorCode;
 use kr_client::admin::{CreatedTopic, NewTopic};
 use kr_maps::CollectMap;
+use kr_ops::existing::topic::ExistingTopic;
+use kr_ops::existing::{self, SettingDifference};
 use kr_ops::send::Target;
 use kr_ops::topic_creation;
+use kr_text::list::first_lines;
 
 use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::TopicNames;
+use crate::output::Incomplete;
 
 declare!("topic create", selects: Cluster, needs: [Brokers], covers: Named);
 
@@ -24,6 +28,9 @@ Examples:
   kr topic create orders-copy --like orders
   kr topic create --file topics.yaml --if-not-exists --dry-run
   kr topic create audit --assign 1:2,2:3";
+
+/// Maximum number of hints about topics that differ. JSON has all.
+const HINTS_MAX: usize = 10;
 
 /// Arguments of `kr topic create`.
 #[derive(Debug, Args)]
@@ -54,7 +61,7 @@ pub struct CreateArgs {
     #[arg(long = "file", value_name = "FILE", conflicts_with_all = ["partitions", "replication_factor", "assign", "like"])]
     #[arg(add = Names::Paths)]
     from_file: Option<String>,
-    /// Succeed if the topic already exists, even with other settings
+    /// Succeed if the topic already exists; leave it unchanged, and show the settings that differ
     #[arg(long)]
     if_not_exists: bool,
     #[command(flatten)]
@@ -64,12 +71,14 @@ pub struct CreateArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 struct TopicCreateRow {
     name: String,
-    /// ID of the topic; null in a dry run and on clusters older than 2.8.
+    /// ID of the topic; null for a new topic in a dry run, and on clusters older than 2.8.
     id: Option<String>,
     partitions: Option<i32>,
     replication_factor: Option<i16>,
     /// True if the topic already existed.
     existed: bool,
+    /// Requested settings that an existing topic does not have, or that could not be read.
+    differences: Vec<SettingDifference>,
 }
 
 impl TopicCreateRow {
@@ -81,7 +90,27 @@ impl TopicCreateRow {
             partitions: created.partitions,
             replication_factor: created.replication_factor,
             existed: false,
+            differences: Vec::new(),
         }
+    }
+
+    fn from_existing(requested: &NewTopic, topic: &ExistingTopic) -> Self {
+        Self {
+            name: requested.name.clone(),
+            id: topic.id.map(|id| id.to_string()),
+            partitions: topic.assignment.as_ref().and_then(|partitions| partitions.len().try_into().ok()),
+            replication_factor: topic.replication_factor().and_then(|factor| factor.lowest.try_into().ok()),
+            existed: true,
+            differences: topic.differences(requested),
+        }
+    }
+
+    fn differences_cell(&self) -> Cell {
+        if self.differences.is_empty() {
+            return Cell::text("-");
+        }
+        let texts = Vec::from_iter(self.differences.iter().map(ToString::to_string));
+        Cell::text(texts.join(", ")).styled(TextStyle::Warning)
     }
 }
 
@@ -92,7 +121,9 @@ impl Item for TopicCreateRow {
         ("PARTITIONS", |row| Cell::maybe(row.partitions)),
         ("REPLICATION FACTOR", |row| Cell::maybe(row.replication_factor)),
         ("OUTCOME", |row| if row.existed { Cell::text("exists") } else { Cell::done("created") }),
+        ("DIFFERENCES", Self::differences_cell),
     ];
+    const OPTIONAL_COLUMNS: &[&str] = &["DIFFERENCES"];
 }
 
 published!(TopicCreateRow, "topic create");
@@ -125,7 +156,62 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             }
         })
         .await?;
-    context.show(&report)
+
+    // Kafka's own script does not compare them.
+    if !context.change.is_script {
+        compare_existing(&topics, &mut report.items, context).await?;
+    }
+    let exit = context.show(&report)?;
+    warn_of_differences(&report.items, context);
+    Ok(exit)
+}
+
+/// Completes the rows of the topics that already existed. A failed read leaves settings unknown, and is only a warning.
+async fn compare_existing(
+    topics: &[NewTopic],
+    rows: &mut [TopicCreateRow],
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let mut rows: BTreeMap<String, &mut TopicCreateRow> =
+        rows.iter_mut().filter(|row| row.existed).map(|row| (row.name.clone(), row)).collect_map();
+    let requested: Vec<&NewTopic> = topics.iter().filter(|topic| rows.contains_key(&topic.name)).collect();
+    if requested.is_empty() {
+        return Ok(());
+    }
+
+    let (mut found, failures) = existing::topic::read(&context.client().await?, &requested).await;
+    for Failure { message, .. } in failures {
+        context.note_incomplete(Incomplete { subject: "settings".to_owned(), needs: None, message });
+    }
+
+    for topic in requested {
+        if let Some(row) = rows.remove(&topic.name) {
+            *row = TopicCreateRow::from_existing(topic, &found.remove(&topic.name).unwrap_or_default());
+        }
+    }
+    Ok(())
+}
+
+/// Counts the topics that are known to differ, and prints the commands that change them.
+fn warn_of_differences(rows: &[TopicCreateRow], context: &mut Context) {
+    let differs =
+        |row: &&TopicCreateRow| row.differences.iter().any(|difference| difference.actual.is_some());
+    let different: Vec<&TopicCreateRow> = rows.iter().filter(differs).collect();
+    match different[..] {
+        [] => return,
+        [row] => context.warning(format!("topic \"{}\" already exists with other settings", row.name)),
+        _ => context.warning(format!("{} topics already exist with other settings", different.len())),
+    }
+
+    let hints: Vec<&String> =
+        different.iter().flat_map(|row| &row.differences).flat_map(|difference| &difference.hint).collect();
+    let (shown, remainder) = first_lines(&hints, HINTS_MAX);
+    for hint in shown {
+        context.hint(hint);
+    }
+    if let Some(remainder) = remainder {
+        context.hint(format!("{remainder}, which -o json lists"));
+    }
 }
 
 /// Returns the topics described by the options, another topic or a file.
