@@ -1,4 +1,4 @@
-//! Syntax of env files, and of the `${NAME}` references in Compose files.
+//! Syntax of env files, and of the `${NAME}` references in Compose files and cluster files.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,28 +60,54 @@ pub(crate) fn parse_with(
     references: &References,
 ) -> Result<Variables, String> {
     let mut own = Variables::new();
+    for Statement { start, name, template } in statements(text)? {
+        let look_up = |name: &str| outer.get(name).or_else(|| own.get(name)).cloned();
+        let value = match template {
+            Some(template) => Some(references.replace(&template, &look_up).map_err(at_line(text, start))?),
+            None => outer.get(name).cloned(),
+        };
+        own.extend(value.map(|value| (name.to_owned(), value)));
+    }
+    Ok(own)
+}
+
+/// Statement of an env file.
+pub(crate) struct Statement<'a> {
+    /// Position of its first byte.
+    pub start: usize,
+    pub name: &'a str,
+    /// Value with its references, and `$$` for a literal `$`. A name without one is passed on from outside.
+    pub template: Option<String>,
+}
+
+/// Splits an env file into its statements, as Compose does.
+pub(crate) fn statements(text: &str) -> Result<Vec<Statement<'_>>, String> {
+    let mut statements = Vec::new();
     let mut rest = text.trim_start();
     while !rest.is_empty() {
         let start = text.len() - rest.len();
-        let at_line = |why: String| format!("line {}: {why}", line_number(text, start));
         if rest.starts_with('#') {
             rest = rest.split_once('\n').unwrap_or_default().1.trim_start();
             continue;
         }
 
-        let (name, after) = split_name(rest).map_err(at_line)?;
+        let (name, after) = split_name(rest).map_err(at_line(text, start))?;
         if let Some(written) = after.strip_prefix(['=', ':']) {
-            let (template, after) = split_value(written.trim_start_matches([' ', '\t'])).map_err(at_line)?;
-            let look_up = |name: &str| outer.get(name).or_else(|| own.get(name)).cloned();
-            let value = references.replace(&template, &look_up).map_err(at_line)?;
-            own.insert(name.to_owned(), value);
+            let written = written.trim_start_matches([' ', '\t']);
+            let (template, after) = split_value(written).map_err(at_line(text, start))?;
+            statements.push(Statement { start, name, template: Some(template) });
             rest = after.trim_start();
         } else {
-            own.extend(outer.get(name).map(|value| (name.to_owned(), value.clone())));
+            statements.push(Statement { start, name, template: None });
             rest = after.trim_start();
         }
     }
-    Ok(own)
+    Ok(statements)
+}
+
+/// Returns a function that adds the line of a byte to the message of an error.
+pub(crate) fn at_line(text: &str, position: usize) -> impl Fn(String) -> String {
+    move |why| format!("line {}: {why}", line_number(text, position))
 }
 
 /// Parses an env file with `format: raw`, in which quotes and references are text.
@@ -180,11 +206,22 @@ const MAX_INSERTED_BYTES: usize = 16 * 1024 * 1024;
 
 type LookUp<'a> = &'a dyn Fn(&str) -> Option<String>;
 
+/// Forms of references that a text can have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Syntax {
+    /// `$NAME` and `${NAME}`.
+    Compose,
+    /// Only `${NAME}`. Dollar signs are text unless a brace follows them. Without a modifier, the value must not be empty.
+    BracesOnly,
+}
+
 /// Replaces the references in the files of one project.
 #[derive(Default)]
 pub(crate) struct References {
     /// Variables that had neither a value nor a default.
     pub unset: RefCell<BTreeSet<String>>,
+    /// Variables whose reference inserted nothing.
+    pub empty: RefCell<BTreeSet<String>>,
     inserted_bytes: Cell<usize>,
 }
 
@@ -192,15 +229,39 @@ impl References {
     /// Replaces `$NAME`, `${NAME}`, `${NAME:-default}` and their variants, and `$$`. A variable that has neither a value nor
     /// a default stays as `${NAME}`: it may be set where the containers are started.
     pub(crate) fn replace(&self, text: &str, look_up: LookUp<'_>) -> Result<String, String> {
-        self.replace_nested(text, look_up, 0)
+        self.replace_in(Syntax::Compose, text, look_up)
+    }
+
+    /// Like [`Self::replace`], with a choice of the syntax.
+    pub(crate) fn replace_in(
+        &self,
+        syntax: Syntax,
+        text: &str,
+        look_up: LookUp<'_>,
+    ) -> Result<String, String> {
+        self.replace_nested(syntax, text, look_up, 0)
     }
 
     /// Replaces the references in a text that is inside `depth` other references.
-    fn replace_nested(&self, text: &str, look_up: LookUp<'_>, depth: usize) -> Result<String, String> {
+    fn replace_nested(
+        &self,
+        syntax: Syntax,
+        text: &str,
+        look_up: LookUp<'_>,
+        depth: usize,
+    ) -> Result<String, String> {
         let mut out = String::new();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once('$') {
             out.push_str(before);
+            if syntax == Syntax::BracesOnly
+                && let Some((dollars, after_dollars)) = literal_dollars(after)
+            {
+                out.extend(std::iter::repeat_n('$', dollars));
+                rest = after_dollars;
+                continue;
+            }
+
             let (reference, after_reference) = match closing_brace(after) {
                 Some(end) => (&after[1..end], &after[end + 1..]),
                 None if after.starts_with(|c: char| c.is_ascii_digit()) => ("", after),
@@ -212,7 +273,11 @@ impl References {
                 out.push('$');
                 rest = after.strip_prefix('$').unwrap_or(after);
             } else {
-                out.push_str(&self.resolve(reference, look_up, depth)?);
+                let value = self.resolve(syntax, reference, look_up, depth)?;
+                if value.trim().is_empty() {
+                    self.empty.borrow_mut().insert(reference[..name_length(reference)].to_owned());
+                }
+                out.push_str(&value);
                 rest = after_reference;
             }
         }
@@ -220,11 +285,22 @@ impl References {
     }
 
     /// Returns the text that replaces a reference, which is given without `$` and braces: `NAME`, or `NAME:-default`.
-    fn resolve(&self, reference: &str, look_up: LookUp<'_>, depth: usize) -> Result<String, String> {
+    fn resolve(
+        &self,
+        syntax: Syntax,
+        reference: &str,
+        look_up: LookUp<'_>,
+        depth: usize,
+    ) -> Result<String, String> {
         if depth == MAX_NESTING {
             return Err(format!("references are limited to {MAX_NESTING} levels of default values"));
         }
         let (name, modifier) = reference.split_at(name_length(reference));
+        if !is_variable(name, modifier) {
+            return Ok(format!("${{{reference}}}"));
+        }
+
+        let modifier = if syntax == Syntax::BracesOnly && modifier.is_empty() { ":?" } else { modifier };
         // With a colon, an empty value counts as not set.
         let (value, modifier) = match modifier.strip_prefix(':') {
             Some(modifier) => (look_up(name).filter(|value| !value.is_empty()), modifier),
@@ -238,17 +314,37 @@ impl References {
         match (modifier.split_at_checked(1), value) {
             (None | Some(("-" | "?", _)), Some(value)) => Ok(value),
             (Some(("-", text)), None) | (Some(("+", text)), Some(_)) => {
-                self.replace_nested(text, look_up, depth + 1)
+                self.replace_nested(syntax, text, look_up, depth + 1)
             }
-            (Some(("+", _)), None) => Ok(String::new()),
             // `?` marks a required variable, and is followed by an error message.
             (None | Some(("?", _)), None) => {
                 self.unset.borrow_mut().insert(name.to_owned());
                 Ok(format!("${{{name}}}"))
             }
-            (Some(_), _) => Ok(format!("${{{reference}}}")),
+            // Only `+` without a value remains.
+            (Some(_), _) => Ok(String::new()),
         }
     }
+}
+
+/// Reads the dollar signs at the start of a text with [`Syntax::BracesOnly`]; `after` is the text behind the first one.
+/// Returns the number of those that are text, and the rest. Returns `None` if the first one begins a reference.
+fn literal_dollars(after: &str) -> Option<(usize, &str)> {
+    let count = 1 + after.len() - after.trim_start_matches('$').len();
+    let rest = &after[count - 1..];
+    if !rest.starts_with('{') {
+        return Some((count, rest));
+    }
+    // Before a brace, each pair stands for one sign. An odd one is left to begin the reference.
+    let pairs = count / 2;
+    (pairs > 0).then(|| (pairs, &after[2 * pairs - 1..]))
+}
+
+/// Returns false for other text in braces, such as `${1}` or the `${file:/path:key}` of a config provider.
+fn is_variable(name: &str, modifier: &str) -> bool {
+    let operator = modifier.strip_prefix(':').unwrap_or(modifier);
+    name.starts_with(|c: char| !c.is_ascii_digit())
+        && (operator.is_empty() || operator.starts_with(['-', '+', '?']))
 }
 
 /// Returns the length of the variable name at the start of a text.

@@ -10,7 +10,7 @@
 //! text. [`local_time`] shows times in that zone, and [`list`] joins and shortens lists.
 //! [`causes`] joins the messages of an error, and [`message`] has the levels of those on standard error.
 //! [`settings_file`] reads the settings of a server from a properties file,
-//! an [`env_file`] or a Compose file. Nothing here is specific to Kafka.
+//! an [`env_file`] or a Compose file, and [`interpolation`] replaces variables in values. Nothing here is specific to Kafka.
 
 pub mod causes;
 mod compose;
@@ -21,6 +21,7 @@ pub mod env_file;
 pub mod escape;
 pub mod file;
 pub mod file_url;
+pub mod interpolation;
 pub mod java_number;
 pub mod json;
 pub mod list;
